@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""Compares the CPU time per request of two or more builds, to a few percent also on a noisy machine.
+
+The speed of a shared machine changes by a third from one second to the next. So all builds run at once before one redis-server, and get the
+same load in turns of 25 ms. Each round gives one ratio to the first build; the table has their median and its 95 % interval.
+
+    python3 Tests/Tools/turns.py before/mastergate .build/release/mastergate
+    python3 Tests/Tools/turns.py --only get,multi 'another-proxy {port} {redis}' .build/release/mastergate
+
+A command with {port} or {http}, and {redis} for the server's port, is run as it is. Name one build twice to see what noise is left.
+"""
+import argparse, collections, contextlib, os, resource, shlex, socket, statistics, subprocess, tempfile, time
+
+from loopback import free_port
+
+Measure = collections.namedtuple('Measure', 'request clients depth ending', defaults=(50, 1, 'keep'))
+VALUE = 'v' * 64
+
+
+def resp(*commands):
+    return ''.join('*%d\r\n' % len(words) + ''.join('$%d\r\n%s\r\n' % (len(word), word) for word in words) for words in map(str.split, commands))
+
+
+def http(method, path, body=''):
+    return '%s %s HTTP/1.1\r\nHost: localhost\r\n%s\r\n%s' % (method, path, 'Content-Length: %d\r\n' % len(body) if body else '', body)
+
+
+GET, SET, HTTP_GET = resp('GET key'), resp('SET key ' + VALUE), http('GET', '/GET/key')
+MEASURES = {
+    'get': Measure(GET), 'set': Measure(SET), 'get_p16': Measure(GET, depth=16), 'set_p16': Measure(SET, depth=16),
+    'ping1': Measure(GET, 1), 'c1000': Measure(GET, 1000), 'churn': Measure(GET, ending='close'),
+    'big100k': Measure(resp('GET big100k'), 8), 'big1m': Measure(resp('GET big1m'), 8),
+    'multi': Measure(resp('MULTI', 'SET key ' + VALUE, 'GET key', 'EXEC')),
+    'hget': Measure(HTTP_GET), 'hpipe': Measure(HTTP_GET, depth=16), 'hbig': Measure(http('GET', '/GET/big100k.raw'), 8),
+    'hput': Measure(http('PUT', '/SET/key', VALUE)), 'hpost': Measure(http('POST', '/', 'SET/key/' + VALUE)),
+    'h1000': Measure(HTTP_GET, 1000), 'h1': Measure(HTTP_GET, 1),
+}
+
+
+def start(stack, command, port):
+    """Runs `command` until `stack` is closed. Returns its process id once it listens at `port`."""
+    process = stack.enter_context(subprocess.Popen(shlex.split(command), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    stack.callback(process.kill)
+    for _ in range(500):
+        with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', port)):
+            return process.pid
+        time.sleep(.02)
+    raise SystemExit('%s does not listen' % command)
+
+
+def compare(load, measure, targets, rounds):
+    """Returns one cell for each target (PORT:PID): microseconds of CPU per request, the ratio to the first target, and that of the rates."""
+    lines = subprocess.run([load, str(measure.clients), str(measure.depth), str(rounds), measure.ending, *targets],
+                           input=(measure.request * measure.depth).encode(), stdout=subprocess.PIPE, check=True).stdout.splitlines()
+    costs, times = [[] for _ in targets], [[] for _ in targets]
+    for index, requests, cpu, passed in (map(int, line.split()) for line in lines):
+        costs[index].append(cpu / requests / 1000)
+        times[index].append(passed / requests)
+    cells = ['%7.2f' % statistics.median(costs[0])]
+    for cost, passed in zip(costs[1:], times[1:]):
+        ratios = sorted(one / first for one, first in zip(cost, costs[0]))
+        outside = max(0, int(rounds / 2 - rounds ** .5))
+        cells.append('%7.2f = %.3f (%.2f to %.2f), rate %.2f' % (
+            statistics.median(cost), statistics.median(ratios), ratios[outside], ratios[-1 - outside],
+            statistics.median(first / one for one, first in zip(passed, times[0]))))
+    return cells
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('builds', nargs='+', metavar='BUILD')
+    parser.add_argument('--only', default=','.join(MEASURES), help='measures, of %(default)s')
+    parser.add_argument('--rounds', type=int, default=200)
+    options = parser.parse_args()
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with contextlib.ExitStack() as stack:
+        folder, redis = stack.enter_context(tempfile.TemporaryDirectory()), free_port()
+        load = os.path.join(folder, 'turns')
+        subprocess.run(['clang', '-O2', '-o', load, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'turns.c')], check=True)
+        start(stack, 'redis-server --bind 127.0.0.1 --port %d --save "" --dir %s' % (redis, folder), redis)
+        for key, size in (('key', len(VALUE)), ('big100k', 100_000), ('big1m', 1_000_000)):
+            subprocess.run(['redis-cli', '-p', str(redis), '-x', 'SET', key], input=b'v' * size, stdout=subprocess.DEVNULL, check=True)
+        usual = ' --upstream 127.0.0.1:{redis} --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1'
+        commands = [build if '{redis}' in build else build + usual for build in options.builds]
+        for name in options.only.split(','):
+            front = 'port' if MEASURES[name].request.startswith('*') else 'http'
+            with contextlib.ExitStack() as proxies:
+                targets = []
+                for command in (command for command in commands if '{%s}' % front in command):
+                    ports = dict(redis=redis, port=free_port(), http=free_port())
+                    targets.append('%d:%d' % (ports[front], start(proxies, command.format(**ports), ports[front])))
+                print('%-8s' % name, ' |'.join(compare(load, MEASURES[name], targets, options.rounds)), flush=True)
+
+
+if __name__ == '__main__':
+    main()
