@@ -98,7 +98,7 @@ let package = Package(
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+                "Proxy", "HTTPFrontend", "Cluster", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -109,7 +109,7 @@ let package = Package(
         .target(name: "CMeasurement", path: "Tests/Benchmarks/CMeasurement"),
         .executableTarget(
             name: "benchmarks",
-            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes"],
+            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Forwarding", "RESP", "Bytes"],
             path: "Tests/Benchmarks", exclude: ["CMeasurement"], swiftSettings: hot),
 
         tests("BytesTests", ["Bytes"]),

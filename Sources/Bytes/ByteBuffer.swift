@@ -55,10 +55,15 @@ public struct ByteBuffer: ~Copyable {
         return newPlace(for: count, &reserve)
     }
 
-    private mutating func newPlace(for count: Int, _ spare: inout ByteBufferReserve) -> UnsafeMutableRawPointer {
-        if block == nil { block = spare.take() }
+    /// Does the same without a reserve.
+    @inline(__always) public mutating func place(for count: Int) -> UnsafeMutableRawPointer {
         let block = reserve(count)
         return block.bytes + block.tail
+    }
+
+    private mutating func newPlace(for count: Int, _ spare: inout ByteBufferReserve) -> UnsafeMutableRawPointer {
+        if block == nil { block = spare.take() }
+        return place(for: count)
     }
 
     /// Adds the `count` bytes that were written at ``place(for:_:)``.
@@ -114,17 +119,19 @@ public struct ByteBuffer: ~Copyable {
     }
 
     /// Returns the block, made large enough for `extra` more bytes after the unread ones.
-    private mutating func reserve(_ extra: Int) -> ByteBlock {
+    @inline(__always) private mutating func reserve(_ extra: Int) -> ByteBlock {
+        if let block, block.capacity &- block.tail >= extra { return block }
+        return makeRoom(for: extra)
+    }
+
+    @inline(never) private mutating func makeRoom(for extra: Int) -> ByteBlock {
         let waiting = count
-        if let block {
-            if block.capacity - block.tail >= extra { return block }
-            if block.capacity - waiting >= extra, block.head >= waiting {
-                // There is room once the consumed part is reused. Moving pays off when less is moved than was consumed.
-                block.bytes.copyMemory(from: block.bytes + block.head, byteCount: waiting)
-                block.head = 0
-                block.tail = waiting
-                return block
-            }
+        if let block, block.capacity - waiting >= extra, block.head >= waiting {
+            // There is room once the consumed part is reused. Moving pays off when less is moved than was consumed.
+            block.bytes.copyMemory(from: block.bytes + block.head, byteCount: waiting)
+            block.head = 0
+            block.tail = waiting
+            return block
         }
         var capacity = max(Self.capacityMin, self.capacity)
         while capacity < waiting + extra { capacity += capacity }

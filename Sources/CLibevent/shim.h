@@ -25,6 +25,7 @@
 #include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -77,8 +78,13 @@ static inline int mg_getpeername(int fd, struct sockaddr_storage *address, sockl
     return getpeername(fd, (struct sockaddr *)address, length);
 }
 
+// The C library's send and recv are cancellation points, which costs two atomic operations each. No thread is ever cancelled.
 static inline ssize_t mg_send(int fd, const void *bytes, size_t count) {
-    return send(fd, bytes, count, MSG_NOSIGNAL);
+    return syscall(SYS_sendto, (long)fd, bytes, count, (long)MSG_NOSIGNAL, NULL, 0L);
+}
+
+static inline ssize_t mg_receive(int fd, void *bytes, size_t count) {
+    return syscall(SYS_recvfrom, (long)fd, bytes, count, 0L, NULL, NULL);
 }
 
 static inline int mg_set_option(int fd, int level, int name, int value) {

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 
 /// What a ``ClusterSession`` needs of the links to the nodes. Nothing here may call the session back at once.
 public protocol ClusterLinks: AnyObject {
@@ -11,7 +12,7 @@ public protocol ClusterLinks: AnyObject {
     /// Returns a number that changes when the link to `node` is another one.
     func linkNumber(of node: ClusterMap.Node) -> Int
     /// Sends `count` whole requests.
-    func send(_ requests: [UInt8], count: Int, to node: ClusterMap.Node)
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
     /// Passes a part of a reply, or several, to the client.
     func answer(_ bytes: UnsafeRawBufferPointer)
     /// The rest of a reply, or the fate of a transaction, is lost: the client must be told by losing its link.
@@ -22,6 +23,8 @@ public protocol ClusterLinks: AnyObject {
     func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
     /// Returns what compares the replies to the command `name` with those of the mirror `pool`; nil if they say nothing.
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison?
+    /// Counts what has become of a request, or of a part of one, that its node has not answered.
+    func count(_ verdict: ReturnedRequest)
     /// A node has refused a command for a slot that the map gives it.
     func mapIsDoubted()
     /// Whether the client's reads may go to other links than its writes.
@@ -33,6 +36,7 @@ public protocol ClusterLinks: AnyObject {
 }
 
 extension ClusterLinks {
+    public func count(_ verdict: ReturnedRequest) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
     public func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
     public func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }

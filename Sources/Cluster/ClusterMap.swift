@@ -62,6 +62,9 @@ public final class ClusterMap: Sendable {
         channelMaster = routes.pools.first
     }
 
+    /// Whether any request can have a ``Shortcut``.
+    var hasShortcuts: Bool { !hasReplicas && faults == nil }
+
     /// The same pools without faults.
     public var withoutFaults: ClusterMap { routes.map { ClusterMap($0, hasReplicas: hasReplicas) } ?? self }
 
@@ -73,7 +76,7 @@ public final class ClusterMap: Sendable {
 
     /// Returns the slot of `key`.
     @inline(__always) func slot(of key: Span<UInt8>) -> Int {
-        isAcrossPools ? routes?.route(of: key)?.pool ?? Self.noSlot : HashSlot.of(key)
+        isAcrossPools ? routes?.pool(of: key) ?? Self.noSlot : HashSlot.of(key)
     }
 
     /// The map before anything is known.
@@ -87,7 +90,7 @@ public final class ClusterMap: Sendable {
     }
 
     /// Returns the pool of `key`; nil for a Redis Cluster, or if no route takes the key.
-    public func pool(of key: Span<UInt8>) -> Node? { routes?.route(of: key)?.pool }
+    public func pool(of key: Span<UInt8>) -> Node? { routes?.pool(of: key) }
 
     /// Returns a slot of `master`; nil if it owns none.
     func slot(of master: Node) -> Int? { isAcrossPools ? master : owners.firstIndex { Int($0) == master } }

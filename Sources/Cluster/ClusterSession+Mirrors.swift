@@ -7,7 +7,7 @@ extension ClusterSession {
     ///
     /// - Parameter split: how many arguments belong to each key, if the command can be divided; nil if not.
     func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
-        guard pools.hasMirrors, Self.isMirrored(name, traits) else { return }
+        guard pools.hasMirrors, attempt == .first, Self.isMirrored(name, traits) else { return }
         if BlockingEffect.isKnown(name), let effect = BlockingEffect(RequestArguments.all(of: request)) {
             let place = nextPlace - 1
             gathered[place]?.effect = effect
@@ -32,7 +32,7 @@ extension ClusterSession {
     ) {
         guard let route, !route.mirrors.isEmpty else { return }
         let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(request.span, pools) : nil
-        for mirror in route.mirrors where !(isRead && mirror.excludesReads) && Int.random(in: 0..<1_000_000) < mirror.frequency {
+        for mirror in route.mirrors where !(isRead && mirror.excludesReads) && dice.draw() < mirror.frequency {
             let answer = mirror.comparesReplies && name.count > 0 ? gathered[nextPlace - 1] : nil
             let comparison = answer == nil ? nil : links.comparison(of: name, at: mirror.pool)
             if let comparison { answer?.comparisons.append(comparison) }

@@ -36,7 +36,7 @@ extension ClusterSession {
         }
         // What a client that writes sees there, a replica must have before it is asked again. Others are there because their replica is lost,
         // and would never leave.
-        if choice == .master, servers.isConsistent, reads.wroteAt > 0 { lanes[laneIndex(of: owner)].awaitsFreshRead = true }
+        if choice == .master, servers.isConsistent, reads.wroteAt > 0 { lane(of: owner).awaitsFreshRead = true }
         return choice
     }
 
@@ -54,7 +54,7 @@ extension ClusterSession {
             guard links.canSend(to: node) else { return isRefused(request, byReplica: node) }
             var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
             (awaited.isRerun, awaited.isRead) = (request.isRerun, true)
-            lanes[laneIndex(of: node)].append(request.request.span, awaited)
+            lane(of: node).append(request.request.span, awaited)
             return true
         }
     }
@@ -62,7 +62,7 @@ extension ClusterSession {
     /// Lets another server answer a client that `node` refuses, as a replica does that does not know the client's user. If there is no
     /// other, the client gets the error. Returns false if the read must wait.
     private func isRefused(_ request: WaitingRequest, byReplica node: ClusterMap.Node) -> Bool {
-        let lane = lanes[laneIndex(of: node)]
+        let lane = lane(of: node)
         if lane.avoidedUntil > now { return isRefused(request, by: node) }
         if links.refusal(by: node) != nil { lane.avoidedUntil = now + Self.avoidanceMilliseconds }
         return false

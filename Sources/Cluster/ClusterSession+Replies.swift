@@ -8,7 +8,7 @@ extension ClusterSession {
     ///
     /// - Parameter ends: where each whole reply ends. What follows the last one is a part of the next reply.
     public func received(_ bytes: UnsafeRawBufferPointer, ends: [Int], from node: ClusterMap.Node) {
-        let lane = lanes[laneIndex(of: node)]
+        let lane = lane(of: node)
         var (start, index) = (0, 0)
         while index < ends.count {
             let run = gathered.isEmpty ? passOnRun(bytes, from: start, ends, index, lane) : gatherRun(bytes, from: start, ends, index, lane)
@@ -41,16 +41,9 @@ extension ClusterSession {
     private func gatherRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
         guard refusedSlots.isEmpty, let place = lane.awaited.first?.place, place >= head, let answer = gathered[place], answer.takesRuns
         else { return 0 }
-        var (count, end) = (0, start)
-        while index + count < ends.count, count < lane.awaited.count, lane.awaited[count].place == place,
-            answer.expect(Int(lane.awaited[count].part), at: (end - start)..<(ends[index + count] - start))
-        {
-            end = ends[index + count]
-            count += 1
-        }
-        lane.awaited.dropFirst(count)
+        let count = answer.append(run: bytes, from: start, ends: ends[index...], lane.awaited.all)
         guard count > 0 else { return 0 }
-        answer.append(run: UnsafeRawBufferPointer(rebasing: bytes[start..<end]), partCount: count)
+        lane.awaited.dropFirst(count)
         answer.node = lane.node
         ended(answer)
         return count
@@ -62,7 +55,7 @@ extension ClusterSession {
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
         if next.place < head {
             if isEnd { lane.awaited.dropFirst() }
-        } else if let answer = gathered.isEmpty ? nil : gathered[next.place] {
+        } else if let answer = gathered[next.place] {
             answer.append(bytes, to: max(0, Int(next.part)))
             answer.node = lane.node
             guard isEnd else { return }
@@ -102,6 +95,7 @@ extension ClusterSession {
         }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
+        if !answer.hasFailed, !silentPlaces.contains(place) { links.count(failure == .unknown ? .unknown : .notExecuted) }
         answer.failed(max(0, part), failure)
         ended(answer)
     }
@@ -132,14 +126,14 @@ extension ClusterSession {
             pushes = []
         }
         while let index = places.first {
-            if let answer = gathered.isEmpty ? nil : gathered[head] {
+            if let answer = gathered[head] {
                 // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
                 guard answer.isComplete, !isHeldBack(answer) else { return }
                 gathered[head] = nil
-                units[head] = nil
+                if !units.isEmpty { units[head] = nil }
                 if !patience.isEmpty { patience[head] = nil }
                 if silentPlaces.isEmpty || silentPlaces.remove(head) == nil {
-                    answer.reply.withUnsafeBytes { links.answer($0) }
+                    answer.pass(to: links)
                     passedCount += 1
                 }
             } else {
@@ -173,7 +167,7 @@ extension ClusterSession {
     /// Handles an error by which `node` says that it did not run its next request.
     public func refused(_ request: [UInt8], by error: Span<UInt8>, from node: ClusterMap.Node, now: Int) {
         self.now = now
-        let lane = lanes[laneIndex(of: node)]
+        let lane = lane(of: node)
         guard let next = lane.awaited.first else { return }
         lane.awaited.dropFirst()
         guard next.place >= head else { return noteRefusalInTransaction(error, lane) }
@@ -202,7 +196,7 @@ extension ClusterSession {
     /// - Parameter replyHasBegun: whether a part of the first one's reply was received.
     public func returned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from node: ClusterMap.Node, now: Int) {
         self.now = now
-        let lane = lanes[laneIndex(of: node)]
+        let lane = lane(of: node)
         unsettledUntil = nextPlace
         avoid(lane)
         for (index, request) in requests.enumerated() {
@@ -236,6 +230,7 @@ extension ClusterSession {
             guard !isRerun || !next.isRerun else { return failed(next.place, part, .unknown) }
             if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
             var again = WaitingRequest(place: next.place, part: part, slot: Int(next.slot), request: bytes, target: .owner)
+            links.count(request)
             again.isRerun = isRerun
             again.isWatch = next.isWatch
             again.mayAskReplica = next.isRead

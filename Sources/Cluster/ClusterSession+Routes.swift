@@ -46,6 +46,7 @@ extension ClusterSession {
 
     /// Returns false if the command was refused.
     private func split(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ pools: KeyRoutes) -> Bool {
+        if !pools.comparesReplies, splitAtOnce(request, traits, merge) { return true }
         let arguments = RequestArguments.all(of: request)
         guard (arguments.count - 1) % traits.keyStep == 0 else {
             answer(ClusterReply.wrongArgumentCount(arguments[0]))

@@ -199,7 +199,7 @@ extension ClusterSession {
     func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
         units[answer.place]?.refusal = nil
         endWatchOfOthers(at: lane.node, except: answer.place)
-        lane.outgoing += unit.requests
+        lane.outgoing.append(unit.requests)
         lane.outgoingCount += unit.count
         lane.noteWrite(answer.place)
         for index in 0..<unit.count {
@@ -323,7 +323,7 @@ extension ClusterSession {
             complete(request.place, ClusterReply.ok)
         }
         guard former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
-        lanes[laneIndex(of: former.node)].append(
+        lane(of: former.node).append(
             CommandWriter.encode("UNWATCH").span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
     }
 }

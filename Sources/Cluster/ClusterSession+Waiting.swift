@@ -68,6 +68,7 @@ extension ClusterSession {
     func wait(_ request: WaitingRequest) {
         var request = request
         request.companion = companion
+        if attempt == .afterLoss { request.isRerun = true }
         request.mayAskReplica = mayAskReplica
         let isFree = waiting.isEmpty || (!request.isForAll && !waiting.contains { $0.slot == request.slot || $0.isForAll })
         if !isFree || !start(request) { insert(request) }
@@ -136,7 +137,7 @@ extension ClusterSession {
             let other = map.masters.first { $0 != asked ?? oneMaster && links.isServing($0) && links.canSend(to: $0) }
             guard let other else { continue }
             substitutes[place] = nil
-            lanes[laneIndex(of: other)].append(substitute.request.span, ReplyLane.Awaited(place: place, part: 1, slot: -1))
+            lane(of: other).append(substitute.request.span, ReplyLane.Awaited(place: place, part: 1, slot: -1))
         }
     }
 
@@ -184,7 +185,7 @@ extension ClusterSession {
             answerLostWatch(request.place)
             return true
         }
-        let lane = lanes[laneIndex(of: node)]
+        let lane = lane(of: node)
         var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
         awaited.isRerun = request.isRerun
         awaited.isWatch = request.isWatch
@@ -264,7 +265,7 @@ extension ClusterSession {
         if request.runsAlone { lonePlace = request.place }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1
-            lanes[laneIndex(of: node)].append(
+            lane(of: node).append(
                 sent.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
         }
         return true

@@ -23,13 +23,13 @@ public final class ClusterSession {
     /// Monotonic milliseconds, as of the last call that knew them.
     var now = 0
     /// One for each node that the client has used.
-    var lanes: [ReplyLane] = []
+    private(set) var lanes: [ReplyLane] = []
     /// The lane of each unanswered request, oldest first. Those in ``gathered`` have none.
     var places = FirstInFirstOut<Int16>()
     /// The place of the oldest unanswered request.
     var head = 0
     /// Answers that are not passed on as they come, by place.
-    var gathered: [Int: GatheredAnswer] = [:]
+    var gathered = GatheredAnswers()
     /// Until when the answers at these places are waited for, in monotonic milliseconds. Nobody gets them, and a node may hang.
     var patience: [Int: Int] = [:]
     /// How long that is, in milliseconds.
@@ -53,10 +53,13 @@ public final class ClusterSession {
     public var companion: [UInt8] = []
     /// How long the answer to the next request is held back once it has come, in milliseconds.
     public var delayMilliseconds = 0
+    public var dice = Dice()
     /// Number of answers that are held back, or will be.
     var delayedCount = 0
     /// Whether the client has sent more than the request that is being handled.
     public var hasMoreInput = false
+    /// What has happened before to the requests that are being submitted.
+    public var attempt = Shortcut.Attempt.first
     /// Up to this place, requests of one slot may be in flight to two nodes.
     var unsettledUntil = 0
     /// Slots of which a node has refused a request since the last reply. One request at a time finds out who serves them.
@@ -88,14 +91,10 @@ public final class ClusterSession {
     public var isInTransaction: Bool { transaction != nil }
     /// Whether keys are watched on a link.
     public var isWatching: Bool { watch != nil }
-    /// The nodes that the client has used.
-    public var nodes: [ClusterMap.Node] { lanes.map(\.node) }
+    /// The nodes that the client has used, in the order of their lanes.
+    public private(set) var nodes: [ClusterMap.Node] = []
     /// Returns the number of replies that `node` owes.
     public func awaitedCount(of node: ClusterMap.Node) -> Int { lanes.first { $0.node == node }?.awaited.count ?? 0 }
-    /// The keys of the command that is being split. Kept for its memory.
-    var pieces: [KeyPiece] = []
-    /// What each part of that command begins with: its name.
-    var pieceHead: [UInt8] = []
 
     /// Number of unanswered requests.
     public var unansweredCount: Int { places.count }
@@ -197,9 +196,10 @@ public final class ClusterSession {
 
     /// Sends what was submitted.
     public func flush() {
-        for lane in lanes where lane.outgoingCount > 0 {
-            links.send(lane.outgoing, count: lane.outgoingCount, to: lane.node)
-            lane.outgoing.removeAll(keepingCapacity: lane.outgoing.capacity <= ByteBuffer.retainedBytesMax)
+        for index in lanes.indices where lanes[index].outgoingCount > 0 {
+            let lane = lanes[index]
+            links.send(lane.outgoing.readable, count: lane.outgoingCount, to: lane.node)
+            lane.outgoing.consume(lane.outgoing.count)
             lane.outgoingCount = 0
         }
     }
@@ -208,7 +208,8 @@ public final class ClusterSession {
     func send(_ request: Span<UInt8>, slot: Int) {
         if companion.isEmpty, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
             let index = laneIndex(of: node)
-            lanes[index].append(request, ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRead: mayAskReplica))
+            let awaited = ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRerun: attempt == .afterLoss, isRead: mayAskReplica)
+            lanes[index].append(request, awaited)
             places.append(Int16(index))
         } else {
             wait(WaitingRequest(place: expectGathered(), slot: slot, request: [UInt8](request), target: .owner))
@@ -295,13 +296,19 @@ public final class ClusterSession {
 
     /// Sends a request to `node` whose reply nobody needs. ``ClusterLinks/canSend(to:)`` may call this before it returns true.
     public func prepare(_ node: ClusterMap.Node, by request: [UInt8]) {
-        lanes[laneIndex(of: node)].append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+        lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
     }
 
     // MARK: Places
 
-    func laneIndex(of node: ClusterMap.Node) -> Int {
-        if let index = lanes.firstIndex(where: { $0.node == node }) { return index }
+    func lane(of node: ClusterMap.Node) -> ReplyLane {
+        let index = laneIndex(of: node)
+        return lanes[index]
+    }
+
+    private func laneIndex(of node: ClusterMap.Node) -> Int {
+        if let index = nodes.firstIndex(of: node) { return index }
+        nodes.append(node)
         lanes.append(ReplyLane(node: node))
         return lanes.count - 1
     }

@@ -81,7 +81,7 @@ public final class CommandRoutes: Sendable {
     }
 
     /// Returns whether a replica answers the row at `place` as the master would.
-    @inline(__always) func isForReplicas(at place: Int) -> Bool { forReplicas[place] }
+    @inline(__always) public func isForReplicas(at place: Int) -> Bool { forReplicas[place] }
 
     /// Returns whether several nodes run the command `name` at once.
     func isSpread(_ name: String) -> Bool { spread.contains(name) }

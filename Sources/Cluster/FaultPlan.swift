@@ -25,6 +25,8 @@ public struct FaultPlan: Sendable, Equatable {
 
         /// The keys, users and clients that it is for; nil for all.
         public let scope: Scope?
+        /// Its place in the list that the plan was made of.
+        public fileprivate(set) var index = 0
 
         public init(_ kind: Kind, frequency: Int, delayMilliseconds: Int, commands: Set<String>, scope: Scope? = nil) {
             (self.kind, self.frequency, self.delayMilliseconds, self.commands, self.scope) = (kind, frequency, delayMilliseconds, commands, scope)
@@ -54,6 +56,8 @@ public struct FaultPlan: Sendable, Equatable {
 
     /// Returns nil if there is nothing to inject.
     public init?(_ faults: [Fault]) {
+        var faults = faults
+        for index in faults.indices { faults[index].index = index }
         let possible = faults.filter { $0.frequency > 0 }
         guard !possible.isEmpty else { return nil }
         self.faults = possible.filter { !$0.commands.isEmpty } + possible.filter(\.commands.isEmpty)

@@ -45,6 +45,7 @@ final class GatheredAnswer {
     }
 
     var heldBytes: Int { replies.byteCount }
+    var hasFailed: Bool { !failures.isEmpty }
     var isComplete: Bool { missingCount <= 0 }
 
     func append(_ bytes: UnsafeRawBufferPointer, to part: Int) {
@@ -57,16 +58,18 @@ final class GatheredAnswer {
         replies.append(bytes, to: part)
     }
 
-    /// Whether ``append(run:partCount:)`` may be used.
+    /// Whether ``append(run:from:ends:_:)`` may be used.
     var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete }
 
-    /// Notes that `range` of the next run is the whole reply of `part`. Returns false if a piece of the reply is here already.
-    func expect(_ part: Int, at range: Range<Int>) -> Bool { replies.expect(max(0, part), at: range) }
-
-    /// Adds the replies that ``expect(_:at:)`` was told of.
-    func append(run bytes: UnsafeRawBufferPointer, partCount: Int) {
-        replies.append(run: bytes, partCount: partCount)
-        missingCount -= partCount
+    /// Adds the whole replies from `start` on that are parts of this answer. Returns their number.
+    ///
+    /// - Parameters:
+    ///   - ends: where each reply ends in `bytes`.
+    ///   - awaited: what each of them answers.
+    func append(run bytes: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>, _ awaited: ArraySlice<ReplyLane.Awaited>) -> Int {
+        let count = replies.append(run: bytes, from: start, ends: ends.span, awaited.span, place: place)
+        missingCount -= count
+        return count
     }
 
     func restart(_ part: Int) {
@@ -98,6 +101,12 @@ final class GatheredAnswer {
         missingCount -= 1
     }
 
+    /// Passes on the whole answer, once it is complete.
+    func pass(to links: any ClusterLinks) {
+        if case .values = merge, keyPlaces.isEmpty, failures.isEmpty, replies.passElementsInOrder(to: links.answer) { return }
+        reply.withUnsafeBytes { links.answer($0) }
+    }
+
     /// The whole answer, once it is complete.
     var reply: [UInt8] {
         guard failures.isEmpty else {
@@ -108,7 +117,6 @@ final class GatheredAnswer {
         if isTooLarge { return Self.tooLarge }
         if changesData, replies.count > 1, merge != .oneSucceeded, let error = refusalOfPart { return error }
         if replies.count == 1, merge == .succeeded { return Array(replies[0]) }
-        if merge == .values, keyPlaces.isEmpty, let values = replies.elementsInOrder { return values }
         return merge.merged(replies.all, places: keyPlaces, request: request)
     }
 

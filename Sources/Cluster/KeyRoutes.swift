@@ -3,7 +3,7 @@ import Bytes
 /// Which pool each key belongs to, by its prefix. The longest prefix decides, whatever the order of the routes.
 ///
 /// A pool is given by a number that it keeps as long as the process knows it.
-public struct KeyRoutes: Sendable, Equatable {
+public final class KeyRoutes: Sendable, Equatable {
     public struct Route: Sendable, Equatable {
         /// Empty for all keys that no other route takes.
         public let prefix: [UInt8]
@@ -15,12 +15,16 @@ public struct KeyRoutes: Sendable, Equatable {
         /// Whether letters of either case match those of the prefix.
         public let ignoresCase: Bool
         /// Whether it stands for another route whose prefix begins with the same letter in the other case.
-        private(set) var isAlias = false
+        var isAlias: Bool { name != prefix }
+        /// The prefix as it was configured.
+        private(set) var name: [UInt8]
 
         public init(prefix: [UInt8], pool: Int, removesPrefix: Bool, mirrors: [Mirror] = [], ignoresCase: Bool = false) {
             (self.prefix, self.pool, self.removesPrefix, self.mirrors) = (prefix, pool, removesPrefix && !prefix.isEmpty, mirrors)
-            self.ignoresCase = ignoresCase
+            (self.ignoresCase, name) = (ignoresCase, prefix)
         }
+
+        func isLike(_ other: Route) -> Bool { pool == other.pool && removesPrefix == other.removesPrefix && mirrors == other.mirrors }
 
         /// The route for keys that begin with the other case of the prefix's first letter; nil if there are none.
         var alias: Route? {
@@ -28,7 +32,7 @@ public struct KeyRoutes: Sendable, Equatable {
             let other = ASCII.lowercased(first) == first ? ASCII.uppercased(first) : ASCII.lowercased(first)
             guard other != first else { return nil }
             var alias = Route(prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, mirrors: mirrors, ignoresCase: true)
-            alias.isAlias = true
+            alias.name = name
             return alias
         }
     }
@@ -50,7 +54,11 @@ public struct KeyRoutes: Sendable, Equatable {
     private let routes: [Route]
     /// For each first byte, where its routes begin in ``routes``. Those of the next byte follow.
     private let starts: [UInt16]
+    /// The first word of each prefix, which rules out most routes by one comparison.
+    private let beginnings: [(word: UInt64, mask: UInt64)]
     private let otherwise: Route?
+    /// For each route, the place of the first one with the same pool and mirrors.
+    private let ways: [Int]
     /// All pools, that of the remaining keys first. It gets what has no key.
     public let pools: [Int]
     /// The pools that get copies of commands.
@@ -69,8 +77,11 @@ public struct KeyRoutes: Sendable, Equatable {
             ($0.prefix[0], -$0.prefix.count) < ($1.prefix[0], -$1.prefix.count)
         }
         self.routes = prefixed
+        beginnings = prefixed.map(\.prefix).map { (Self.firstWord(of: $0.span), ~(UInt64.max << (8 * $0.count))) }
         starts = (0...256).map { byte in UInt16(clamping: prefixed.firstIndex { Int($0.prefix[0]) >= byte } ?? prefixed.count) }
-        otherwise = routes.first(where: \.prefix.isEmpty)
+        let otherwise = routes.first(where: \.prefix.isEmpty)
+        self.otherwise = otherwise
+        ways = prefixed.map { otherwise?.isLike($0) == true ? -1 : prefixed.firstIndex(where: $0.isLike) ?? -1 }
         var pools: [Int] = []
         for route in (otherwise.map { [$0] } ?? []) + routes where !pools.contains(route.pool) { pools.append(route.pool) }
         self.pools = pools
@@ -81,21 +92,46 @@ public struct KeyRoutes: Sendable, Equatable {
         comparesReplies = routes.contains { $0.mirrors.contains(where: \.comparesReplies) }
     }
 
+    public static func == (left: KeyRoutes, right: KeyRoutes) -> Bool {
+        left.routes == right.routes && left.otherwise == right.otherwise && left.pools == right.pools
+    }
+
     /// Returns the route of `key`; nil if it has none.
-    func route(of key: Span<UInt8>) -> Route? {
-        guard key.count > 0 else { return otherwise }
+    func route(of key: Span<UInt8>) -> Route? { route(at: place(of: key)) }
+
+    /// Returns the pool of `key` without copying its route; nil if it has none.
+    func pool(of key: Span<UInt8>) -> Int? { pool(at: place(of: key)) }
+
+    func pool(at place: Int) -> Int? { place >= 0 ? routes[place].pool : otherwise?.pool }
+
+    var placeCount: Int { routes.count }
+
+    /// Returns whether the routes at two places treat their keys alike.
+    func areAlike(_ one: Int, _ other: Int) -> Bool { (one < 0 ? one : ways[one]) == (other < 0 ? other : ways[other]) }
+
+    private func index(of key: Span<UInt8>) -> Int? {
+        guard key.count > 0 else { return nil }
         let first = Int(key[0])
-        for index in Int(starts[first])..<Int(starts[first + 1]) where Self.begins(key, with: routes[index]) { return routes[index] }
-        return otherwise
+        let candidates = Int(starts[first])..<Int(starts[first + 1])
+        guard !candidates.isEmpty else { return nil }
+        let word = Self.firstWord(of: key)
+        for index in candidates where word & beginnings[index].mask == beginnings[index].word && Self.begins(key, with: routes[index]) {
+            return index
+        }
+        return nil
     }
 
     /// Returns the place of the route of `key`, for ``route(at:)``.
-    func place(of key: Span<UInt8>) -> Int {
-        guard let route = route(of: key), !route.prefix.isEmpty else { return -1 }
-        return routes.firstIndex(of: route) ?? -1
-    }
+    func place(of key: Span<UInt8>) -> Int { index(of: key) ?? -1 }
 
     func route(at place: Int) -> Route? { routes.indices.contains(place) ? routes[place] : otherwise }
+
+    /// Returns the first eight bytes in one word, in which the case of letters makes no difference.
+    private static func firstWord(of key: Span<UInt8>) -> UInt64 {
+        var word: UInt64 = 0
+        for index in 0..<min(8, key.count) { word |= UInt64(key[index] | 0x20) &<< UInt64(8 &* index) }
+        return word
+    }
 
     private static func begins(_ key: Span<UInt8>, with route: Route) -> Bool {
         let prefix = route.prefix

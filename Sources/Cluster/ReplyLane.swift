@@ -30,7 +30,7 @@ final class ReplyLane {
     var arrived = FirstInFirstOut<Awaited>()
     var held = ByteBuffer()
     /// Requests to be sent at the end of the call.
-    var outgoing: [UInt8] = []
+    var outgoing = ByteBuffer()
     var outgoingCount = 0
 
     /// Whether anything but reads is unanswered, and the last place of that.
@@ -63,33 +63,40 @@ final class ReplyLane {
 
     /// Adds a request to be sent.
     func append(_ request: Span<UInt8>, _ awaited: Awaited) {
-        outgoing.append(request)
+        request.withUnsafeBytes { outgoing.append($0) }
         expect(awaited)
     }
 
-    /// Adds one request for each of the `pieces` of `request` that are for the lane `index`. Each begins with `head`.
+    /// Adds one request for each of the `parts` of `request`.
     ///
-    /// - Parameter place: the place of the answer, whose parts the replies are.
-    func append(_ pieces: [KeyPiece], for index: Int, of request: Span<UInt8>, _ head: Span<UInt8>, place: Int, isRead: Bool) {
-        var byteCount = 0
-        for (part, piece) in pieces.enumerated() where piece.lane == index {
-            byteCount += head.count + piece.place.count
-            outgoingCount += 1
-            awaited.append(Awaited(place: place, part: Int32(part), slot: Int32(piece.slot), isRead: isRead))
-        }
-        guard byteCount > 0 else { return }
+    /// - Parameters:
+    ///   - name: where the command's name is, as a bulk string.
+    ///   - step: number of arguments that belong to each key, itself included.
+    ///   - place: the place of the answer, whose parts the replies are.
+    func append(
+        _ parts: KeyGroups.Positions, of groups: borrowing KeyGroups, in request: Span<UInt8>, name: Range<Int>, step: Int, place: Int, isRead: Bool
+    ) {
         if !isRead { noteWrite(place) }
-        outgoing.append(addingCapacity: byteCount) { output in
-            output.withUnsafeMutableBufferPointer { buffer, written in
-                guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
-                var writer = RawWriter(start + written)
-                for piece in pieces where piece.lane == index {
-                    writer.write(head)
-                    writer.write(request.extracting(piece.place))
-                }
-                written += byteCount
-            }
+        var bytesMax = 0
+        for index in parts {
+            let part = groups.part(index)
+            outgoingCount &+= 1
+            awaited.append(Awaited(place: place, part: Int32(index), slot: Int32(part.slot), isRead: isRead))
+            // The head of a part is no longer than that of the whole.
+            bytesMax += name.upperBound
+            for key in part.keys { bytesMax += groups.bytes(ofKey: key).count }
         }
+        let start = outgoing.place(for: bytesMax)
+        var writer = RawWriter(start)
+        for index in parts {
+            let keys = groups.part(index).keys
+            writer.write(UInt8(ascii: "*"))
+            writer.write(decimal: keys.reduce(1) { count, _ in count + step })
+            writer.writeLineEnd()
+            writer.write(request.extracting(name))
+            for key in keys { writer.write(request.extracting(groups.bytes(ofKey: key))) }
+        }
+        outgoing.noteWritten(writer.next - start)
     }
 
     private func expect(_ awaited: Awaited) {

@@ -19,10 +19,10 @@ public enum ReplyMerge: Sendable, Equatable {
     /// Pairs of a name and a number: the numbers are added.
     case pairs
     /// What a command about keys of several slots computes: see ``CrossSlotRead``.
-    case set(SetOperation)
-    case scores(ScoreCombination)
+    indirect case set(SetOperation)
+    indirect case scores(ScoreCombination)
     case streams, hyperLogLogs
-    case subsequence(LongestSubsequence)
+    indirect case subsequence(LongestSubsequence)
     /// The error, which is all that is wanted.
     case refusal
     case information, slowLog, slowLogLength, byTime, histograms
@@ -33,9 +33,9 @@ public enum ReplyMerge: Sendable, Equatable {
     /// The reply to EXEC, with such names for some of its elements.
     case transaction([Int: [[UInt8]: [UInt8]]])
     /// Keys of all pools, of one after another, or of any.
-    case keyList(KeyListing)
-    case keyPage(KeyListing, master: Int, of: Int)
-    case anyKey(KeyListing)
+    indirect case keyList(KeyListing)
+    indirect case keyPage(KeyListing, master: Int, of: Int)
+    indirect case anyKey(KeyListing)
 
     /// Returns the merged reply.
     ///

@@ -38,19 +38,24 @@ struct ReplyParts {
         places[part] = places[part].lowerBound..<bytes.count
     }
 
-    /// Notes that `range` of the bytes that ``append(run:partCount:)`` gets next is the whole reply of `part`. Returns false, and notes nothing, if
-    /// a piece of it is here already.
-    mutating func expect(_ part: Int, at range: Range<Int>) -> Bool {
-        guard places.indices.contains(part), places[part].isEmpty, interrupted.isEmpty else { return false }
-        places[part] = (bytes.count + range.lowerBound)..<(bytes.count + range.upperBound)
-        return true
-    }
-
-    mutating func append(run: UnsafeRawBufferPointer, partCount: Int) {
+    /// Adds whole replies as long as they are for the answer at `place`, and no piece of them is here already. Returns their number.
+    mutating func append(run: UnsafeRawBufferPointer, from start: Int, ends: Span<Int>, _ awaited: Span<ReplyLane.Awaited>, place: Int) -> Int {
+        guard interrupted.isEmpty else { return 0 }
+        var (added, end) = (0, start)
+        let (shift, partCount) = (bytes.count - start, count)
+        var places = self.places.mutableSpan
+        while added < min(ends.count, awaited.count), awaited[added].place == place {
+            let part = max(0, Int(awaited[added].part))
+            guard part < partCount, places[part].isEmpty else { break }
+            places[part] = (end + shift)..<(ends[added] + shift)
+            end = ends[added]
+            added += 1
+        }
         // The replies to one request are usually of about one size.
-        if bytes.isEmpty { bytes.reserveCapacity(run.count + min(Self.spareBytesMax, run.count / max(1, partCount) * (count - partCount))) }
-        bytes.append(contentsOf: run)
-        byteCount += run.count
+        if bytes.isEmpty { bytes.reserveCapacity(end - start + min(Self.spareBytesMax, (end - start) / max(1, added) * (partCount - added))) }
+        bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: run[start..<end]))
+        byteCount += end - start
+        return added
     }
 
     mutating func remove(_ part: Int) {
@@ -67,35 +72,31 @@ struct ReplyParts {
     /// Copies of all parts.
     var all: [[UInt8]] { places.indices.map { Array(self[$0]) } }
 
-    /// Returns one array of all replies, each of which must be an array with one element. The first error counts for all. Returns nil if
-    /// there is any other reply.
-    var elementsInOrder: [UInt8]? {
-        guard interrupted.isEmpty else { return nil }
-        var head: [UInt8] = []
-        CommandWriter.appendHead(argumentCount: count, to: &head)
-        var isValid = true
-        let output = bytes.withUnsafeBytes { all in
-            [UInt8](unsafeUninitializedCapacity: head.count + bytes.count) { buffer, written in
-                guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else {
-                    isValid = false
-                    return
-                }
+    /// Passes on one array of all replies, in pieces. Returns false, and passes on nothing, unless each reply is an array with one element.
+    func passElementsInOrder(to pass: (UnsafeRawBufferPointer) -> Void) -> Bool {
+        // `*1` and its line end.
+        let head = UInt32(0x0A0D_312A).littleEndian
+        return bytes.withUnsafeBytes { all in
+            guard interrupted.isEmpty,
+                places.allSatisfy({ $0.count > 4 && all.loadUnaligned(fromByteOffset: $0.lowerBound, as: UInt32.self) == head })
+            else { return false }
+            return withUnsafeTemporaryAllocation(byteCount: 1024, alignment: 8) { piece in
+                guard let start = piece.baseAddress else { return false }
                 var writer = RawWriter(start)
-                head.withUnsafeBytes { writer.write($0) }
+                writer.write(UInt8(ascii: "*"))
+                writer.write(decimal: count)
+                writer.writeLineEnd()
                 for place in places {
-                    // `*1`, its line end, and the element.
-                    guard place.count > 4, all[place.lowerBound] == UInt8(ascii: "*"), all[place.lowerBound + 1] == UInt8(ascii: "1"),
-                        all[place.lowerBound + 2] == ASCII.carriageReturn
-                    else {
-                        isValid = false
-                        return
+                    let element = UnsafeRawBufferPointer(rebasing: all[(place.lowerBound + 4)..<place.upperBound])
+                    if writer.next - start + element.count > piece.count {
+                        pass(UnsafeRawBufferPointer(start: start, count: writer.next - start))
+                        writer = RawWriter(start)
                     }
-                    writer.write(UnsafeRawBufferPointer(rebasing: all[(place.lowerBound + 4)..<place.upperBound]))
+                    if element.count > piece.count { pass(element) } else { writer.write(element) }
                 }
-                written = writer.next - start
+                pass(UnsafeRawBufferPointer(start: start, count: writer.next - start))
+                return true
             }
         }
-        if isValid { return output }
-        return places.indices.lazy.map { self[$0] }.first { $0.first == UInt8(ascii: "-") }.map(Array.init)
     }
 }

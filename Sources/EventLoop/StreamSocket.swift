@@ -285,7 +285,7 @@ public final class StreamSocket: SocketEventHandler {
                 return nil
             }
         }
-        let count = recv(fd, buffer.baseAddress, buffer.count, 0)
+        let count = mg_receive(fd, buffer.baseAddress, buffer.count)
         if count >= 0 { return count }
         if errno != EAGAIN, errno != EINTR { fail(.failed(IOError("recv", errno))) }
         return nil

@@ -208,7 +208,7 @@ private struct LostLink {
             let end = sent[index...].firstIndex { $0.entry.kind == .exec || $0.entry.kind == .discard }
             let last = end ?? sent.count - 1
             if let end, sent[end].entry.kind == .exec, sent[end].wasHandedOver {
-                returned += [.reply(LocalReply.ok)] + Array(repeating: .reply(LostTransaction.queued), count: end - index - 1) + [.unknown]
+                returned += ReturnedRequest.transaction(commandCount: end - index + 1, endingIn: .unknown)
                 lostTransaction = .none
             } else {
                 // None of it can have run, so all of it runs again, or nothing does.

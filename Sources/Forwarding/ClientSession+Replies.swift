@@ -34,6 +34,7 @@ extension ClientSession {
         guard let box = pinBox else { return .none }
         if largeCountdown > 0 { largeCountdown -= 1 }
         if marker == UInt8(ascii: "-") { rules.tally.countError(box.sent.firstKind ?? .unknown) }
+        if marker == UInt8(ascii: "*"), box.sent.firstKind == .exec { rules.transactions.transactionRan(as: state.identity) }
         if box.session.plainReplyArrived(marker: marker) {
             if rules.keepsClients { box.firstAnswered() }
             return .none

@@ -7,6 +7,9 @@ extension ClientSession {
         case skip(end: Int)
         /// Send `count` whole requests up to `end` over the shared link, then call ``shared(_:)``. `reads` of them only read.
         case share(end: Int, count: Int, reads: Int)
+        /// Send the transaction up to `end`, from MULTI to EXEC, over the shared link in one piece, then call ``shared(_:)`` for one request.
+        /// It has `count` commands, and as many replies.
+        case shareTransaction(end: Int, count: Int, reads: Int)
         /// Send one request in this form over the shared link, then call ``shared(_:)``.
         case shareRewritten([UInt8], end: Int, reads: Int)
         /// Send the request up to `end` over a link for itself and translate its reply, then call ``shared(_:)``. If the request

@@ -33,6 +33,8 @@ public struct ClientSession: ~Copyable {
     public var isRerunning = false
     /// Whether CLIENT PAUSE blocks writes, so that none may hold up others on a shared link.
     public var serverIsPaused = false
+    /// Whether the client's requests are refused, because they have waited too long. Those of a transaction are then answered one by one.
+    public var isOverdue = false
     /// Whether the client knows its own link's id (CLIENT ID), so that it must keep that link.
     public private(set) var keepsLink = false
     /// The kind of the command that caused the last ``Step/needLink(end:afterWrites:)``.
@@ -212,6 +214,9 @@ public struct ClientSession: ~Copyable {
                 if kind == .read { reads &+= 1 }
             }
             if count > 0 { return .share(end: end, count: count, reads: reads) }
+            if let unshareable, unshareable.kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: allowed) {
+                return transaction
+            }
         }
         if let unshareable, let translation = unshareable.kind.translation(of: bytes.extracting(end..<(end &+ unshareable.frame.byteCount))) {
             return inFlight == 0 ? .translate(translation, nil, end: end &+ unshareable.frame.byteCount) : .wait

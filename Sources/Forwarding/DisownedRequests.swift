@@ -22,11 +22,12 @@ public struct DisownedRequests {
     /// Adds a part of a reply that is still incomplete.
     public mutating func append(_ part: Span<UInt8>) { partial.append(part) }
 
+    /// Adds a transaction that did not run.
+    mutating func refused(_ owner: RequestLedger.Owner, transaction: [UInt8]) { add(owner, .resend(transaction)) }
+
     /// Adds the reply to `request`. `rest` is the part that was not passed to ``append(_:)``.
     public mutating func answered(_ owner: RequestLedger.Owner, _ request: [UInt8], _ rest: Span<UInt8>, kinds: CommandKinds) {
-        var reply = partial
-        reply.append(rest)
-        partial = []
+        let reply = takeReply(rest)
         let isServersWord = KeptRequest.kind(of: request.span, kinds).isAnsweredByServer
         let ranNot =
             isServersWord
@@ -38,11 +39,29 @@ public struct DisownedRequests {
         add(owner, .reply(reply))
     }
 
+    /// Adds all replies to a transaction, in the same way. Returns false if the server has not ended it.
+    mutating func answered(_ owner: RequestLedger.Owner, transaction: [UInt8], _ rest: Span<UInt8>, replyCount: Int, kinds: CommandKinds) -> Bool {
+        let replies = takeReply(rest)
+        let outcome = TransactionOutcome(replies.span, count: replyCount)
+        if outcome.refusal != nil || WholeTransaction(transaction.span, kinds)?.onlyReads == true {
+            add(owner, .resend(transaction))
+        } else {
+            giveUpEarlier(of: owner)
+            add(owner, .reply(replies))
+        }
+        return outcome.isOver
+    }
+
+    private mutating func takeReply(_ rest: Span<UInt8>) -> [UInt8] {
+        var reply = partial
+        reply.append(rest)
+        partial = []
+        return reply
+    }
+
     private mutating func giveUpEarlier(of owner: RequestLedger.Owner) {
         guard let place = places[owner] else { return }
-        for index in requests[place].requests.indices {
-            if case .resend = requests[place].requests[index] { requests[place].requests[index] = .notExecuted }
-        }
+        requests[place].requests = requests[place].requests.flatMap(\.afterGivingUp)
     }
 
     private mutating func add(_ owner: RequestLedger.Owner, _ request: ReturnedRequest) {

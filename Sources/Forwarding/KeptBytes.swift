@@ -40,9 +40,10 @@ struct KeptBytes: ~Copyable {
         if adoptedStart >= adopted.count { (adopted, adoptedStart) = ([], 0) }
     }
 
-    /// Removes and returns the first request.
-    mutating func takeFirst(available: Int) -> [UInt8] {
-        let length = withSpan { KeptRequest.firstLength(in: $0.extracting(0..<min(available, $0.count))) }
+    /// Removes and returns the first request of the next `available` bytes, or all of these.
+    mutating func takeFirst(available: Int, isAll: Bool = false) -> [UInt8] {
+        let available = min(available, count)
+        let length = isAll ? available : withSpan { KeptRequest.firstLength(in: $0.extracting(0..<available)) }
         if adoptedStart == 0, length > 0, length == adopted.count {
             defer { adopted = [] }
             return adopted

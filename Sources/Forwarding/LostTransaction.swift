@@ -59,7 +59,7 @@ enum LostTransaction: Equatable {
     }
 
     static let queued = Array("+QUEUED\r\n".utf8)
-    private static let aborted = Array("-EXECABORT the master was lost before EXEC; nothing of the transaction was executed\r\n".utf8)
+    static let aborted = Array("-EXECABORT the master was lost before EXEC; nothing of the transaction was executed\r\n".utf8)
     private static let refused = Array("-EXECABORT the transaction was refused at its MULTI; nothing of it was executed\r\n".utf8)
     private static func nullArray(_ protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "*-1\r\n").utf8) }
 }

@@ -13,8 +13,8 @@ public struct ReplyBeginning {
     public var isEmpty: Bool { held.isEmpty }
 
     /// Holds `bytes` back if they are few enough. Returns whether it did.
-    mutating func hold(_ bytes: Span<UInt8>) -> Bool {
-        guard bytes.count <= Self.bytesMax else { return false }
+    mutating func hold(_ bytes: Span<UInt8>, bytesMax: Int = bytesMax) -> Bool {
+        guard bytes.count <= bytesMax else { return false }
         held.append(bytes)
         return true
     }

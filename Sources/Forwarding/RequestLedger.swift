@@ -36,6 +36,10 @@ public struct RequestLedger: ~Copyable {
         var byteCount: UInt32
         /// When the first of them was sent: the low 32 bits of the clock's milliseconds.
         var sentAt: UInt32
+        /// Number of replies if the entry is a transaction, which counts as one request; otherwise 0.
+        var transactionReplies: UInt16 = 0
+        /// Whether all of these have arrived but the last.
+        var awaitsResult = false
     }
 
     /// Size from which on the owner's next request gets a new entry, so that answered requests can be freed; in bytes.
@@ -85,14 +89,20 @@ public struct RequestLedger: ~Copyable {
         note(owner, byteCount: keepsRequests ? bytes.count : 0, added, now)
     }
 
+    /// Adds a transaction of `owner` that was sent whole, from MULTI to EXEC. It counts as one request, with `replyCount` replies.
+    public mutating func append(_ owner: Owner, transaction: UnsafeRawBufferPointer, replyCount: Int, at now: Int = 0) {
+        if keepsRequests { requests.append(transaction) }
+        note(owner, byteCount: keepsRequests ? transaction.count : 0, 1, now, transactionReplies: UInt16(clamping: replyCount))
+    }
+
     @inline(__always)
-    private mutating func note(_ owner: Owner, byteCount: Int, _ added: Int, _ now: Int) {
+    private mutating func note(_ owner: Owner, byteCount: Int, _ added: Int, _ now: Int, transactionReplies: UInt16 = 0) {
         precondition(added > 0 && added <= Int(UInt32.max) / 2, "Cannot note \(added) requests")
         count &+= added
         let byteCount = UInt32(clamping: byteCount)
-        if used > 0 {
+        if used > 0, transactionReplies == 0 {
             let tail = (head &+ used &- 1) & mask
-            if ring[tail].owner == owner, ring[tail].left < .max / 2, ring[tail].byteCount < Self.entryBytesMax {
+            if ring[tail].owner == owner, ring[tail].transactionReplies == 0, ring[tail].left < .max / 2, ring[tail].byteCount < Self.entryBytesMax {
                 ring[tail].left &+= UInt32(truncatingIfNeeded: added)
                 ring[tail].byteCount &+= byteCount
                 return
@@ -101,12 +111,19 @@ public struct RequestLedger: ~Copyable {
         if used > mask { grow() }
         (ring + ((head &+ used) & mask)).initialize(
             to: Entry(
-                owner: owner, left: UInt32(truncatingIfNeeded: added), answered: 0, byteCount: byteCount, sentAt: UInt32(truncatingIfNeeded: now)))
+                owner: owner, left: UInt32(truncatingIfNeeded: added), answered: 0, byteCount: byteCount, sentAt: UInt32(truncatingIfNeeded: now),
+                transactionReplies: transactionReplies))
         used &+= 1
     }
 
     /// The key of the next reply's owner, 0 if none is awaited: cheap to compare for every reply.
     public var nextKey: UInt64 { used > 0 ? ring[head].owner.key : 0 }
+
+    /// Number of replies to the next request if it is a transaction of which none was passed on; otherwise 0.
+    var nextTransactionReplies: Int { used > 0 && !ring[head].awaitsResult ? Int(ring[head].transactionReplies) : 0 }
+
+    /// Notes that all replies to the next request have arrived but the last, which is read like any other.
+    mutating func transactionHasRun() { if used > 0 { ring[head].awaitsResult = true } }
 
     /// Notes that the next reply is complete. Returns false if none was awaited.
     public mutating func completeFirst() -> Bool {
@@ -247,7 +264,8 @@ public struct RequestLedger: ~Copyable {
         guard used > 0 else { return false }
         dropAnswered()
         let available = min(Int(ring[head].byteCount), requests.count)
-        let length = requests.withSpan { KeptRequest.firstLength(in: $0.extracting(0..<available)) }
+        let isTransaction = ring[head].transactionReplies > 0
+        let length = isTransaction ? available : requests.withSpan { KeptRequest.firstLength(in: $0.extracting(0..<available)) }
         return requests.count - unsentBytes >= length
     }
 
@@ -260,7 +278,7 @@ public struct RequestLedger: ~Copyable {
 
     /// Removes and returns the first kept request of the first entry.
     private mutating func takeRequest() -> [UInt8] {
-        let request = requests.takeFirst(available: Int(ring[head].byteCount))
+        let request = requests.takeFirst(available: Int(ring[head].byteCount), isAll: ring[head].transactionReplies > 0)
         ring[head].byteCount &-= UInt32(truncatingIfNeeded: request.count)
         return request
     }
@@ -281,14 +299,19 @@ public struct RequestLedger: ~Copyable {
         while used > 0 {
             let before = requests.count
             let age = Int(UInt32(truncatingIfNeeded: now) &- ring[head].sentAt)
+            let replyCount = Int(ring[head].transactionReplies)
             guard let (owner, request) = takeFirst() else { break }
             handedOver -= before - requests.count
-            let returned = ReturnedRequest(request, wasHandedOver: handedOver >= 0, kinds: kinds, age: age, ageMax: ageMax)
+            let wasHandedOver = handedOver >= 0
+            let returned =
+                replyCount > 0 && wasHandedOver
+                ? ReturnedRequest.transaction(commandCount: replyCount, endingIn: .unknown)
+                : [ReturnedRequest(request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)]
             if let place = places[owner] {
-                all[place].requests.append(returned)
+                all[place].requests += returned
             } else {
                 places[owner] = all.count
-                all.append((owner, [returned]))
+                all.append((owner, returned))
             }
         }
         requests.removeAll()

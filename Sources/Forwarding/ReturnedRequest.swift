@@ -43,6 +43,18 @@ public enum ReturnedRequest: Sendable, Equatable {
         }
     }
 
+    /// The verdict if it must not be sent again after all. A transaction has one for each command.
+    var afterGivingUp: [ReturnedRequest] {
+        guard case .resend(let request) = self else { return [self] }
+        let count = KeptRequest.all(in: request.span).count
+        return count > 1 ? Self.transaction(commandCount: count, endingIn: .reply(LostTransaction.aborted)) : [.notExecuted]
+    }
+
+    /// The verdicts on the commands of a transaction, from MULTI to EXEC.
+    static func transaction(commandCount: Int, endingIn last: ReturnedRequest) -> [ReturnedRequest] {
+        [.reply(LocalReply.ok)] + Array(repeating: .reply(LostTransaction.queued), count: max(0, commandCount - 2)) + [last]
+    }
+
     /// Whether it is sent again.
     public var isToRun: Bool {
         switch self {

@@ -17,6 +17,7 @@ public final class SessionRules {
     let rerunAgeMax: Int
     let boxReserve = PinnedBoxReserve()
     let libraries = ClientLibraries()
+    let transactions: TransactionTrust
     /// The link ids that clients know.
     let knownLinkIDs: KnownLinkIDs
     let newcomers: NewcomerWindow
@@ -27,7 +28,8 @@ public final class SessionRules {
     public init(
         kinds: CommandKinds = .standard, tally: CommandTally = CommandTally(), knownLinkIDs: KnownLinkIDs = KnownLinkIDs(),
         newcomers: NewcomerWindow = NewcomerWindow(), limits: RESPLimits, authentication: ClientAuthentication?, inFlightMax: Int = 1024,
-        keepsClients: Bool = true, clientMemoryBytes: Int = 1 << 20, rerunAgeMax: Int = .max
+        keepsClients: Bool = true, clientMemoryBytes: Int = 1 << 20, rerunAgeMax: Int = .max,
+        transactions: TransactionTrust = TransactionTrust(isPossible: false)
     ) {
         self.kinds = kinds
         self.tally = tally
@@ -39,5 +41,6 @@ public final class SessionRules {
         self.keepsClients = keepsClients
         self.clientMemoryBytes = clientMemoryBytes
         self.rerunAgeMax = rerunAgeMax
+        self.transactions = transactions
     }
 }

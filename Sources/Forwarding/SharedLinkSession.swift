@@ -39,8 +39,14 @@ public struct SharedLinkSession: ~Copyable {
         public var endsWaits: Bool
         /// Whether the server is a node of a cluster: then each request that it refuses goes to another node on its own.
         public var isClusterNode: Bool
+        /// Counts the errors that are passed on as well, if the client belongs to another pool.
+        let clientTally: CommandTally?
 
-        public init(believesDenials: Bool, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false) {
+        public init(
+            believesDenials: Bool, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false,
+            clientTally: CommandTally? = nil
+        ) {
+            self.clientTally = clientTally
             self.isClusterNode = isClusterNode
             self.believesDenials = believesDenials
             self.awaitsReplicas = awaitsReplicas
@@ -68,6 +74,8 @@ public struct SharedLinkSession: ~Copyable {
     /// Whether everything was answered although more bytes had arrived: they answer nothing that was sent since.
     private var hasSurplus = false
     private var disowned: DisownedRequests?
+    /// How many replies to the next request have arrived, if it is a transaction and the server is disowned.
+    private var transactionReplies = 0
     private let kinds: CommandKinds
     private let tally: CommandTally
     private let nestingDepthMax: Int
@@ -89,6 +97,9 @@ public struct SharedLinkSession: ~Copyable {
     public var isBetweenReplies: Bool { ledger.isEmpty && framer.isBetweenReplies && beginning.isEmpty }
     /// The kind of the command whose reply comes next.
     public var nextKind: CommandKind { ledger.nextKind(kinds) }
+
+    /// Whether the next reply may be long in coming.
+    public var mayBeBlocked: Bool { [.blocking, .blocksWhenTold, .readBlocksWhenTold, .waitsForReplicas].contains(nextKind) }
 
     /// Whether nothing is in flight but one blocking command.
     public var awaitsOnlyBlockingCommand: Bool {
@@ -120,6 +131,7 @@ public struct SharedLinkSession: ~Copyable {
         if offset == 0 { hasSurplus = false }
         let owner = ledger.nextKey
         if partialBytes == 0, owner == 0 || hasSurplus, bytes[offset] != UInt8(ascii: ">") { return .failed("a reply that nobody asked for") }
+        if ledger.nextTransactionReplies > 0, !isPush, bytes[offset] != UInt8(ascii: ">") { return readTransaction(bytes, from: offset, trust) }
         var start = offset
         var count = 0
         while true {
@@ -138,7 +150,11 @@ public struct SharedLinkSession: ~Copyable {
                             ? .replies(count: count, end: start, next: start) : refused(bytes.extracting(start..<end), verdict, trust, next: end)
                     }
                 }
-                if marker == UInt8(ascii: "-") { tally.countError(nextKind) }
+                if marker == UInt8(ascii: "-") {
+                    let kind = nextKind
+                    tally.countError(kind)
+                    trust().clientTally?.countError(kind)
+                }
                 if marker == UInt8(ascii: ">"), reportsPushes, partialBytes == 0 {
                     return count > 0 ? .replies(count: count, end: start, next: start) : .push(start..<end)
                 }
@@ -150,7 +166,7 @@ public struct SharedLinkSession: ~Copyable {
                 start = end
                 if ends != nil { offsets.append(end &- offset) }
                 let next = ledger.nextKey
-                guard next == owner, !singly, start < bytes.count else {
+                guard next == owner, !singly, start < bytes.count, ledger.nextTransactionReplies == 0 else {
                     hasSurplus = next == 0
                     return .replies(count: count, end: start, next: start)
                 }
@@ -171,6 +187,64 @@ public struct SharedLinkSession: ~Copyable {
         }
         partialBytes &+= rest.count
         return .replies(count: count, end: isPush ? start : bytes.count, next: bytes.count)
+    }
+
+    /// The most of a transaction's replies that is held back until all have arrived, in bytes: enough for a long error to each command.
+    private static let transactionBytesMax = WholeTransaction.commandsMax << 10
+    /// A result of this size is passed on as it comes.
+    private static let largeResultBytes = 16 << 10
+
+    /// Reads the replies to a transaction. Its owner gets them together, so that what a server refuses can run elsewhere.
+    private mutating func readTransaction(_ bytes: Span<UInt8>, from offset: Int, _ trust: () -> Trust) -> Event {
+        let replyCount = ledger.nextTransactionReplies
+        var outcome = TransactionOutcome()
+        var start = offset
+        for number in 1...replyCount {
+            switch framer.advance(bytes, from: start) {
+            case .malformed(let error): return .failed("unreadable reply: \(error.kind)")
+            case .incomplete: return unfinishedTransaction(bytes, from: offset, result: number == replyCount ? start : nil)
+            case .reply(let marker, let end):
+                if marker == UInt8(ascii: ">") { return .failed("a message within a transaction") }
+                if marker == UInt8(ascii: "-") { tally.countError(.multi) }
+                outcome.add(bytes.extracting(start..<end))
+                start = end
+            }
+        }
+        // Everything that other clients have sent since would belong to it.
+        guard outcome.isOver else { return .failed("a transaction that EXEC did not end") }
+        switch outcome.refusal {
+        case .denied(let isReadOnly) where trust().believesDenials:
+            guard let (owner, request) = ledger.takeFirst() else { break }
+            var disowned = DisownedRequests(endsWaits: trust().endsWaits)
+            disowned.refused(owner, transaction: request)
+            self.disowned = disowned
+            return .denied(isReadOnly: isReadOnly, next: start)
+        case .lacksReplicas where trust().awaitsReplicas && ledger.isNextAlone:
+            guard let (owner, request) = ledger.takeFirst() else { break }
+            hasSurplus = ledger.isEmpty
+            return .lacksReplicas(owner, request: request, next: start)
+        case .denied, .lacksReplicas, nil: break
+        }
+        _ = ledger.completeFirst()
+        hasSurplus = ledger.isEmpty
+        return .replies(count: 1, end: start, next: start)
+    }
+
+    /// Holds the replies to a transaction back, or passes them on if the result is large: then it has run.
+    ///
+    /// - Parameter result: where the reply to EXEC begins, if all others are complete.
+    private mutating func unfinishedTransaction(_ bytes: Span<UInt8>, from offset: Int, result: Int?) -> Event {
+        if let result, bytes.count - result > Self.largeResultBytes {
+            ledger.transactionHasRun()
+            partialBytes = bytes.count - result
+            isPush = false
+            return .replies(count: 0, end: bytes.count, next: bytes.count)
+        }
+        framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
+        guard beginning.hold(bytes.extracting(offset..<bytes.count), bytesMax: Self.transactionBytesMax) else {
+            return .failed("too many errors in a transaction")
+        }
+        return .replies(count: 0, end: offset, next: bytes.count)
     }
 
     /// Notes `count` whole replies, none of them an error or a push, without reading them. Returns false if they must be read after all.
@@ -224,14 +298,31 @@ public struct SharedLinkSession: ~Copyable {
                 if disowned?.partialBytes ?? 0 > discardedBytesMax { return .failed("a large reply of a server that is no master") }
                 return .disownedRead
             case .reply(let marker, let end):
-                if marker != UInt8(ascii: ">") {
-                    guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
-                    disowned?.answered(owner, request, bytes.extracting(start..<end), kinds: kinds)
+                defer { start = end }
+                if marker == UInt8(ascii: ">") { continue }
+                let reply = bytes.extracting(start..<end)
+                if ledger.nextTransactionReplies > 0 {
+                    guard readDisownedTransaction(reply) else { return .failed("a transaction that EXEC did not end") }
+                    continue
                 }
-                start = end
+                guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
+                disowned?.answered(owner, request, reply, kinds: kinds)
             }
         }
         return .disownedRead
+    }
+
+    /// Adds a reply to a transaction. `rest` is the part that was not added yet. Returns false if it was the last one, and the transaction
+    /// is still open.
+    private mutating func readDisownedTransaction(_ rest: Span<UInt8>) -> Bool {
+        transactionReplies += 1
+        let replyCount = ledger.nextTransactionReplies
+        guard transactionReplies >= replyCount, let (owner, request) = ledger.takeFirst() else {
+            disowned?.append(rest)
+            return true
+        }
+        transactionReplies = 0
+        return disowned?.answered(owner, transaction: request, rest, replyCount: replyCount, kinds: kinds) ?? false
     }
 
     // MARK: The end
@@ -262,6 +353,7 @@ public struct SharedLinkSession: ~Copyable {
             }
         }
         disowned = nil
+        transactionReplies = 0
         beginning = ReplyBeginning()
         framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
         partialBytes = 0

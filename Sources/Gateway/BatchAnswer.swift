@@ -60,8 +60,20 @@ public final class BatchAnswer: Equatable {
 
     private var isFull: Bool { !isTransaction && sentBytes + body.count > bytesMax }
 
-    /// Adds the next reply. Returns true if it was the last one.
-    public func add(_ reply: Span<UInt8>) -> Bool {
+    /// Whether it answers a transaction that the server has run.
+    public var hasRunTransaction: Bool { isTransaction && remaining == 0 && status == 200 }
+
+    /// Adds the next reply; of a transaction, one or more. Returns true if that was the last one.
+    public func add(_ replies: Span<UInt8>) -> Bool {
+        var (framer, start) = (ReplyFramer(), 0)
+        while isTransaction, remaining > 1, case .reply(_, let end) = framer.advance(replies, from: start), end < replies.count {
+            _ = addOne(replies.extracting(start..<end))
+            start = end
+        }
+        return addOne(replies.extracting(start..<replies.count))
+    }
+
+    private func addOne(_ reply: Span<UInt8>) -> Bool {
         remaining -= 1
         window = reply.count >= Self.largeReplyBytes ? Self.windowLarge : min(Self.windowUsual, window + 1)
         guard isTransaction else {

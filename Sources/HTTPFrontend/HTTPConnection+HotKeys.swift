@@ -19,7 +19,7 @@ extension HTTPConnection {
             waitForMaster()
             return false
         case .reply(let reply, let age):
-            context.counters.commands += 1
+            context.counters.countHTTPCommands(1)
             pool.tally.sentRun(1, reads: 1)
             inFlight.append(command.presentation.reading(true).fromMemory(age: age), &http.presentationReserve)
             reply.withUnsafeBytes { received($0, completing: 1, from: link) }

@@ -110,7 +110,7 @@ extension HTTPConnection {
         let awaited = inFlight.takeAll()
         let answeredCount = min(answeredInFlight, awaited.count)
         for shown in awaited.prefix(answeredCount) { inFlight.append(shown) }
-        for (shown, returned) in zip(awaited.dropFirst(answeredCount), requests) {
+        for (shown, returned) in zip(awaited.dropFirst(answeredCount), awaitsSharedTransaction ? requests.suffix(1) : requests[...]) {
             if let batch = shown.batch, batch.isTransaction {
                 // Either all of it has run or nothing. The verdict on EXEC, its last command, decides.
                 let mayHaveRun =
@@ -201,6 +201,7 @@ extension HTTPConnection {
     }
 
     private func respond(_ batch: BatchAnswer) {
+        if batch.hasRunTransaction, let link, !link.isSpent { pool.transactions.transactionRan(as: link.state.identity) }
         http.scratch.removeAll(keepingCapacity: true)
         let status = batch.append(rules, to: &http.scratch)
         if batch.hasBegun { return endParts(of: batch) }

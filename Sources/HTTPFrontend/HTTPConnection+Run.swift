@@ -59,7 +59,7 @@ extension HTTPConnection {
             {
                 return isAnswered
             }
-            context.counters.commands += 1
+            context.counters.countHTTPCommands(1)
             heedSyncToken(command.presentation)
             pool.tally.count(kind)
             inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
@@ -108,18 +108,28 @@ extension HTTPConnection {
         return true
     }
 
-    /// Sends a transaction on a link of its own. Returns false if it must wait.
+    /// Sends a transaction, with nothing else of the client in flight. Returns false if it must wait.
     func run(_ batch: GatewayBatch) -> Bool {
-        switch takeLink(rules.database, isExclusive: true, mayBlock: true, for: batch.answer.presentation) {
+        guard inFlight.isEmpty else { return false }
+        let (requests, count) = batch.transaction
+        let isShared =
+            !pool.serverIsPaused && identity(of: batch.answer.presentation).map(pool.transactions.includes) == true
+            && WholeTransaction(requests.span, context.kinds, countMax: pipelineMax)?.commandCount == count
+        switch takeLink(rules.database, isExclusive: !isShared, mayBlock: !isShared, for: batch.answer.presentation) {
         case .waits: return false
         case .done: return true
         case .ready(let link):
-            if !leavesLinkClean(batch) { link.spend() }
             heedSyncToken(batch.answer.presentation)
-            let (requests, count) = batch.transaction
-            context.counters.commands += count
+            context.counters.countHTTPCommands(count)
             var shown = batch.answer.presentation
             shown.belong(to: batch.answer)
+            if isShared {
+                awaitsSharedTransaction = true
+                inFlight.append(shown)
+                requests.withUnsafeBytes { link.submit($0, count: count, isTransaction: true, for: owner) }
+                return true
+            }
+            if !leavesLinkClean(batch) { link.spend() }
             for _ in 0..<count { inFlight.append(shown) }
             begunWork.sentAt = context.loop.nowMilliseconds
             submit(requests, count: count, link)
@@ -147,7 +157,8 @@ extension HTTPConnection {
             link != nil && database == linkDatabase && isLinkExclusive == isExclusive && link?.state.identity == identity
             && link?.isForRerun == isRerun && link?.translation == translation
         // If the link is lost, the commands in flight are answered first.
-        if !inFlight.isEmpty, !fits || isLinkExclusive || link?.isGone == true { return .waits }
+        if !inFlight.isEmpty, !fits || isLinkExclusive || awaitsSharedTransaction || link?.isGone == true { return .waits }
+        awaitsSharedTransaction = false
         // Nothing should block for a client that has left.
         if hasEnded, isExclusive, mayBlock || isRerun {
             leave()

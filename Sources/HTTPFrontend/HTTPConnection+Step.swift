@@ -26,4 +26,24 @@ extension HTTPConnection {
         /// WebSocket: answer the client's close frame with the same payload, once all commands before it are answered.
         case endWebSocket([UInt8])
     }
+
+    /// Starts `step`. Returns false if it must wait.
+    func begin(_ step: Step) -> Bool {
+        if case .run(let command) = step { return run(command) }
+        if case .transaction(let batch) = step { return run(batch) }
+        if case .batch(let batch) = step { return runParts(of: batch) }
+        if case .endWebSocket(let payload) = step { return endWebSocket(payload) }
+        guard inFlight.isEmpty else { return false }
+        if case .subscription(let subscription, let command) = step, let webSocket { return change(subscription, command, webSocket) }
+        switch step {
+        case .respond(let answer, let framing): respond(answer, framing)
+        case .proceed: socket?.send(Array(ResponseHead.continuing.description.utf8))
+        case .reply(let shown, let reply): respond(shown, reply: reply)
+        case .upgrade(let start): upgrade(start)
+        case .refuseAfterSubscription: sendFrame { WebSocketAnswer.append(text: "Command not allowed after subscribe", to: &$0) }
+        case .refusedPart(let answer, let shown): respond(answer, shown)
+        case .run, .batch, .transaction, .subscription, .endWebSocket: break
+        }
+        return true
+    }
 }

@@ -9,7 +9,7 @@ import Upstream
 extension HTTPConnection: ChannelListener {
     /// Begins the continuing response to `command`, as the Redis user `identity`.
     func begin(_ command: borrowing GatewayCommand, _ identity: Int) {
-        context.counters.commands += 1
+        context.counters.countHTTPCommands(1)
         let events = EventStream(command.presentation, isServerSent: command.acceptsEvents)
         switch command.kind {
         case .single: preconditionFailure("Cannot stream the answer to a command with one reply")

@@ -102,7 +102,7 @@ extension HTTPConnection {
         }
         let names = RequestArguments.all(of: command.arguments.span).dropFirst()
         let named = names.map { ChannelTopic(isPattern: subscription.isPattern, name: $0) }
-        context.counters.commands += 1
+        context.counters.countHTTPCommands(1)
         if subscription.isSubscribe {
             session.pending = .init(isSubscribe: true, shown: command.presentation, topics: named, missing: Set(named))
             session.hub?.add(self, named)

@@ -29,6 +29,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     /// How requests arrive.
     var wire: Wire
     var isLinkExclusive = false
+    /// Whether what is in flight, if anything, is a transaction on a shared link. Its replies arrive as one.
+    var awaitsSharedTransaction = false
     /// Whether Redis is known to serve this client without a password. Matters if the proxy has none of its own.
     var isServedWithoutPassword = false
     /// Whether the command in flight on the exclusive link may block.
@@ -322,26 +324,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         let result = session.frames.next(bytes.bindMemory(to: UInt8.self).span)
         arriving = UnsafeRawBufferPointer(rebasing: bytes[result.used...])
         return result.event
-    }
-
-    /// Starts `step`. Returns false if it must wait.
-    private func begin(_ step: Step) -> Bool {
-        if case .run(let command) = step { return run(command) }
-        if case .transaction(let batch) = step { return run(batch) }
-        if case .batch(let batch) = step { return runParts(of: batch) }
-        if case .endWebSocket(let payload) = step { return endWebSocket(payload) }
-        guard inFlight.isEmpty else { return false }
-        if case .subscription(let subscription, let command) = step, let webSocket { return change(subscription, command, webSocket) }
-        switch step {
-        case .respond(let answer, let framing): respond(answer, framing)
-        case .proceed: socket?.send(Array(ResponseHead.continuing.description.utf8))
-        case .reply(let shown, let reply): respond(shown, reply: reply)
-        case .upgrade(let start): upgrade(start)
-        case .refuseAfterSubscription: sendFrame { WebSocketAnswer.append(text: "Command not allowed after subscribe", to: &$0) }
-        case .refusedPart(let answer, let shown): respond(answer, shown)
-        case .run, .batch, .transaction, .subscription, .endWebSocket: break
-        }
-        return true
     }
 
     // MARK: Time

@@ -4,6 +4,7 @@ package struct LinePace {
     private let milliseconds: Int
     private var startedAt = Int.min / 2
     private var lines = 0
+    private var subjects: Set<String> = []
     private(set) var suppressed = 0
 
     /// - Parameters:
@@ -15,12 +16,14 @@ package struct LinePace {
     }
 
     /// Returns whether a line may be logged now. If not, it is counted as suppressed.
-    package mutating func takes(now: Int) -> Bool {
+    ///
+    /// - Parameter subject: returns what the line says, if that should be said once in a period.
+    package mutating func takes(now: Int, subject: () -> String? = { nil }) -> Bool {
         if now - startedAt >= milliseconds {
             startedAt = now
-            lines = 0
+            (lines, subjects) = (0, [])
         }
-        guard lines < linesMax else {
+        guard lines < linesMax, subject().map({ subjects.insert($0).inserted }) != false else {
             suppressed += 1
             return false
         }

@@ -8,10 +8,13 @@ package struct ClusterState: Sendable, Equatable {
         package var replicas: [Replica]
         /// The index of the pool of links to it; nil before there is one.
         package var pool: Int?
+        /// The config epoch under which it claims its slots.
+        package var epoch: Int
         /// The links to it.
         package var linkCount = 0
 
-        package init(address: String, slots: [ClosedRange<Int>], isAnswering: Bool, replicas: [Replica] = [], pool: Int? = nil) {
+        package init(address: String, slots: [ClosedRange<Int>], isAnswering: Bool, replicas: [Replica] = [], pool: Int? = nil, epoch: Int = 0) {
+            self.epoch = epoch
             self.address = address
             self.slots = slots
             self.isAnswering = isAnswering

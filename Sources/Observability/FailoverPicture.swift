@@ -20,7 +20,7 @@ package enum FailoverPicture {
         for (index, lane) in lanes.enumerated() {
             let y = laneHeight * index + laneHeight / 2 + 4
             svg +=
-                "<text x=\"0\" y=\"\(y + 4)\" class=\"lane\">\(lane)</text><line x1=\"\(left)\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"track\"/>"
+                "<text x=\"0\" y=\"\(y + 4)\" class=\"lane\">\(index == 0 && record.slots != nil ? "nodes" : lane)</text><line x1=\"\(left)\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"track\"/>"
         }
         if let switched = record.switchedAfterMilliseconds {
             let y = laneHeight * 2 + laneHeight / 2 + 4
@@ -59,7 +59,7 @@ package enum FailoverPicture {
     }
 
     private static func lane(of entry: FailoverRecord.Entry) -> Int {
-        if entry.source.hasPrefix("sentinel") { return 0 }
+        if entry.source.hasPrefix("sentinel") || entry.source.hasPrefix("node") { return 0 }
         let words = entry.text.split(separator: " ")
         return ["commands", "clients", "wait", "held"].contains { words.contains(Substring($0)) } ? 2 : 1
     }

@@ -14,6 +14,8 @@ package struct FailoverRecord: Sendable, Equatable {
     /// Wall-clock time of the first sign, in milliseconds since 1970.
     package let beganAtMilliseconds: Int
     package internal(set) var oldMaster: String?
+    /// The slots of the master, if it is one of a Redis Cluster.
+    package internal(set) var slots: String?
     /// Nil if the old master stayed.
     package internal(set) var newMaster: String?
     package internal(set) var entries: [Entry] = []
@@ -26,7 +28,7 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var clientsHeld = 0
     package internal(set) var requestsRunAgain = 0
     /// The heading. If the master stayed, for example after a pause of the process, it was an interruption and not a failover.
-    package var title: String { "\(newMaster == nil ? "Interruption" : "Failover") \(number)" }
+    package var title: String { "\(newMaster == nil ? "Interruption" : "Failover") \(number)" + (slots.map { " of slots \($0)" } ?? "") }
     package internal(set) var requestsRefused = 0
     package internal(set) var outcomesUnknown = 0
 
@@ -87,7 +89,13 @@ package struct FailoverTimeline: Sendable {
     }
 
     /// Sets what the loops had counted of the pool when the trouble began.
-    package mutating func began(with counters: PoolCounters) { before = counters }
+    package mutating func began(with counters: PoolCounters, slots: String? = nil) {
+        before = counters
+        current?.slots = slots
+    }
+
+    /// Notes that the master is still in trouble, without an entry.
+    package mutating func troubleLasts(now: Int) { lastSignAt = now }
 
     /// Adds an entry to the record in progress or just completed: the last sentinel may report a switch up to two seconds after
     /// the first.

@@ -6,7 +6,9 @@ package struct LoopCounters: Sendable, Equatable {
     package var http2Connections = 0
     package var http2ConnectionsTotal = 0
     package var http2Streams = 0
+    /// Commands of all clients, and those of them that came over HTTP.
     package var commands = 0
+    package private(set) var httpCommands = 0
     package var bytesFromClients = 0
     package var bytesToClients = 0
     /// Clients disconnected because they held the most memory.
@@ -56,6 +58,7 @@ package struct LoopCounters: Sendable, Equatable {
         http2ConnectionsTotal += other.http2ConnectionsTotal
         http2Streams += other.http2Streams
         commands += other.commands
+        httpCommands += other.httpCommands
         bytesFromClients += other.bytesFromClients
         bytesToClients += other.bytesToClients
         memoryEvictions += other.memoryEvictions
@@ -93,6 +96,8 @@ package struct LoopCounters: Sendable, Equatable {
             if servers.contains(cluster) { pools[cluster].add(sum) } else { pools[cluster] = pools[cluster].withLinks(of: sum) }
         }
     }
+
+    package mutating func countHTTPCommands(_ count: Int) { (commands, httpCommands) = (commands &+ count, httpCommands &+ count) }
 
     /// Counts an HTTP response. The gateway's own refusals with 403 and 421 are also counted separately.
     package mutating func countResponse(status: Int, _ format: HTTPFormat) {

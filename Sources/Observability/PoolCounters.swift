@@ -36,8 +36,10 @@ package struct PoolCounters: Sendable, Equatable {
     /// Replies as a mirror that were compared with those of the mirrored pool, and those that differed.
     package var mirrorCompared = 0
     package var mirrorDiffering = 0
-    /// Faults that were injected into answers.
-    package var faults = 0
+    /// Faults that were injected into answers, by their index in the configuration.
+    package var hitsByFault: [Int: Int] = [:]
+    /// Keys in commands, by the prefix of their route.
+    package var keysByRoute: [[UInt8]: Int] = [:]
     /// Reads answered from memory, those that had to ask Redis, and those of them that found an outdated reply; then the memory held now.
     package var cacheHits = 0
     package var cacheMisses = 0
@@ -81,7 +83,8 @@ package struct PoolCounters: Sendable, Equatable {
         mirrorErrors += other.mirrorErrors
         mirrorCompared += other.mirrorCompared
         mirrorDiffering += other.mirrorDiffering
-        faults += other.faults
+        hitsByFault.merge(other.hitsByFault, uniquingKeysWith: +)
+        keysByRoute.merge(other.keysByRoute, uniquingKeysWith: +)
         cacheHits += other.cacheHits
         cacheMisses += other.cacheMisses
         cacheOutdated += other.cacheOutdated

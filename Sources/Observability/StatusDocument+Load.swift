@@ -56,7 +56,8 @@ extension StatusDocument {
 
     private static func responses(_ counters: LoopCounters) -> String {
         var rows = [
-            ["commands over both fronts", "\(counters.commands)"], ["bytes from clients", DurationText.bytes(counters.bytesFromClients)],
+            ["commands over RESP", "\(counters.commands - counters.httpCommands)"], ["commands over HTTP", "\(counters.httpCommands)"],
+            ["bytes from clients", DurationText.bytes(counters.bytesFromClients)],
             ["bytes to clients", DurationText.bytes(counters.bytesToClients)],
         ]
         for hundreds in 2...5 {

@@ -11,7 +11,7 @@ extension StatusDocument {
         .meta,footer,.counts,h1 small{color:var(--soft)}.meta{margin:0}.wide{flex-basis:100%;font-size:13px}h1{font-size:26px;margin:18px 0 0;overflow-wrap:anywhere}h1 small{font-size:15px;font-weight:500;display:block}
         h1.minor{font-size:17px}h2{font-size:13px;font-weight:600;margin:0 0 6px;color:var(--soft)}section>p{margin:2px 0 12px}
         .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(220px,1fr));gap:12px;margin:10px 0}section>.cards:has(table){grid-template-columns:minmax(0,3fr) minmax(0,2fr)}
-        .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}details.card{margin:12px 0}
+        .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
         th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
         code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad{white-space:nowrap}.label{display:none}

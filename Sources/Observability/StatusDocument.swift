@@ -44,6 +44,8 @@ package enum StatusDocument {
         var html = "<section><h1><small>\(HTMLText.escaped(master.name))</small> "
         if let cluster = master.cluster, !cluster.shards.isEmpty {
             html += "\(count(cluster.shards.count, "master"))</h1><p>A Redis Cluster behind one address."
+        } else if let rules = master.rules {
+            html += "\(count(rules.routes.count, "route"))</h1><p>Leads to other pools."
         } else if let address = master.address {
             html += "\(HTMLText.escaped(address))</h1><p>Master for \(HTMLText.escaped(master.held)), config epoch \(master.epoch)."
         } else {
@@ -65,9 +67,13 @@ package enum StatusDocument {
                 master.replicas.isEmpty
                 ? "<p class=\"bad\">None: nobody could take over.</p>" : table(["address", "state", "behind"], master.replicas.map(row))
             html += "</div></div>"
+        } else if master.cluster == nil {
+            html += card("Replicas", ["address", "state"], master.replicas.map { row($0).dropLast() })
         }
+        html += card("Reads from replicas", ["replica", "reads"], master.replicaReads.map { [code($0.address), "\($0.count)"] })
+        if let figures = master.rules { html += rules(figures) }
         for (index, record) in master.failovers.reversed().prefix(5).enumerated() {
-            html += failover(record, isOpen: index == 0, isUnderWay: index == 0 && master.isFailoverUnderWay)
+            html += failover(record, isOpen: index == 0, isUnderWay: index < master.failoversUnderWay)
         }
         return html + "</section>"
     }
@@ -75,7 +81,7 @@ package enum StatusDocument {
     /// Returns the buttons for an operator. They are shown by the script, because a page without scripts cannot send PUT.
     private static func buttons(_ master: StatusFacts.Master) -> String {
         var commands = [master.isPaused ? ("resume", "Resume") : ("pause", "Pause")]
-        if !master.replicas.isEmpty { commands.append(("failover", "Fail over to a replica")) }
+        if !master.sentinels.isEmpty, !master.replicas.isEmpty { commands.append(("failover", "Fail over to a replica")) }
         let name = HTMLText.escaped(master.name)
         return "<p class=\"commands\">"
             + commands.map { "<button hidden data-command=\"\($0.0)\" data-master=\"\(name)\">\($0.1)</button>" }.joined(separator: " ") + "</p>"
@@ -122,6 +128,11 @@ package enum StatusDocument {
         let head = heads.map { "<th scope=\"col\">\($0)</th>" }.joined()
         let body = rows.map { "<tr>" + $0.map { "<td>\($0)</td>" }.joined() + "</tr>" }.joined()
         return "<div class=\"scroll\"><table><thead><tr>\(head)</tr></thead><tbody>\(body)</tbody></table></div>"
+    }
+
+    /// Returns a table with a heading; nothing if it has no rows.
+    static func card(_ heading: String, _ heads: [String], _ rows: [[String]]) -> String {
+        rows.isEmpty ? "" : "<div class=\"card\"><h2>\(heading)</h2>\(table(heads, rows))</div>"
     }
 
     static func code(_ text: String) -> String { "<code>\(HTMLText.escaped(text))</code>" }

@@ -16,8 +16,12 @@ package struct StatusFacts: Sendable {
         package var replicas: [Replica] = []
         /// Oldest first.
         package var failovers: [FailoverRecord] = []
-        /// Whether the last of them is still in progress.
-        package var isFailoverUnderWay = false
+        /// How many of the last ones are still in progress.
+        package var failoversUnderWay = 0
+        /// What its rules have done, if it stands for other pools.
+        package var rules: RuleFigures?
+        /// Reads that each replica has got.
+        package var replicaReads: [(address: String, count: Int)] = []
         /// The masters, if this is a whole cluster.
         package var cluster: ClusterState?
         /// What clients do there; nil where that is what the whole page shows.

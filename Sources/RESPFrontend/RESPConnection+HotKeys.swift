@@ -12,6 +12,7 @@ extension RESPConnection {
     /// the next request begins.
     func share(_ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int) -> (next: Int, StepResult) {
         let requests = UnsafeRawBufferPointer(rebasing: input[range])
+        if let cluster = pool.cluster, takeShortcut(requests, count: count, reads: reads, cluster) { return (range.upperBound, .done) }
         if reads > 0, session.inFlight == 0, let hotKeys = pool.hotKeys,
             let (answered, result) = answerFromMemory(requests.bindMemory(to: UInt8.self).span, hotKeys)
         {
@@ -56,7 +57,7 @@ extension RESPConnection {
 
     /// Whether the client has a shared link that would take its request, so that Redis serves it and the master is not in doubt.
     private var hasAcceptingLink: Bool {
-        if shared?.isAccepting == true { return true }
+        if shared?.isAccepting == true, !isOnShortcut { return true }
         let isNewcomer = !session.isProven && context.newcomers.isCautious
         guard
             case .ready(let link)? = pool.sharedLink(

@@ -11,7 +11,8 @@ extension RESPConnection {
 
     /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
     func nextLimited(_ bytes: Span<UInt8>, from start: Int) -> ClientSession.Step {
-        guard let rates = context.rates else { return session.next(bytes, from: start) }
+        // Requests that are sent again were charged the first time.
+        guard let rates = context.rates, returnedRequests.isEmpty else { return session.next(bytes, from: start) }
         charge(rates)
         rates.sentBefore = sentCount
         let (now, identity) = (context.loop.nowMilliseconds, heldIdentity)

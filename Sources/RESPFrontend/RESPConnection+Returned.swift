@@ -14,31 +14,25 @@ extension RESPConnection {
             pool.counters.unknownOutcomes += requests.count
             return leave()
         }
-        requeue(requests)
+        if link.pool !== pool { pool.cluster?.mapIsDoubted() }
+        requeue(link.pool === pool ? requests : leaveShortcut(requests))
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
         guard link === shared, socket != nil else { return }
         shared = nil
         session.sharedLinkLost(reads.count)
-        requeue(reads)
+        requeue(link.pool === pool ? reads : leaveShortcut(reads))
     }
 
     /// Puts `requests` before everything that the client has sent since, and continues with them.
     func requeue(_ requests: [ReturnedRequest]) {
         // Nothing runs again for a client that has left.
         if hasEnded { return leave() }
-        for request in requests {
-            switch request {
-            case .resend, .rerun: pool.counters.requestsRunAgain += 1
-            case .unknown: pool.counters.unknownOutcomes += 1
-            case .notExecuted: pool.counters.refusedNoMaster += 1
-            case .reply: break
-            }
-        }
+        for request in requests { pool.count(request) }
         returnedRequests.insert(contentsOf: requests, at: 0)
         // A lost master is not tried again at once. The pool notifies the client.
-        if pool.hasRoute, !isWaiting, requests.contains(where: \.isToRun) {
+        if pool.hasRoute, !isWaiting, attempt == .first, requests.contains(where: \.isToRun) {
             waitForLink()
         } else {
             processPending()
@@ -58,7 +52,11 @@ extension RESPConnection {
             switch first {
             case .resend(let request):
                 let used = request.withUnsafeBytes { process($0) }
-                guard used >= request.count else { return false }
+                guard used >= request.count else {
+                    // A transaction may go over the client's own link now, command by command.
+                    if used > 0, !returnedRequests.isEmpty { returnedRequests[0] = .resend(Array(request[used...])) }
+                    return false
+                }
             case .rerun(let request):
                 guard session.awaitedCount == 0 else { return false }
                 guard !isRefusing, pool.mayRerun || !pool.hasRoute else {

@@ -15,12 +15,14 @@ extension RESPConnection {
     }
 
     /// Sends `count` requests over the shared link.
-    func share(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int) -> StepResult {
+    ///
+    /// - Parameter isTransaction: whether they are one transaction, from MULTI to EXEC.
+    func share(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int, isTransaction: Bool = false) -> StepResult {
         if isAccessOverdue { return refuseIfOverdue(count) }
         if session.isRerunning { return shareAlone(requests, reads: reads) }
         let isNewcomer = !session.isProven && context.newcomers.isCautious
-        if let shared, shared.isAccepting, shared.hasRoom, shared.isForNewcomers == isNewcomer {
-            submit(requests, count, reads: reads, to: shared)
+        if let shared, shared.pool === pool, shared.takesMore, shared.isForNewcomers == isNewcomer {
+            submit(requests, count, reads: reads, isTransaction: isTransaction, to: shared)
             return .done
         }
         let answer = pool.sharedLink(
@@ -32,7 +34,7 @@ extension RESPConnection {
                 waitForRoom()
                 return .waits
             }
-            submit(requests, count, reads: reads, to: link)
+            submit(requests, count, reads: reads, isTransaction: isTransaction, to: link)
             return .done
         case .refused(let text): return refuse(count, text)
         case .accessChanged: return adoptChangedAccess()
@@ -98,12 +100,12 @@ extension RESPConnection {
         return .again
     }
 
-    func submit(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int, to link: SharedLink) {
+    func submit(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int, isTransaction: Bool = false, to link: SharedLink) {
         if isWaiting { stopWaiting() }
         context.counters.commands &+= count
         pool.tally.sentRun(count, reads: reads)
-        link.submit(requests, count: count, for: owner)
-        session.shared(count)
+        link.submit(requests, count: count, isTransaction: isTransaction, for: owner)
+        session.shared(isTransaction ? 1 : count)
         if !session.isProven { context.newcomers.noteQueue(link.session.ledger.count) }
     }
 

@@ -1,4 +1,5 @@
 import Bytes
+import Cluster
 import EventLoop
 import Forwarding
 import RESP
@@ -42,6 +43,9 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     var cameWhileServed = false
     /// Whether reading is paused because there is no memory for the client's large input.
     private var waitsForMemory = false
+    /// Whether shortcuts are tried, and what has happened to the requests in flight on one.
+    var takesShortcuts = true
+    var attempt = Shortcut.Attempt.first
     public private(set) var hasEnded = false
     private(set) var isDraining = false
     /// Whether the client's service has ended. Pending output may still be sent.
@@ -165,9 +169,10 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
     func process(_ bytes: UnsafeRawBufferPointer) -> Int {
+        if attempt != .first, !mayFollowRepeated() { return 0 }
         let span = bytes.bindMemory(to: UInt8.self).span
         var offset = 0
-        session.serverIsPaused = pool.serverIsPaused
+        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, isRefusing)
         session.timePassed(now: context.loop.nowMilliseconds)
         let ownBefore = session.ownAwaitedCount
         defer { processed(ownBefore: ownBefore) }
@@ -182,6 +187,9 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             case .skip(let end): (next, progress) = (end, .done)
             case .share(let end, let count, let reads):
                 (next, progress) = share(bytes, offset..<end, count: count, reads: reads)
+            case .shareTransaction(let end, let count, let reads):
+                next = end
+                progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), count, reads: reads, isTransaction: true)
             case .shareRewritten(let request, let end, let reads):
                 next = end
                 progress = request.withUnsafeBytes { share($0, 1, reads: reads) }
@@ -198,11 +206,9 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
                 next = end ?? offset
                 progress = useOwnLink(endsHere: end != nil, afterWrites: afterWrites)
             case .select(let database, let end):
-                next = end
-                progress = answerSelect(database)
+                (next, progress) = (end, answerSelect(database))
             case .greet(let version, let name, let end):
-                next = end
-                progress = answerHello(version, name)
+                (next, progress) = (end, answerHello(version, name))
             case .answer(let reply, let end):
                 next = end
                 progress = answer(reply, to: span.extracting(offset..<end))

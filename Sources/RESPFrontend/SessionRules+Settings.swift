@@ -9,7 +9,7 @@ extension SessionRules {
     /// - Parameter credentials: those that clients need; nil for the ones in `settings`.
     package convenience init(
         _ settings: Settings, credentials: Credentials?, _ kinds: CommandKinds, _ tally: CommandTally, _ knownLinkIDs: KnownLinkIDs,
-        _ newcomers: NewcomerWindow
+        _ newcomers: NewcomerWindow, _ transactions: TransactionTrust
     ) {
         let limits = RESPLimits(
             bulkBytesMax: settings.listen.maxBulkBytes, argumentCountMax: settings.listen.maxArguments,
@@ -21,6 +21,7 @@ extension SessionRules {
             authentication: (credentials ?? settings.listen.credentials).map(ClientAuthentication.init),
             inFlightMax: settings.listen.maxPipeline,
             keepsClients: settings.failover.keepsConnections,
-            clientMemoryBytes: settings.failover.clientMemoryBytes, rerunAgeMax: settings.failover.holdMilliseconds)
+            clientMemoryBytes: settings.failover.clientMemoryBytes, rerunAgeMax: settings.failover.holdMilliseconds,
+            transactions: transactions)
     }
 }

@@ -36,7 +36,7 @@ extension Settings {
         }
 
         /// The fault as YAML.
-        var yaml: String {
+        package var yaml: String {
             let delay = delayMilliseconds > 0 ? ", delay: \(Quantity.duration.text(delayMilliseconds))" : ""
             let names = commands.isEmpty ? "" : ", commands: [\(commands.map(QuotedText.yaml).joined(separator: ", "))]"
             let texts = [("prefix", prefix), ("pool", pool ?? ""), ("user", user ?? "")].filter { !$0.1.isEmpty }

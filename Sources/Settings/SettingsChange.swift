@@ -27,7 +27,9 @@ package struct SettingsChange: Sendable {
             let reason = "would listen elsewhere, as a password or an allowlist has come or gone: that changes with a restart only"
             errors.append(SettingsError(new.resolved.source(of: key), key: key.path, reason))
         }
-        if errors.isEmpty, let error = Self.movedAddress(old.settings, new) { errors.append(error) }
+        // Whoever changes the routes means the clients to follow.
+        let isRouted = [old, new].allSatisfy { !$0.resolved[.routes].routes.isEmpty }
+        if errors.isEmpty, !isRouted, let error = Self.movedAddress(old.settings, new) { errors.append(error) }
         keys = changed
         self.errors = errors
     }

@@ -149,7 +149,7 @@ extension Settings.Service {
         // Without routes, the faults are those of the only pool.
         let routes = given.isEmpty && !faults.isEmpty ? named.prefix(1).map { Settings.Route(prefix: "", removesPrefix: false, pool: $0) } : given
         if let first = routes.first(where: \.prefix.isEmpty) ?? routes.first {
-            services.append(Self(name: first.pool, pool: place(of: routes, faults, service: first.pool, &pools), credentials: nil))
+            services.append(Self(name: first.pool, pool: place(of: routes, faults, service: nil, &pools), credentials: nil))
         }
         for name in values.names(.services) {
             let own = values.ofService(name)
@@ -182,9 +182,11 @@ extension Settings.Service {
 
     /// Returns the index of the pool that `routes` lead to: the only one of them, or a new one that stands for all.
     ///
-    /// - Parameter isDocumented: whether there must be a new one in any case, because clients stay while documents change.
+    /// - Parameters:
+    ///   - service: nil for the routes at the top of the file. Their pool keeps its name, and so its clients, wherever they lead.
+    ///   - isDocumented: whether there must be a new one in any case, because clients stay while documents change.
     private static func place(
-        of routes: [Settings.Route], _ faults: [Settings.Fault], service: String, isDocumented: Bool = false, _ pools: inout [Settings.Pool]
+        of routes: [Settings.Route], _ faults: [Settings.Fault], service: String?, isDocumented: Bool = false, _ pools: inout [Settings.Pool]
     ) -> Int {
         var routes = routes
         for index in routes.indices {
@@ -197,7 +199,7 @@ extension Settings.Service {
         }
         let main = routes.first(where: \.prefix.isEmpty) ?? first
         guard var pool = pools.first(where: { $0.name == main.pool }) ?? pools.first else { return 0 }
-        (pool.name, pool.source, pool.isDescribed) = ("\(service).routes", .routes(routes, faults: faults), true)
+        (pool.name, pool.source, pool.isDescribed) = (service.map { "\($0).routes" } ?? "routes.default", .routes(routes, faults: faults), true)
         pools.append(pool)
         return pools.count - 1
     }

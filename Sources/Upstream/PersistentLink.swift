@@ -62,7 +62,9 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
     }
 
     /// Sends `bytes` if the link is settled. Otherwise the greeting must contain them.
-    public func send(_ bytes: [UInt8]) {
+    public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
+
+    func send(_ bytes: UnsafeRawBufferPointer) {
         if let link, link.isReady { link.send(bytes) }
     }
 
@@ -118,7 +120,9 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
     }
 
     private func handOn(_ message: Span<UInt8>, from link: UpstreamLink) {
-        guard NotMasterReply.matches(message) || NotMasterReply.isForcedUnblocking(message) else { return received(message) }
+        guard message[0] == UInt8(ascii: "-"), NotMasterReply.matches(message) || NotMasterReply.isForcedUnblocking(message) else {
+            return received(message)
+        }
         // Even if the denial is not believed, this link waits for a usable server.
         context.masterDenied(pool, isReadOnly: NotMasterReply.isReadOnly(message))
         link.abandon("the server is no master")

@@ -1,4 +1,5 @@
 import Bytes
+import Cluster
 import EventLoop
 import Forwarding
 import RESP
@@ -25,11 +26,14 @@ public protocol SharedLinkUser: AnyObject {
     var hasEnded: Bool { get }
     /// Whether the replies have proved to be of usual size.
     var hasRepliesOfUsualSize: Bool { get }
+    /// What has happened before to the requests that the user sends now.
+    var attempt: Shortcut.Attempt { get }
     /// The link has waited too long for the client to read.
     func linkGaveUpWaiting(_ link: SharedLink)
 }
 
 extension SharedLinkUser {
+    public var attempt: Shortcut.Attempt { .first }
     public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
     public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
 }
@@ -58,7 +62,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public let isForRerun: Bool
     /// What to change in the reply to the one request that the link is for.
     public let translation: ReplyTranslation?
-    let pool: UpstreamPool
+    public let pool: UpstreamPool
     // Not counted, for the sake of speed: the loop's context outlives its links.
     unowned(unsafe) let context: LoopContext
     /// The loop of ``context``.
@@ -92,6 +96,8 @@ public final class SharedLink: UpstreamLinkOwner {
     private var timedHead = [UInt8](repeating: 0, count: 96)
     private var timedHeadBytes = 0
     private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
+    /// Whether clients of other pools have used it.
+    public var hasShortcuts = false
     /// Writes that make remembered replies outdated.
     var writes = WritesOnTheWay()
 
@@ -135,11 +141,21 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Whether more may be submitted before earlier requests have been sent.
     public var hasRoom: Bool { (link?.unsentBytes ?? 0) <= pool.bufferBytes && session.ledger.keptBytes <= pool.linkMemoryBytes }
 
+    /// Whether it is accepting, and has room.
+    public var takesMore: Bool { isAccepting && hasRoom }
+
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
-    public func submit(_ requests: UnsafeRawBufferPointer, count: Int, for owner: RequestLedger.Owner) {
+    ///
+    /// - Parameter isTransaction: whether they are one transaction, which counts as one request.
+    public func submit(_ requests: UnsafeRawBufferPointer, count commandCount: Int, isTransaction: Bool = false, for owner: RequestLedger.Owner) {
+        let count = isTransaction ? 1 : commandCount
         if session.ledger.isEmpty { waitingSince = loop.nowMilliseconds }
         if !context.cachedKeys.isEmpty { writes.sent(count, after: session.ledger.count, touching: context.touchedKeys(by: requests)) }
-        session.ledger.append(owner, requests, count: count, at: loop.nowMilliseconds)
+        if isTransaction {
+            session.ledger.append(owner, transaction: requests, replyCount: commandCount, at: loop.nowMilliseconds)
+        } else {
+            session.ledger.append(owner, requests, count: count, at: loop.nowMilliseconds)
+        }
         if timedSince == 0 {
             (timedSince, timedRepliesLeft) = (loop.turnStamp, session.ledger.count)
             timedOwner = owner
@@ -151,6 +167,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Makes sure that no other client ever gets the link.
     public func spend() { link?.isSpent = true }
+    public var isSpent: Bool { link?.isSpent ?? true }
 
     /// Takes no more requests, and returns the link to the pool when all replies have arrived.
     public func retire() {
@@ -191,7 +208,7 @@ public final class SharedLink: UpstreamLinkOwner {
         var start = 0
         while start < bytes.count {
             let user = session.ledger.next.flatMap { clients[$0] }
-            switch session.read(span, from: start, user?.replyTaking ?? .together, trust: trust) {
+            switch session.read(span, from: start, user?.replyTaking ?? .together, trust: trust(for: user)) {
             case .replies(let count, let end, let next):
                 if count > 0 { noteAnswered(count) }
                 if end > start { user?.received(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), completing: count, from: self) }
@@ -223,7 +240,7 @@ public final class SharedLink: UpstreamLinkOwner {
         if isRetired { recycleWhenIdle() }
     }
 
-    func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {
+    public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {
         guard translatedHead == nil, let user = session.ledger.next.flatMap({ clients[$0] }), case .together = user.replyTaking,
             session.tookWhole(count)
         else { return false }
@@ -235,11 +252,14 @@ public final class SharedLink: UpstreamLinkOwner {
     }
 
     /// Which errors of this server are trusted.
-    private var trust: SharedLinkSession.Trust {
+    private func trust(for user: (any FrontConnection)?) -> SharedLinkSession.Trust {
         SharedLinkSession.Trust(
             believesDenials: pool.believesDenials, awaitsReplicas: pool.awaitsReplicas, endsWaits: link?.isUnblocking == true,
-            isClusterNode: pool.settings.isClusterNode)
+            isClusterNode: pool.settings.isClusterNode, clientTally: otherPool(of: user)?.tally)
     }
+
+    /// Returns the pool of a client that has come by a ``Shortcut``, whose metrics count its commands as well; nil for any other.
+    private func otherPool(of user: (any FrontConnection)?) -> UpstreamPool? { user.flatMap { $0.front != nil && $0.pool !== pool ? $0.pool : nil } }
 
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
@@ -250,6 +270,7 @@ public final class SharedLink: UpstreamLinkOwner {
         guard timedRepliesLeft <= 0 else { return }
         let microseconds = loop.turnStamp &- timedSince
         pool.latencies.record(microseconds)
+        if hasShortcuts { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
         if timedHeadBytes > 0 { context.noteSample(timedHead, byteCount: timedHeadBytes, microseconds, of: timedOwner) }
         timedSince = 0
     }
@@ -280,6 +301,7 @@ public final class SharedLink: UpstreamLinkOwner {
         let isAnswer = if case .handshake(let failure) = reason { pool.refused(self, failure) } else { false }
         if case .lost = reason {
             closedByServer = link.generation
+            pool.transactions.forget()
             if session.ledger.count > NewcomerWindow.usualMax { newcomers.lostBusyLink(now: loop.nowMilliseconds) }
             if session.isBetweenReplies { pool.serverClosedIdleLink(after: loop.nowMilliseconds - waitingSince) }
         }

@@ -44,6 +44,16 @@ extension UpstreamPool {
         lostRequests.count += isBlocked ? count + 1 : count
     }
 
+    /// Counts what becomes of a request that its server has not answered.
+    public func count(_ verdict: ReturnedRequest) {
+        switch verdict {
+        case .resend, .rerun: counters.requestsRunAgain += 1
+        case .unknown: counters.unknownOutcomes += 1
+        case .notExecuted: counters.refusedNoMaster += 1
+        case .reply: break
+        }
+    }
+
     /// Whether a read that lost its link may run on the current server. Not if it was the only request lost with the previous
     /// server, because it may have crashed that one.
     public var mayRerun: Bool { lostRequests.count != 1 || lostRequests.generation == route?.generation }

@@ -56,7 +56,8 @@ public final class UpstreamPool {
     public private(set) var cluster: ClusterServer?
 
     /// Makes the links lead to a cluster, whose nodes have pools of their own.
-    public func leadToCluster() { cluster = cluster ?? ClusterServer(self, context) }
+    public func leadToCluster() { (cluster, transactions.isPossible) = (cluster ?? ClusterServer(self, context), false) }
+    public let transactions: TransactionTrust
     /// The replicas that may answer reads in place of the pool's master; nil without such a rule.
     var readServers: ReadServers?
     /// The number of clients that have got a server for reads.
@@ -102,6 +103,7 @@ public final class UpstreamPool {
         self.settings = settings
         self.census = census
         loop = context.loop
+        transactions = TransactionTrust(isPossible: settings.keepsClients)
         login = ChangingLogin(settings.login)
         identities = ClientIdentities(own: settings.login.user, settings.login.password, countMax: settings.identitiesMax)
         scripts = MasterScripts(bytesMax: settings.keepsClients ? settings.scriptMemoryBytes : 0, nestingDepthMax: settings.nestingDepthMax)
@@ -186,6 +188,7 @@ public final class UpstreamPool {
         counters.commandsByClass = tally.byClass
         counters.errorsByClass = tally.errorsByClass
         counters.latencies = latencies.counts
+        counters.keysByRoute = cluster?.routeTally.byPrefix ?? [:]
         hotKeys?.count(in: &counters)
         return counters
     }
@@ -201,6 +204,7 @@ public final class UpstreamPool {
         gate.closed()
         settledCount = 0
         facts = [:]
+        transactions.forget()
         // Links opened before this no longer count. Those opened within this millisecond do.
         access.forget(now: loop.nowMilliseconds - 1)
         idleMillisecondsMax = .max

@@ -8,17 +8,22 @@ extension ClusterWatch {
         }
     }
 
+    var knownReplicas: [StatusFacts.Replica]? {
+        cluster?.shards.flatMap(\.replicas).map { StatusFacts.Replica(address: $0.address, isOnline: $0.isAnswering, lagBytes: nil) }
+    }
+
     var cluster: ClusterState? {
         let ranges = claims.ranges
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in
             let master = node(id)
-            let replicas = nodes.values.filter { $0.masterID == id }.map {
+            // A master that has failed returns as a replica of its successor.
+            let replicas = nodes.values.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map {
                 ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
             }
             return ClusterState.Shard(
                 address: master?.endpoint.description ?? id, slots: slots[id] ?? [], isAnswering: master?.isAnswering == true,
-                replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool)
+                replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
         }
         return ClusterState(
             shards: shards, unownedSlots: slots[nil] ?? [], isComplete: nodes.values.allSatisfy { $0.isAnswering || $0.trouble != nil })

@@ -38,6 +38,9 @@ final class ClusterWatch: PoolWatch {
         var isAnswering = false
         /// The id of its master, if it is a replica.
         var masterID: String?
+        /// The id of the master that has taken its slots.
+        var successorID: String?
+        var epoch: UInt64 = 0
         /// The name that redirections may use instead of its address.
         var hostname: String?
         var namedAt: Int
@@ -55,6 +58,7 @@ final class ClusterWatch: PoolWatch {
 
     private let context: WatchContext
     private let seeds: [Endpoint]
+    let failovers: FailoverRecorder
     private(set) var nodes: [Endpoint: Node] = [:]
     private(set) var claims = SlotClaims()
     /// What the names among the seeds lead to.
@@ -77,6 +81,7 @@ final class ClusterWatch: PoolWatch {
     init(_ context: WatchContext, _ seeds: [Endpoint], name: String) {
         self.context = context
         self.seeds = seeds
+        failovers = FailoverRecorder(context, masterName: name)
         topology = Topology(masterName: name)
         topology.availability = .unavailable("no node of the cluster has answered yet")
     }
@@ -84,7 +89,7 @@ final class ClusterWatch: PoolWatch {
     private var now: Int { context.loop.nowMilliseconds }
 
     var isAnswering: Bool { nodes.values.contains(where: \.isAnswering) }
-    var recorder: FailoverRecorder? { nil }
+    var recorder: FailoverRecorder? { failovers }
 
     func start() {
         context.publish(topology)
@@ -94,6 +99,7 @@ final class ClusterWatch: PoolWatch {
         ask()
         timer = LoopTimer(context.loop, milliseconds: Self.suspiciousPollMilliseconds, repeating: true) { [unowned self] in
             closeFormerOwners()
+            failovers.timePassed()
             if now < suspiciousUntil || now - askedAt >= Self.pollMilliseconds { ask() }
         }
     }
@@ -206,6 +212,7 @@ final class ClusterWatch: PoolWatch {
             noteTrouble(node, "this node serves no slots and knows no other nodes: is it part of the cluster?")
         case .lost(let reason), .found(.refused(let reason), _, _):
             if node.isAnswering { suspiciousUntil = now + Self.suspicionMilliseconds }
+            recordSilence(of: node, reason)
             node.isAnswering = false
             noteTrouble(node, TroubleCause.words(reason, of: .redis, context.mannerTowardsServers) ?? reason)
             forgetIfGone(node)
@@ -235,7 +242,7 @@ final class ClusterWatch: PoolWatch {
     /// Returns false, and learns nothing, if the node belongs to another cluster.
     private func learn(_ report: ClusterReport, _ node: Node, _ address: SocketAddress) -> Bool {
         guard let myself = report.myself else { return true }
-        if claims.owners.contains(where: { $0.id == myself.id }) { ownerAnsweredAt = now }
+        if isOwner(myself.id) { ownerAnsweredAt = now }
         guard !isForeign(report, myself) else { return false }
         // A shared name never has an id, and stands for no node that could have changed.
         let wasAnotherNode = !node.isShared && node.id != myself.id
@@ -262,8 +269,11 @@ final class ClusterWatch: PoolWatch {
         }
         let hasMoved = node.address != address
         node.address = address
+        node.epoch = myself.epoch
+        let wasOwner = isOwner(myself.id)
         let losers = claims.heard(myself)
-        if losers != nil || ((hasMoved || wasAnotherNode) && claims.owners.contains { $0.id == myself.id }) { ownersChanged() }
+        if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
+        if losers != nil || ((hasMoved || wasAnotherNode) && isOwner(myself.id)) { ownersChanged() }
         return true
     }
 
@@ -294,6 +304,8 @@ final class ClusterWatch: PoolWatch {
 
     // MARK: The map
 
+    func isOwner(_ id: String) -> Bool { claims.owners.contains { $0.id == id } }
+
     func node(_ id: String) -> Node? {
         nodes.values.filter { $0.id == id && $0.address != nil }.max { ($0.isAnswering ? 1 : 0, $0.namedAt) < ($1.isAnswering ? 1 : 0, $1.namedAt) }
     }
@@ -308,6 +320,7 @@ final class ClusterWatch: PoolWatch {
             _ = node.links?.routes.open(address, serverName: node.endpoint.host)
         }
         let ids = Set(owners.map(\.id))
+        failovers.keep(shards: ids)
         for node in nodes.values where node.closesAt == nil {
             guard let links = node.links, let id = node.id, !ids.contains(id) else { continue }
             links.routes.hold(.succession)
@@ -360,26 +373,4 @@ final class ClusterWatch: PoolWatch {
             "cluster",
             metadata: ["masters": "\(claims.owners.map { "\(node($0.id)?.endpoint.description ?? $0.id)=\($0.slotCount)" }.joined(separator: " "))"])
     }
-}
-
-/// The watch of one node's links: whatever happens to them, the whole cluster is asked.
-package final class ClusterNodeWatch: PoolWatch {
-    private weak var cluster: (any PoolWatch)?
-    package let topology: Topology
-    package var isAnswering: Bool { cluster?.isAnswering ?? false }
-    package var recorder: FailoverRecorder? { nil }
-
-    /// - Parameter cluster: nil for a replica, which says nothing about its master.
-    init(_ cluster: (any PoolWatch)?, name: String) {
-        self.cluster = cluster
-        topology = Topology(masterName: name)
-    }
-
-    package func start() {}
-    package func stop() {}
-    package func confirmAfterSleep() {}
-    package func masterDoubted(_ reason: String) { cluster?.masterDoubted(reason) }
-    package func linkFailed() { cluster?.linkFailed() }
-    package func pause(_ isPaused: Bool) {}
-    package func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) { done(.failed("this is a node of a cluster")) }
 }

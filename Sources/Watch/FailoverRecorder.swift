@@ -2,11 +2,12 @@ import EventLoop
 import Logging
 import Observability
 
-/// Records each failover of one master, and logs it as a single record when it is over.
+/// Records each failover of one pool, and logs it as a single record when it is over.
 package final class FailoverRecorder {
     private let context: WatchContext
     private let masterName: String
-    private(set) var timeline = FailoverTimeline()
+    /// By the id of a shard's master. A pool with one master has the empty one.
+    private var timelines: [String: FailoverTimeline] = [:]
     private var isEnding = false
     /// The last two samples of the counters taken while there was no trouble. A record counts from the earlier one, because clients may
     /// have begun to wait before the first sign.
@@ -25,33 +26,59 @@ package final class FailoverRecorder {
         self.masterName = masterName
     }
 
-    /// Records a sign that the master is in trouble. The first sign begins a record.
-    func noteTrouble(_ text: String, from source: String = "mastergate", master: String?) {
-        let isFirst = timeline.sign(
-            text, from: source, master: master, now: context.loop.nowMilliseconds, wallMilliseconds: MonotonicClock.wallMilliseconds())
-        if isFirst { timeline.began(with: quietCounters.before) }
+    /// The last failovers, oldest first, followed by those in progress.
+    var records: [FailoverRecord] {
+        let isEarlier = { (one: FailoverRecord, other: FailoverRecord) in one.beganAtMilliseconds < other.beganAtMilliseconds }
+        return timelines.values.flatMap(\.records).sorted(by: isEarlier) + timelines.values.compactMap(\.current).sorted(by: isEarlier)
     }
 
+    var underWayCount: Int { timelines.values.count { $0.current != nil } }
+
+    /// Records a sign that a master is in trouble. The first sign begins a record.
+    ///
+    /// - Parameters:
+    ///   - shard: the master's id in a Redis Cluster.
+    ///   - slots: returns its slots there, as text.
+    func noteTrouble(_ text: String, from source: String = "mastergate", master: String?, shard: String = "", slots: () -> String? = { nil }) {
+        let isFirst = timelines[shard, default: FailoverTimeline()].sign(
+            text, from: source, master: master, now: context.loop.nowMilliseconds, wallMilliseconds: MonotonicClock.wallMilliseconds())
+        if isFirst { timelines[shard]?.began(with: quietCounters.before, slots: slots()) }
+    }
+
+    /// Keeps the record of a shard open.
+    func troubleLasts(shard: String) { timelines[shard]?.troubleLasts(now: context.loop.nowMilliseconds) }
+
     /// Adds an event to the record in progress, if there is one.
-    func note(_ text: String, from source: String = "mastergate") { timeline.note(text, from: source, now: context.loop.nowMilliseconds) }
+    func note(_ text: String, from source: String = "mastergate", shard: String = "") {
+        timelines[shard]?.note(text, from: source, now: context.loop.nowMilliseconds)
+    }
 
-    func switched(to master: String) { timeline.switched(to: master, now: context.loop.nowMilliseconds) }
+    /// - Parameter successor: the id of the new master, which is that of the shard from now on.
+    func switched(to master: String, shard: String = "", successor: String = "") {
+        var timeline = timelines.removeValue(forKey: shard)
+        timeline?.switched(to: master, now: context.loop.nowMilliseconds)
+        timelines[successor] = timeline
+    }
 
-    /// Completes the record when the trouble is over. Samples the counters from time to time while there is no trouble.
+    /// Forgets the shards that no longer exist.
+    func keep(shards: Set<String>) { timelines = timelines.filter { shards.contains($0.key) } }
+
+    /// Completes a record when the trouble is over. Samples the counters from time to time while there is no trouble.
     func timePassed() {
-        if timeline.current == nil, context.loop.nowMilliseconds - quietAt >= Self.quietMilliseconds {
-            quietAt = context.loop.nowMilliseconds
+        let now = context.loop.nowMilliseconds
+        if underWayCount == 0, now - quietAt >= Self.quietMilliseconds {
+            quietAt = now
             context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
-                guard let self, timeline.current == nil else { return }
+                guard let self, underWayCount == 0 else { return }
                 quietCounters = (quietCounters.last, counters)
             }
         }
-        guard !isEnding, timeline.isOver(now: context.loop.nowMilliseconds) else { return }
+        guard !isEnding, let shard = timelines.first(where: { $0.value.isOver(now: now) })?.key else { return }
         isEnding = true
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
             guard let self else { return }
             isEnding = false
-            guard let record = timeline.ended(with: counters) else { return }
+            guard let record = timelines[shard]?.ended(with: counters) else { return }
             if let duration = record.switchedAfterMilliseconds {
                 durations.record(duration * 1000)
                 lastBeganAtMilliseconds = record.beganAtMilliseconds

@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Forwarding
 import Logging
+import Observability
 import Sentinel
 
 /// Serves configured servers without sentinels. A single server is used as soon as it answers. Of several servers, the one that reports
@@ -113,6 +114,14 @@ final class FixedUpstream: PoolWatch {
     func confirmAfterSleep() {}
 
     var recorder: FailoverRecorder? { nil }
+
+    var knownReplicas: [StatusFacts.Replica]? {
+        guard servers.count > 1 else { return nil }
+        return servers.indices.filter { $0 != current }.map { index in
+            let isOnline = if case .replica = servers[index].role { true } else { false }
+            return StatusFacts.Replica(address: "\(servers[index].endpoint)", isOnline: isOnline, lagBytes: nil)
+        }
+    }
 
     var replicaGroups: [ReplicaGroup] {
         let master = current.map { servers[$0].endpoint }

@@ -12,6 +12,8 @@ package protocol PoolWatch: AnyObject {
     var cluster: ClusterState? { get }
     /// The masters whose replicas may answer reads.
     var replicaGroups: [ReplicaGroup] { get }
+    /// The servers that could take over; nil if the watch cannot know them.
+    var knownReplicas: [StatusFacts.Replica]? { get }
     func start()
     /// Ends the watch without further callbacks. The route stays as it is.
     func stop()
@@ -33,5 +35,11 @@ package protocol PoolWatch: AnyObject {
 extension PoolWatch {
     package var cluster: ClusterState? { nil }
     package var replicaGroups: [ReplicaGroup] { [] }
+    package var knownReplicas: [StatusFacts.Replica]? {
+        guard recorder != nil else { return nil }
+        return topology.replicas.map {
+            StatusFacts.Replica(address: $0.endpoint.description, isOnline: $0.isOnline, lagBytes: $0.lagBytes.map { Int(clamping: $0) })
+        }
+    }
     package func injectFaults(_ isOn: Bool) -> Bool { false }
 }

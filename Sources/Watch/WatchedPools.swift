@@ -39,10 +39,7 @@ package final class WatchedPool {
     }
 
     /// The last failovers, oldest first, including one in progress.
-    package var failovers: [FailoverRecord] {
-        guard let timeline = watch.recorder?.timeline else { return [] }
-        return timeline.records + (timeline.current.map { [$0] } ?? [])
-    }
+    package var failovers: [FailoverRecord] { watch.recorder?.records ?? [] }
 
     /// Begins to follow the replicas, if they may answer reads.
     fileprivate func followReplicas() {
@@ -51,7 +48,7 @@ package final class WatchedPool {
         replicas?.start()
     }
 
-    package var isFailoverUnderWay: Bool { watch.recorder?.timeline.current != nil }
+    package var failoversUnderWay: Int { watch.recorder?.underWayCount ?? 0 }
 
     /// Whether the master refuses the password of the clients' links.
     fileprivate var areLinksRefused: Bool { linkRefusals.isRefused(now: context.loop.nowMilliseconds) }

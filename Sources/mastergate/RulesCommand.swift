@@ -1,4 +1,5 @@
 import ArgumentParser
+import Cluster
 import EventLoop
 import RESP
 import Settings
@@ -12,7 +13,7 @@ struct RulesCommand: ParsableCommand {
 /// `mastergate rules explain KEY [COMMAND]`: prints which rules a command would meet.
 struct ExplainRulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "explain", abstract: "Print which route, pool, mirrors and faults a command would meet.",
+        commandName: "explain", abstract: "Print which route, pool, server, mirrors and faults a command would meet.",
         discussion: "Reads the same configuration and documents as Mastergate. Nothing is connected to.")
 
     @Argument(help: "The key, as clients know it") var key: String
@@ -24,7 +25,10 @@ struct ExplainRulesCommand: ParsableCommand {
         let loaded = try options.source.loadOrExit()
         for problem in loaded.documentProblems { StandardStreams.writeError("warning: \(problem)\n") }
         let isRead = command.map { CommandTable.standard.traits(of: Array($0.lowercased().utf8).span, second: Span()).isReadOnly } ?? false
-        guard let lines = loaded.settings.explanation(of: key, command: command, isRead: isRead, service: service) else {
+        let place = command.flatMap { CommandTable.standard.place(of: Array($0.utf8).span, second: Span()) }
+        let isForReplicas = place.map(CommandRoutes.standard.isForReplicas) ?? false
+        guard let lines = loaded.settings.explanation(of: key, command: command, isRead: isRead, isForReplicas: isForReplicas, service: service)
+        else {
             StandardStreams.writeError("there is no service \(service ?? "")\n")
             throw ExitCode.failure
         }

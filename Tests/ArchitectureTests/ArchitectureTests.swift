@@ -42,7 +42,7 @@ import Testing
         ],
         "LocalCluster": ["EventLoop", "RESP", "Bytes", "Glibc"],
         "mastergate": [
-            "Proxy", "HTTPFrontend", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes", "ArgumentParser", "Logging", "Glibc",
+            "Proxy", "HTTPFrontend", "Cluster", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes", "ArgumentParser", "Logging", "Glibc",
         ],
     ]
 
@@ -63,7 +63,7 @@ import Testing
     ]
 
     /// The imports allowed in benchmarks. They measure only pure modules: no sockets, no clocks of their own and no libevent.
-    private static let benchmarksMayImport: Set = ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes"]
+    private static let benchmarksMayImport: Set = ["Cluster", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes"]
 
     private let sources = SourceTree.package.swiftFiles("Sources")
     private let tests = SourceTree.package.swiftFiles("Tests")

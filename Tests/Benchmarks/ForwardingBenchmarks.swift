@@ -1,3 +1,4 @@
+import Cluster
 import Forwarding
 import RESP
 
@@ -12,6 +13,8 @@ enum ForwardingBenchmarks {
             place("classify/XREAD", ["XREAD", "COUNT", "10", "STREAMS", "stream", "0"]),
             session("session/GET to its shared link", pipelined: 1),
             session("session/16 pipelined GET", pipelined: 16),
+            transaction,
+            shortcut,
             match("ledger/50 owners in turn", owners: 50),
             match("ledger/one owner", owners: 1),
         ]
@@ -56,6 +59,31 @@ enum ForwardingBenchmarks {
                     session.repliesArrived(shared)
                 }
             }
+        }
+    }
+
+    /// A transaction on a shared link, from its bytes to its replies.
+    private static var transaction: Benchmark {
+        let requests = Input(CommandWriter.encode("MULTI") + CommandWriter.encode("INCR", "n") + CommandWriter.encode("EXEC"))
+        let replies = Input("+OK\r\n+QUEUED\r\n*1\r\n:1\r\n")
+        return Benchmark("session/whole transaction", isAllocationFree: true) { stopwatch in
+            var link = SharedLinkSession()
+            stopwatch.measure {
+                guard let whole = WholeTransaction(requests.hidden.span, .standard) else { preconditionFailure("Cannot share the transaction") }
+                requests.hidden.span.withUnsafeBytes {
+                    link.ledger.append(RequestLedger.Owner(slot: 1, generation: 1), transaction: $0, replyCount: whole.commandCount)
+                }
+                _ = link.read(replies.hidden.span, from: 0, .together, trust: .init(believesDenials: true))
+                keep(link.ledger.count)
+            }
+        }
+    }
+
+    private static var shortcut: Benchmark {
+        let request = Input(CommandWriter.encode("GET", "p20:000000000001"))
+        let map = ClusterMap(KeyRoutes((0..<40).map { KeyRoutes.Route(prefix: Array("p\($0):".utf8), pool: $0, removesPrefix: false) }))
+        return Benchmark("routes/GET among 40 prefixes", isAllocationFree: true) { stopwatch in
+            stopwatch.measure { keep(Shortcut(request.hidden.span, count: 1, map)?.node ?? 0) }
         }
     }
 

@@ -96,7 +96,7 @@ final class ClusterWorld: ClusterLinks {
 
     func linkNumber(of node: Int) -> Int { links.first { $0.node == node }?.number ?? 0 }
 
-    func send(_ requests: [UInt8], count: Int, to node: Int) {
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: Int) {
         guard let link = links.first(where: { $0.node == node }), link.isReady else { return violations.append("sent to a node without a link") }
         requests.withUnsafeBytes { link.session.ledger.append(Self.owner, $0, count: count, at: now) }
         link.unsent += requests

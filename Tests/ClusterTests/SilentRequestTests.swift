@@ -4,22 +4,6 @@ import Testing
 
 @testable import Cluster
 
-/// Links to two nodes that are always there and answer when the test says so.
-private final class RecordedLinks: ClusterLinks {
-    var sent: [Int: String] = [:]
-    var answers = ""
-    /// Nodes whose links take nothing.
-    var closed: Set<Int> = []
-
-    func canSend(to node: Int) -> Bool { !closed.contains(node) }
-    func isServing(_ node: Int) -> Bool { true }
-    func linkNumber(of node: Int) -> Int { 1 }
-    func send(_ requests: [UInt8], count: Int, to node: Int) { sent[node, default: ""] += String(decoding: requests, as: UTF8.self) }
-    func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
-    func answerIsLost() { answers += "(lost)" }
-    func mapIsDoubted() {}
-}
-
 private struct Unreadable: Error {}
 
 @Suite("Requests to all masters whose replies nobody gets") struct SilentRequestTests {

@@ -115,6 +115,10 @@ struct ClientRun: Equatable {
                     upstream += rest[..<stepEnd]
                     session.shared(count)
                     start += stepEnd
+                case .shareTransaction(let stepEnd, _, _):
+                    upstream += rest[..<stepEnd]
+                    session.shared(1)
+                    start += stepEnd
                 case .shareRewritten(let request, let stepEnd, _):
                     upstream += request
                     session.shared(1)

@@ -16,7 +16,7 @@ struct LinkWorld: ~Copyable {
     private(set) var requestCount = 0
     private(set) var reusedCount = 0
 
-    init() { session = ClientSession(SessionRules(limits: RESPLimits(), authentication: nil)) }
+    init() { session = ClientSession(SessionRules(limits: RESPLimits(), authentication: nil, transactions: TransactionTrust(isPossible: true))) }
 
     /// Runs the client's input, which arrives in pieces that end at `ends`. Returns the error, or nil.
     mutating func run(_ input: [UInt8], ends: [Int]) -> String? {
@@ -51,6 +51,11 @@ struct LinkWorld: ~Copyable {
             runShared(Array(bytes[..<end]))
             session.shared(count)
             session.repliesArrived(count)
+            return end
+        case .shareTransaction(let end, _, _):
+            runShared(Array(bytes[..<end]))
+            session.shared(1)
+            session.repliesArrived(1)
             return end
         case .shareRewritten(let request, let end, _):
             runShared(request)

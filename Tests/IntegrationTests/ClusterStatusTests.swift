@@ -38,6 +38,13 @@ extension RealServers {
             try Patience.wait("its replica to take over") { try proxy.admin("/readyz").text == "ready\n" }
             let text = try proxy.admin("/status?format=text").text
             #expect(text.contains("127.0.0.1:\(cluster.nodes[4].port): slots 5461-10921"), "\(text)")
+            try Patience.wait("the failover to be counted") { try proxy.metric("mastergate_master_changes_total") == 1 }
+            let page = try proxy.admin("/").text
+            #expect(page.contains("of slots 5461-10921: \(masters[1]) → 127.0.0.1:\(cluster.nodes[4].port)"))
+            let epochs = try #require(proxy.firstMaster()["shards"] as? [[String: Any]]).compactMap { $0["epoch"] as? Int }
+            #expect(epochs.count == 3 && epochs[1] > max(epochs[0], epochs[2]))
+            let metrics = try proxy.admin("/metrics").text
+            #expect(metrics.contains(#"state="online"} 2"#) && metrics.contains(#"node="\#(masters[1])",role="replica"} 0"#))
         }
 
         @Test("a name that leads to all nodes, as that of a headless service does, changes nothing with each answer")

@@ -83,6 +83,37 @@ extension RealServers {
             #expect(try client.command("GET", "k").text == "v")
         }
 
+        @Test("a write that its server refuses at first reaches the mirror once") func mirroredOnce() throws {
+            let target = try Target("[{pool: main, mirrors: [{pool: other}]}]")
+            let (client, main, mirror) = (try target.proxy.resp(), try target.main.client(), try target.other.client())
+            for _ in 0..<2 { _ = try client.command("INCR", "n") }
+            _ = try main.command("REPLICAOF", "127.0.0.1", "1")
+            try client.send("INCR", "n")
+            try Patience.wait("the copy") { try Int(mirror.command("GET", "n").text ?? "") ?? 0 >= 3 }
+            try client.send("SET", "last", "1")
+            _ = try main.command("REPLICAOF", "NO", "ONE")
+            #expect(try [client.reply(), client.reply()] == [.integer(3), .ok])
+            try Patience.wait("the last copy") { try mirror.command("EXISTS", "last") == .integer(1) }
+            #expect(try mirror.command("GET", "n") == .bulk("3"))
+        }
+
+        @Test("a pause waits for commands that have come by routes, and later ones keep their order", arguments: [false, true])
+        func pause(removesPrefix: Bool) throws {
+            let target = try Target("[{prefix: \"o:\", remove_prefix: \(removesPrefix), pool: other}, {pool: main}]")
+            let (client, other) = (try target.proxy.resp(), try target.other.client())
+            _ = try client.command("INCR", "o:n")
+            _ = try other.command("CLIENT", "PAUSE", "400", "WRITE")
+            try client.send("INCR", "o:n")
+            let key = removesPrefix ? "n" : "o:n"
+            try Patience.wait("the write to arrive") {
+                try other.command("INFO", "clients").text?.contains("blocked_clients:1") == true || other.command("GET", key) == .bulk("2")
+            }
+            try client.send("SET", "k", "v")
+            #expect(try HTTPClient(port: target.proxy.adminPort).request("PUT", "/pause?master=other").status == 200)
+            #expect(try other.command("GET", key) == .bulk("2"))
+            #expect(try [client.reply(), client.reply()] == [.integer(2), .ok])
+        }
+
         @Test("replies of a mirror that differ are counted") func comparison() throws {
             let target = try Target("[{pool: main, mirrors: [{pool: other, compare: true}]}]")
             _ = try target.other.client().command("SET", "k", "another")
@@ -101,6 +132,37 @@ extension RealServers {
                 return page.contains(#"mastergate_mirror_replies_total{result="differing",pool="other"} 3"#)
                     && page.contains(#"mastergate_mirror_replies_total{result="same",pool="other"} 5"#)
             }
+        }
+
+        @Test("each route and each fault has its figures") func figures() throws {
+            let target = try Target(
+                "[{prefix: \"o<\", ignore_case: true, pool: other}, {prefix: \"p:\", pool: other}, {pool: main}]",
+                more: "faults: [{type: error, commands: [DECR]}, {type: error, commands: [ECHO]}]")
+            let client = try target.proxy.resp()
+            _ = try client.command("MGET", "o<1", "O<2", "k")
+            _ = try client.command("ECHO", "o<")
+            _ = try HTTPClient(port: target.proxy.adminPort).request("PUT", "/faults?state=off")
+            _ = try client.command("GET", "O<1")
+            try client.stream.write(CommandWriter.encode("GET", "o<1") + CommandWriter.encode("GET", "p:1"))
+            _ = try (client.reply(), client.reply())
+            let metrics = try target.proxy.admin("/metrics").text
+            for line in [#""o<",to="other"} 4"#, #""p:",to="other"} 1"#, #""",to="main"} 1"#, #""1",type="error"} 0"#, #""2",type="error"} 1"#] {
+                #expect(metrics.contains(line + "\n"), "\(line)")
+            }
+            #expect(!metrics.contains("mastergate_replicas{"))
+            let page = try target.proxy.admin("/").text
+            #expect(page.contains("<code>o&lt;</code></td><td>other</td><td>4</td>") && !page.contains("no master"))
+        }
+
+        @Test("clients stay when a mirror takes the place of its pool") func migration() throws {
+            let routes = "[{pool: main, mirrors: [{pool: other}]}]"
+            let target = try Target(routes)
+            let client = try target.proxy.resp()
+            _ = try target.other.client().command("SET", "k", "new")
+            #expect(try client.command("GET", "k") == .null)
+            _ = try target.main.folder.write(target.text.replacing(routes, with: "[{pool: other, mirrors: [{pool: main}]}]"), to: "m.yaml")
+            target.proxy.process.signal(SIGHUP)
+            try Patience.wait("the other pool") { try client.command("GET", "k") == .bulk("new") }
         }
 
         @Test("faults hit the commands that they are for, and change with a reload") func faults() throws {
@@ -135,7 +197,7 @@ extension RealServers {
             #expect(try client.command("GET", "k") == .bulk("v"))
             #expect(try client.command("INCR", "n") == .error("Fault Injected: Error"))
             let console = try RESPClient(port: target.proxy.adminPort)
-            #expect(try console.command("MASTERGATE", "FAULTS", "off") == .simpleString("off, until the configuration changes: main.routes"))
+            #expect(try console.command("MASTERGATE", "FAULTS", "off") == .simpleString("off, until the configuration changes: routes.default"))
             try Patience.wait("no faults") { try client.command("SET", "o:k", "v") == .ok }
             _ = try console.command("MASTERGATE", "FAULTS", "on")
             try Patience.wait("the faults") { try client.command("SET", "o:k", "v") == .error("Fault Injected: Error") }

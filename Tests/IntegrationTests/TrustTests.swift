@@ -38,7 +38,7 @@ extension RealServers {
             #expect(try proxy.http().request("GET", "/FLUSHALL", fields: ["Authorization": "Basic \(basic)"]).status == 403)
             try Patience.wait("the count") { proxy.log.contains("more of that, not logged") }
             let lines = proxy.log.split(separator: "\n").filter { $0.contains("client refused") }
-            #expect(lines.count >= 2 && lines.count < 50)
+            #expect(lines.count >= 2 && lines.count < 10)
             #expect(
                 lines.contains {
                     $0.contains("front=resp") && $0.contains("peer=127.0.0.1:") && $0.contains(#"user="mallory\u001B[31m""#)

@@ -11,6 +11,8 @@ import Testing
                 found[name] = number
             } else if let list = child.value as? [Int] {
                 for (index, number) in list.enumerated() { found["\(name)[\(index)]"] = number }
+            } else if let table = child.value as? [AnyHashable: Int] {
+                for (key, number) in table { found["\(name)[\(key)]"] = number }
             } else if let fronts = child.value as? FrontCounts {
                 for front in Front.allCases { found["\(name)[\(front)]"] = fronts[front] }
             } else if let pools = child.value as? [PoolCounters] {
@@ -50,6 +52,7 @@ import Testing
         counters.clientBufferBytes = 30
         counters.httpForbidden = 32
         counters.httpMisdirected = 33
+        counters.countHTTPCommands(34)
         counters.turns.record(36)
         counters.pools = [pool, pool]
         return counters
@@ -81,7 +84,8 @@ import Testing
         pool.mirrorErrors = 76
         pool.mirrorCompared = 77
         pool.mirrorDiffering = 78
-        pool.faults = 79
+        pool.hitsByFault = [0: 79]
+        pool.keysByRoute = [[]: 85]
         pool.cacheHits = 81
         pool.cacheMisses = 82
         pool.cacheOutdated = 83
@@ -96,7 +100,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 130)
+        #expect(before.count == 133)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

@@ -17,8 +17,8 @@ import Testing
             """
         let settings = try SettingsFixture(yaml).load().settings
         #expect(settings.services.map(\.name) == ["a", "web", "b", "c"])
-        #expect(settings.pools.map(\.name) == ["a", "b", "c", "a.routes", "web.routes"])
-        #expect(settings.services.map { settings.pools[$0.pool].name } == ["a.routes", "web.routes", "b", "c"])
+        #expect(settings.pools.map(\.name) == ["a", "b", "c", "routes.default", "web.routes"])
+        #expect(settings.services.map { settings.pools[$0.pool].name } == ["routes.default", "web.routes", "b", "c"])
         let mirror = Settings.Mirror(pool: "c", frequency: 5000, excludesReads: true)
         let routes = [
             Settings.Route(prefix: "b:", removesPrefix: true, pool: "b", mirrors: [mirror]),

@@ -260,12 +260,14 @@ import Testing
                 "service: cache.shop.svc.cluster.local, with a password of its own",
                 "route: prefix \"user:\" → pool cache.shop.svc.cluster.local.users.shop.svc.cluster.local, where the key is \"7\"",
                 "pool: cache.shop.svc.cluster.local.users.shop.svc.cluster.local, users.shop.svc.cluster.local:6379; reads: replica",
+                "server: the master",
                 "mirror: {pool: \"cache.shop.svc.cluster.local\", percentage: 0.5000, exclude_read_commands: true}",
             ])
         let read = settings.explanation(of: "user:7", command: "GET", isRead: true, service: "cache")
         #expect(read?[1] == "fault: {type: delay, percentage: 2, delay: 1500ms, commands: [\"get\"]}")
         #expect(read?.contains { $0.hasPrefix("mirror") } == false, "it gets writes alone")
-        #expect(settings.explanation(of: "x", command: "SET", isRead: false, service: "cache")?.count == 3)
+        #expect(settings.explanation(of: "x", command: "SET", isRead: false, service: "cache")?.count == 4)
+        #expect(settings.explanation(of: "user:7", command: "GET", isRead: true, isForReplicas: true, service: "cache")?.last == "server: a replica")
         #expect(settings.explanation(of: "x", command: nil, isRead: false, service: "nix") == nil)
     }
 

@@ -11,6 +11,8 @@ final class ModelServer {
         var queue: [[String]]?
         var isWatching = false
         var isDirty = false
+        /// Whether a command of the transaction was refused.
+        var hasFailed = false
         var watched: Set<String> = []
     }
 
@@ -49,7 +51,7 @@ final class ModelServer {
         let name = words[0].uppercased()
         if session.queue != nil, !["EXEC", "DISCARD", "MULTI", "WATCH"].contains(name) {
             if role == .replica, name == "RPUSH" || name == "EVAL" {
-                session.isDirty = true
+                session.hasFailed = true
                 return Self.readOnly
             }
             session.queue?.append(words)
@@ -73,9 +75,9 @@ final class ModelServer {
             return "+OK\r\n"
         case "EXEC":
             guard let queue = session.queue else { return "-ERR EXEC without MULTI\r\n" }
-            let (wasWatching, isDirty) = (session.isWatching, session.isDirty)
+            let (wasWatching, isDirty, hasFailed) = (session.isWatching, session.isDirty, session.hasFailed)
             session = Session()
-            if role == .replica { return "-EXECABORT Transaction discarded because of previous errors.\r\n" }
+            if role == .replica || hasFailed { return "-EXECABORT Transaction discarded because of previous errors.\r\n" }
             if isDirty { return "*-1\r\n" }
             let replies = queue.map { runOne($0, link: link, isInTransaction: true, wasWatching: wasWatching, &session) }
             return "*\(replies.count)\r\n" + replies.joined()

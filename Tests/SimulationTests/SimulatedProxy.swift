@@ -55,7 +55,7 @@ final class SimulatedProxy {
     var submitted: ((Client, [UInt8]) -> Void)?
 
     init(clients count: Int) {
-        let rules = SessionRules(limits: RESPLimits(), authentication: nil)
+        let rules = SessionRules(limits: RESPLimits(), authentication: nil, transactions: TransactionTrust(isPossible: true))
         clients = (0..<count).map { Client($0, loop: $0 % Self.loopCount, rules) }
     }
 
@@ -242,7 +242,12 @@ final class SimulatedProxy {
     private func process(_ client: Client) {
         while !client.isClosed, let first = client.returned.first {
             switch first {
-            case .resend(let request), .rerun(let request): guard process(client, request) == request.count else { return }
+            case .resend(let request), .rerun(let request):
+                let used = process(client, request)
+                guard used >= request.count else {
+                    if used > 0, !client.returned.isEmpty { client.returned[0] = .resend(Array(request[used...])) }
+                    return
+                }
             case .reply(let reply): guard answer(client, reply) else { return }
             case .unknown: guard answer(client, ReturnedRequest.unknownReply) else { return }
             case .notExecuted: guard answer(client, ReturnedRequest.notExecutedReply) else { return }
@@ -264,12 +269,16 @@ final class SimulatedProxy {
     /// Does what the session decides about `bytes`. Returns the number of bytes handled.
     private func process(_ client: Client, _ bytes: [UInt8]) -> Int {
         var offset = 0
+        client.session.isOverdue = isRefusing
         while !client.isClosed {
             switch client.session.next(bytes.span, from: offset) {
             case .needInput, .wait: return offset
             case .skip(let end), .select(_, let end), .greet(_, _, let end), .describeCluster(_, let end): offset = end
             case .share(let end, let count, _):
                 guard share(client, Array(bytes[offset..<end]), count) else { return offset }
+                offset = end
+            case .shareTransaction(let end, let count, _):
+                guard share(client, Array(bytes[offset..<end]), count, isTransaction: true) else { return offset }
                 offset = end
             case .shareRewritten(let request, let end, _), .translate(_, .some(let request), let end):
                 guard share(client, request, 1) else { return offset }
@@ -309,7 +318,7 @@ final class SimulatedProxy {
         client.own?.unsent += request
     }
 
-    private func share(_ client: Client, _ requests: [UInt8], _ count: Int) -> Bool {
+    private func share(_ client: Client, _ requests: [UInt8], _ count: Int, isTransaction: Bool = false) -> Bool {
         let loop = loops[client.loop]
         if loop.link == nil, !isRefusing { loop.link = makeLink(loop) }
         guard let link = loop.link, !loop.session.isDisowned, !isRefusing, loop.gate.isOpen else {
@@ -318,9 +327,15 @@ final class SimulatedProxy {
             return true
         }
         submitted?(client, requests)
-        requests.withUnsafeBytes { loop.session.ledger.append(client.owner, $0, count: count) }
+        requests.withUnsafeBytes { bytes in
+            if isTransaction {
+                loop.session.ledger.append(client.owner, transaction: bytes, replyCount: count)
+            } else {
+                loop.session.ledger.append(client.owner, bytes, count: count)
+            }
+        }
         link.unsent += requests
-        client.session.shared(count)
+        client.session.shared(isTransaction ? 1 : count)
         return true
     }
 }

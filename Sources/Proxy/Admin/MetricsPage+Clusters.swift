@@ -12,6 +12,7 @@ extension MetricsPage {
             }
         }
         each("mastergate_cluster_slots", .gauge, "Slots of each master of a Redis Cluster.") { $0.slotCount }
+        each("mastergate_cluster_epoch", .gauge, "Config epoch of each master of a Redis Cluster.") { $0.epoch }
         each("mastergate_cluster_node_connections", .gauge, "Links to each master of a Redis Cluster.") { $0.linkCount }
         each("mastergate_cluster_node_commands_total", .counter, "Commands sent to each master of a Redis Cluster.") { shard in
             guard let pool = shard.pool, counters.nodes.indices.contains(pool) else { return 0 }

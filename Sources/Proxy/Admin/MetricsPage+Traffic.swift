@@ -53,7 +53,7 @@ extension MetricsPage {
         each("mastergate_mirror_replies_total", .counter, "Replies of a mirror that were compared with those of the mirrored pool.") { counters in
             [("same", counters.mirrorCompared - counters.mirrorDiffering), ("differing", counters.mirrorDiffering)].map { ([("result", $0)], $1) }
         }
-        one("mastergate_injected_faults_total", .counter, "Faults that were injected into answers.") { $0.faults }
+        one("mastergate_injected_faults_total", .counter, "Faults that were injected into answers.") { $0.hitsByFault.values.reduce(0, +) }
         each("mastergate_cache_reads_total", .counter, "Reads of keys that are answered from memory, by what became of them.") { counters in
             [("hit", counters.cacheHits), ("miss", counters.cacheMisses - counters.cacheOutdated), ("outdated", counters.cacheOutdated)]
                 .map { ([("result", $0)], $1) }

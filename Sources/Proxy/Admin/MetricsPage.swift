@@ -11,6 +11,7 @@ enum MetricsPage {
         appendFailovers(control, to: &page)
         appendClusters(control, counters, to: &page)
         appendReplicas(control, counters, to: &page)
+        appendRules(control, counters, to: &page)
         appendTraffic(labelled(control.pools.current, counters), to: &page)
         appendClients(admissions, counters, to: &page)
         appendProcess(control, to: &page)
@@ -74,9 +75,11 @@ enum MetricsPage {
                 ([("addr", sentinel.endpoint.description)], topology.isAgreed(by: sentinel) ? 1 : 0)
             }
         }
+        let known = control.pools.current.reduce(into: [String: [StatusFacts.Replica]]()) { $0[$1.name] = $1.watch.knownReplicas }
         each("mastergate_replicas", .gauge, "Replicas by state.") { topology in
-            let online = topology.replicas.count { $0.isOnline }
-            return [([("state", "online")], online), ([("state", "offline")], topology.replicas.count - online)]
+            guard let replicas = known[topology.masterName] else { return [] }
+            let online = replicas.count { $0.isOnline }
+            return [([("state", "online")], online), ([("state", "offline")], replicas.count - online)]
         }
         each("mastergate_replica_lag_bytes", .gauge, "Bytes that a replica is behind, according to the master.") { topology in
             topology.replicas.compactMap { replica in

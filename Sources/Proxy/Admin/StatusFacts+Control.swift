@@ -35,9 +35,13 @@ extension StatusFacts {
             (state, stateText) = (.serving, "Serving")
         }
         let pools = control.pools.current
+        let readers = control.readingReplicas(counters)
         masters = pools.map { pool in
-            var master = Master(
-                pool.watch.topology, isAnswering: pool.watch.isAnswering, failovers: pool.failovers, isUnderWay: pool.isFailoverUnderWay, now: now)
+            var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
+            (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
+            master.replicas = pool.watch.knownReplicas ?? []
+            master.rules = control.ruleFigures(of: pool, counters)
+            master.replicaReads = readers.filter { $0.pool == pool.name }.map { ($0.address, $0.counters.commandsByClass.reduce(0, +)) }
             master.cluster = control.cluster(of: pool)
             if pools.count > 1, counters.pools.indices.contains(pool.context.pool) { master.load = counters.pools[pool.context.pool] }
             return master
@@ -50,7 +54,7 @@ extension StatusFacts {
 }
 
 extension StatusFacts.Master {
-    fileprivate init(_ topology: Topology, isAnswering: Bool, failovers: [FailoverRecord], isUnderWay: Bool, now: Int) {
+    fileprivate init(_ topology: Topology, isAnswering: Bool, now: Int) {
         self.init()
         name = topology.masterName
         address = topology.master?.endpoint.description
@@ -71,11 +75,6 @@ extension StatusFacts.Master {
                 agrees: topology.isAgreed(by: state),
                 lastEvent: state.lastEvent.map { "\(Self.shortened($0)), \(DurationText.text(now - state.lastEventAtMilliseconds)) ago" })
         }
-        replicas = topology.replicas.map {
-            StatusFacts.Replica(address: $0.endpoint.description, isOnline: $0.isOnline, lagBytes: $0.lagBytes.map { Int(clamping: $0) })
-        }
-        self.failovers = failovers
-        isFailoverUnderWay = isUnderWay
     }
 
     /// Returns a sentinel's event without run IDs, which have 40 digits, and without the master's name, which the page shows elsewhere.

@@ -97,7 +97,7 @@ enum StatusPage {
         for (index, shard) in cluster.shards.enumerated() {
             output.append(utf8: "\(index > 0 ? "," : ""){\"master\":")
             JSONString.append(shard.address, to: &output)
-            output.append(utf8: ",\"answering\":\(shard.isAnswering),\"links\":\(shard.linkCount),\"slots\":[")
+            output.append(utf8: ",\"answering\":\(shard.isAnswering),\"epoch\":\(shard.epoch),\"links\":\(shard.linkCount),\"slots\":[")
             output.append(utf8: shard.slots.map { "[\($0.lowerBound),\($0.upperBound)]" }.joined(separator: ","))
             output.append(utf8: "],\"replicas\":[")
             for (index, replica) in shard.replicas.enumerated() {
@@ -116,6 +116,7 @@ enum StatusPage {
             if let text { JSONString.append(text, to: &output) } else { output.append(utf8: "null") }
         }
         output.append(utf8: "{\"number\":\(record.number),\"began_ms\":\(record.beganAtMilliseconds)")
+        if let slots = record.slots { member("slots", slots) }
         member("old", record.oldMaster)
         member("new", record.newMaster)
         output.append(utf8: ",\"switched_after_ms\":\(record.switchedAfterMilliseconds.map(String.init) ?? "null")")

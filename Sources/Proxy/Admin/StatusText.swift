@@ -14,11 +14,11 @@ enum StatusText {
             if let cluster = control.cluster(of: pool), !cluster.shards.isEmpty {
                 lines.append("\(topology.masterName): a cluster of \(cluster.shards.count) masters\(topology.isPaused ? ", paused" : "")")
                 lines += cluster.shards.flatMap(shard)
-                continue
+            } else {
+                lines += master(topology, isAnswering: pool.watch.isAnswering, now: now)
+                lines += topology.sentinels.map { sentinel($0, topology) }
+                lines += (pool.watch.knownReplicas ?? []).map(replica)
             }
-            lines += master(topology, isAnswering: pool.watch.isAnswering, now: now)
-            lines += topology.sentinels.map { sentinel($0, topology) }
-            lines += topology.replicas.map(replica)
             lines += pool.failovers.suffix(failoversMax).map { failover($0, now: now) }
         }
         return lines.joined(separator: "\n") + "\n"
@@ -57,8 +57,8 @@ enum StatusText {
         return line + (state.lastEvent.map { ", last said \($0)" } ?? "")
     }
 
-    private static func replica(_ replica: ReplicaState) -> String {
-        "  replica \(replica.endpoint): \(replica.isOnline ? "online" : "offline")\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
+    private static func replica(_ replica: StatusFacts.Replica) -> String {
+        "  replica \(replica.address): \(replica.isOnline ? "online" : "offline")\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
     }
 
     private static func failover(_ record: FailoverRecord, now: Int) -> String {

@@ -65,7 +65,7 @@ final class Worker {
         apply(plan)
         context.limitRates(plan.rates)
         context.beginAccessLog()
-        loop.turnEnded = { [unowned self] in turns.record($0) }
+        loop.turnEnded = { [turns] in turns.record($0) }
         sweepTimer = LoopTimer(loop, milliseconds: Self.sweepMilliseconds, repeating: true) { [unowned self] in sweep() }
     }
 
@@ -116,8 +116,7 @@ final class Worker {
             pool: context.pools[service.pool],
             sessionRules: SessionRules(
                 context.settings, credentials: service.credentials, context.kinds, context.pools[service.pool].tally,
-                context.knownLinkIDs[service.pool], context.newcomers
-            ),
+                context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions),
             gatewayRules: GatewayRules(
                 context.settings.http, credentials: service.credentials, names: names, service: number,
                 notesSender: context.settings.client.limitsRates),
@@ -299,6 +298,7 @@ final class Worker {
         for client in clients {
             counters.clientBufferBytes += client.bufferedBytes
             if !client.pool.hasRoute { counters.pools[client.pool.index].inFlightWhileHeld += client.inFlightWhileHeld }
+            for (pool, count) in client.inFlightAtHeldPools { counters.pools[pool].inFlightWhileHeld += count }
         }
         return counters
     }

@@ -8,12 +8,12 @@ extension ClusterConnection {
     /// Lets a fault hit the request, if it is due. Returns whether the request must not run.
     func injects(_ faults: FaultPlan, _ request: Span<UInt8>, _ frame: RequestFrame, _ place: Int?) -> Bool {
         let name = place.flatMap { CommandTable.standard.name(at: $0) } ?? ""
-        let fault = faults.fault(for: name, draw: Int.random(in: 0..<1_000_000)) { scope in
+        let fault = faults.fault(for: name, draw: session.dice.draw()) { scope in
             guard !scope.prefix.isEmpty || scope.pool != nil else { return isClientMeant(scope) }
             return CommandKeys.all(of: request, in: .options)?.contains { isMeant(request.extracting($0), scope) } == true && isClientMeant(scope)
         }
         guard let fault else { return false }
-        pool.counters.faults += 1
+        pool.counters.hitsByFault[fault.index, default: 0] += 1
         switch fault.kind {
         case .delay:
             session.delayMilliseconds = fault.delayMilliseconds

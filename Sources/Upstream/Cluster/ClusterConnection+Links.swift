@@ -29,16 +29,18 @@ extension ClusterConnection: ClusterLinks {
 
     func isServing(_ node: ClusterMap.Node) -> Bool { context.pools.indices.contains(node) && context.pools[node].isServing }
 
+    private func place(of node: ClusterMap.Node) -> Int? { nodeLinks.indices.first { nodeLinks[$0].node == node } }
+
     func canSend(to node: ClusterMap.Node) -> Bool {
+        // The usual case.
+        if !usesOwnLinks, let place = place(of: node), !nodeLinks[place].isOwn, nodeLinks[place].stateNumber == stateNumber,
+            nodeLinks[place].link.takesMore
+        {
+            return true
+        }
         guard context.pools.indices.contains(node) else { return false }
         let pool = context.pools[node]
-        if let place = nodeLinks.firstIndex(where: { $0.node == node }) {
-            // The usual case.
-            if !usesOwnLinks, !nodeLinks[place].isOwn, nodeLinks[place].stateNumber == stateNumber,
-                nodeLinks[place].link.isAccepting, nodeLinks[place].link.hasRoom
-            {
-                return true
-            }
+        if let place = place(of: node) {
             let known = nodeLinks[place]
             let isUsable = known.isOwn ? known.link.isReady || !known.link.isGone : known.link.isAccepting
             if isUsable, known.isOwn || !usesOwnLinks, known.stateNumber == stateNumber {
@@ -95,14 +97,14 @@ extension ClusterConnection: ClusterLinks {
         nodeLinks.first { $0.node == node && !$0.link.isGone }?.number ?? 0
     }
 
-    func send(_ requests: [UInt8], count: Int, to node: ClusterMap.Node) {
-        guard let link = nodeLinks.first(where: { $0.node == node })?.link, link.isReady else { return answerIsLost() }
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
+        guard let link = place(of: node).map({ nodeLinks[$0].link }), link.isReady else { return answerIsLost() }
         context.pools[node].tally.sentRun(count, reads: 0)
-        requests.withUnsafeBytes { link.submit($0, count: count, for: owner) }
+        link.submit(requests, count: count, for: owner)
     }
 
     func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
-        server.mirror(requests, count: count, to: pool, database: database, comparison)
+        requests.withUnsafeBytes { server.mirror($0, count: count, to: pool, database: database, comparison) }
     }
 
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? {
@@ -114,6 +116,8 @@ extension ClusterConnection: ClusterLinks {
             context.notice("a mirror answers otherwise", ["mirror": "\(context.pools[pool].topology.masterName)", "command": "\(comparison.name)"])
         }
     }
+
+    func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
 
     func mapIsDoubted() { server.mapIsDoubted() }
 
@@ -166,10 +170,11 @@ extension ClusterConnection: ClusterLinks {
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) { socket?.carrierReachedEnd() }
 
-    func node(of link: SharedLink) -> ClusterMap.Node? { nodeLinks.first { $0.link === link }?.node }
+    func node(of link: SharedLink) -> ClusterMap.Node? { nodeLinks.indices.first { nodeLinks[$0].link === link }.map { nodeLinks[$0].node } }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard let node = node(of: link) else { return }
+        let session = session
         session.received(bytes, ends: replyEnds.offsets, from: node)
         // The time of the turn may be from before the master ran what it has answered.
         if server.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }

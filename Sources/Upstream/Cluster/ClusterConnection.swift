@@ -22,8 +22,9 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// Its id, as CLIENT ID tells it.
     let number: Int
     private(set) var owner = RequestLedger.Owner(slot: 0, generation: 0)
-    weak var socket: StreamSocket?
-    weak var link: UpstreamLink?
+    // Both are nil once the socket is closed. Weak references would make every use of these objects slower.
+    var socket: StreamSocket?
+    var link: UpstreamLink?
     private(set) lazy var session = ClusterSession(
         self, server.map, holdMilliseconds: pool.holdMilliseconds, crossSlotBytesMax: pool.crossSlotBytesMax)
     var nodeLinks: [NodeLink] = []
@@ -102,6 +103,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             return 0
         }
         if server.map.hasReplicas, let client { session.reads = server.reads(of: client) }
+        session.attempt = link?.client.flatMap { context.clients[$0]?.attempt } ?? .first
         if input.isEmpty, !isHeldUp {
             let used = process(bytes)
             if used < bytes.count { input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
@@ -152,7 +154,9 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private func run(_ request: Span<UInt8>, _ frame: RequestFrame) {
         let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
         let (place, kind) = command(name, second)
+        let session = session
         if frame.byteCount > Self.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
+        if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place) }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
             return session.submit(request, frame, kind, at: place, now: context.loop.nowMilliseconds)
@@ -235,6 +239,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     /// Sends what was submitted, and comes back to what could not be sent.
     func sent() {
+        let session = session
         session.flush()
         if mustReportRoom, !isFull {
             mustReportRoom = false
@@ -306,6 +311,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         defer { endIfQuitting() }
         guard let socket, !output.isEmpty else { return }
         guard socket.takesInput else { return }
+        let session = session
         let (count, isPlain) = (session.passedCount - deliveredCount, isOutputPlain && !session.isReplyBegun)
         (deliveredCount, isOutputPlain) = (session.passedCount, true)
         var replies = output.takeAll()
@@ -342,7 +348,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     }
 
     func carriedClosed() {
-        socket = nil
+        (socket, link) = (nil, nil)
         retryTimer = nil
         unfinished = nil
         subscriptions.stop()
@@ -363,6 +369,11 @@ extension ClusterConnection: FrontConnection {
     func sweep(now: Int) { subscriptions.follow() }
     func drain() {}
     var inFlightWhileHeld: Int { 0 }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] {
+        nodeLinks.filter { !$0.link.pool.hasRoute && !($0.isOwn && $0.link.session.mayBeBlocked) }.map {
+            ($0.node, session.awaitedCount(of: $0.node))
+        }
+    }
     var bufferedBytes: Int { 0 }
     var heldBytes: Int { session.waitingBytes + session.heldReplyBytes + output.count + input.count }
     func evict() { socket?.carrierReachedEnd() }

@@ -10,10 +10,11 @@ public final class ClusterServer {
     unowned let pool: UpstreamPool
     unowned let context: LoopContext
     /// The masters and their slots. The nodes' numbers are those of their pools.
-    private(set) var map = ClusterMap.empty
+    public private(set) var map = ClusterMap.empty
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
     private var connections: [ObjectIdentifier: ClusterConnection] = [:]
+    public var routeTally = RouteTally()
     private var lastNumber = 0
     /// Links to the pools that get a copy of the clients' commands, by their numbers.
     private var mirrors: [Int: MirrorLink] = [:]
@@ -56,11 +57,10 @@ public final class ClusterServer {
     }
 
     /// Sends `count` requests to the mirror `node`.
-    func mirror(_ requests: [UInt8], count: Int, to node: ClusterMap.Node, database: Int, _ comparison: ReplyComparison?) {
+    public func mirror(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node, database: Int, _ comparison: ReplyComparison?) {
         guard context.pools.indices.contains(node) else { return }
-        let link = mirrors[node] ?? MirrorLink(context.pools[node], context)
-        mirrors[node] = link
-        link.send(requests, count: count, database: database, comparison)
+        if mirrors[node] == nil { mirrors[node] = MirrorLink(context.pools[node], context) }
+        mirrors[node]?.send(requests, count: count, database: database, comparison)
     }
 
     func connection(_ number: Int) -> ClusterConnection? { connections.values.first { $0.number == number } }
@@ -76,11 +76,12 @@ public final class ClusterServer {
             mirrors[node] = nil
         }
         self.map = map
+        routeTally.routesChanged(map.routes)
         pool.hotKeys?.mastersChanged()
         for node in map.nodes where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].adoptScripts(of: pool) }
         for connection in Array(connections.values) { connection.mapChanged(map) }
     }
 
     /// Asks for a new map, because a node has refused what the current one gives it.
-    func mapIsDoubted() { context.events?.linkFailed(pool) }
+    public func mapIsDoubted() { context.events?.linkFailed(pool) }
 }

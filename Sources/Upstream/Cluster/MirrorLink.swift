@@ -55,26 +55,25 @@ final class MirrorLink {
     /// Sends `count` whole requests about `database`, or drops them.
     ///
     /// - Parameter comparison: gets the reply to the only request.
-    func send(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison? = nil) {
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, database: Int, _ comparison: ReplyComparison? = nil) {
         guard link.unsentBytes + queue.count + requests.count <= context.settings.mirrorBufferBytes else {
             pool.counters.mirrorDropped += count
             return
         }
-        if count == 1 { noteScript(requests.span) }
-        var sent: [UInt8] = []
-        if database != self.database {
-            sent = CommandWriter.encode("SELECT", String(database))
-            self.database = database
-        }
-        sent += requests
+        if count == 1 { noteScript(requests.bindMemory(to: UInt8.self).span) }
+        let select = database == self.database ? [] : CommandWriter.encode("SELECT", String(database))
+        let replyCount = count + (select.isEmpty ? 0 : 1)
+        self.database = database
         if link.isReady {
             pool.counters.mirrored += count
-            expect(count + (sent.count > requests.count ? 1 : 0), comparison)
-            return link.send(sent)
+            expect(replyCount, comparison)
+            if !select.isEmpty { link.send(select) }
+            return link.send(requests)
         }
-        queue += sent
+        queue += select
+        queue += requests
         queuedCount += count
-        queuedReplyCount += count + (sent.count > requests.count ? 1 : 0)
+        queuedReplyCount += replyCount
         guard !isWanted else { return }
         isWanted = true
         link.start()

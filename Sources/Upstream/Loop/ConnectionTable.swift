@@ -14,6 +14,8 @@ package protocol FrontConnection: SharedLinkUser {
     func drain()
     /// Commands in flight to a master that gets no more at the moment, except for blocking ones.
     var inFlightWhileHeld: Int { get }
+    /// The same for other pools than its own, which it reaches by routes.
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] { get }
     /// Bytes that the client has not read.
     var bufferedBytes: Int { get }
     /// Approximate memory held for the client, in bytes.
@@ -119,4 +121,8 @@ extension LoopContext {
         rates?.forget(owner)
         if clients.remove(owner) { events?.removed(connection) }
     }
+}
+
+extension FrontConnection {
+    public var inFlightAtHeldPools: [(pool: Int, count: Int)] { [] }
 }

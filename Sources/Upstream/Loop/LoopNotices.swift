@@ -20,8 +20,17 @@ public struct LoopNotices {
     }
 
     mutating func notice(_ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int) {
-        guard log.logLevel <= .info, pace.takes(now: now) else { return }
+        guard log.logLevel <= .info, pace.takes(now: now, subject: { Self.subject(message, metadata()) }) else { return }
         log.info(message, metadata: metadata())
+    }
+
+    /// Returns what a line says, without the client's port: that is another one for each attempt.
+    private static func subject(_ message: Logger.Message, _ metadata: Logger.Metadata) -> String {
+        let values = metadata.map { key, value in
+            let text = value.description
+            return key + text[..<((key == "peer" ? text.lastIndex(of: ":") : nil) ?? text.endIndex)]
+        }
+        return message.description + values.sorted().joined()
     }
 
     mutating func boundReached(_ name: String, _ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int) {
@@ -43,7 +52,7 @@ public struct LoopNotices {
 }
 
 extension LoopContext {
-    /// Logs an event of a client at level info: ten per second, then only their number. It must not contain secrets.
+    /// Logs an event of a client at level info: once a second, and ten different ones; then only their number. It must not contain secrets.
     public func notice(_ message: Logger.Message, _ metadata: @autoclosure () -> Logger.Metadata) {
         notices.notice(message, metadata, now: loop.nowMilliseconds)
     }

@@ -1,0 +1,27 @@
+/// The users whose transactions may use the shared links of one pool on one loop.
+///
+/// A server that has renamed EXEC, or an old one that refuses it, leaves the transaction open, and the commands of other clients would become
+/// part of it. So a user's transactions use links of their own until one has run there.
+public final class TransactionTrust {
+    /// See ``SessionState/identity``.
+    private var identities: [Int] = []
+    /// With more users, the one that has been trusted longest starts again.
+    private static let identitiesMax = 64
+    /// Whether the pool's links can carry the transactions of several clients at all.
+    public var isPossible: Bool { didSet { forget() } }
+
+    public init(isPossible: Bool) { self.isPossible = isPossible }
+
+    /// Returns whether the transactions of a user may use shared links.
+    public func includes(_ identity: Int) -> Bool { identities.contains(identity) }
+
+    /// Notes that the server has run a transaction of a user.
+    public func transactionRan(as identity: Int) {
+        guard isPossible, !includes(identity) else { return }
+        if identities.count == Self.identitiesMax { identities.removeFirst() }
+        identities.append(identity)
+    }
+
+    /// Trusts nobody, because the server is another one, or may have changed its rules.
+    public func forget() { identities = [] }
+}

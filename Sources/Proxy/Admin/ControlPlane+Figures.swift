@@ -1,0 +1,27 @@
+import Observability
+import Settings
+import Watch
+
+/// Figures that the status page and the metrics have in common.
+extension ControlPlane {
+    /// Returns nil for a pool that has no routes.
+    func ruleFigures(of pool: WatchedPool, _ counters: LoopCounters) -> RuleFigures? {
+        guard case .routes(let routes, let faults) = pool.settings.source else { return nil }
+        let counted = { (pool: WatchedPool) in counters.pools.dropFirst(pool.context.pool).first ?? PoolCounters() }
+        let (own, mirrors) = (counted(pool), Set(routes.flatMap(\.mirrors).map(\.pool)))
+        var figures = RuleFigures()
+        figures.routes = routes.map { ($0.prefix, $0.pool, own.keysByRoute[Array($0.prefix.utf8)] ?? 0) }
+        figures.faults = faults.enumerated().map { ("\($1.kind)", $1.yaml, own.hitsByFault[$0] ?? 0) }
+        if !mirrors.isEmpty { figures.mirrors = pools.current.filter { mirrors.contains($0.name) }.map { ($0.name, counted($0)) } }
+        return figures
+    }
+
+    /// Returns the replicas that answer reads.
+    func readingReplicas(_ counters: LoopCounters) -> [(pool: String, address: String, counters: PoolCounters)] {
+        zip(pools.all, counters.nodes).compactMap { replica, counters in
+            guard replica.isReplica, let owner = replica.cluster else { return nil }
+            let pool = pools.all[owner].name
+            return (pool, String(replica.name.dropFirst(pool.count + 1).prefix { $0 != " " }), counters)
+        }
+    }
+}

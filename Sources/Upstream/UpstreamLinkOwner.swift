@@ -1,0 +1,47 @@
+import Forwarding
+
+/// The user of an ``UpstreamLink``: one client, a link shared by many, or the pool itself.
+public protocol UpstreamLinkOwner: AnyObject {
+    /// The link is settled with a master and has the state that its owner wants. The owner can send now.
+    func linkBecameReady(_ link: UpstreamLink)
+    /// Receives replies, or parts of them. The bytes are valid during the call only.
+    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer)
+    /// Receives `count` whole replies, none of them an error or a push. Returns false to get them like any others.
+    func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool
+    /// The link has sent so much that it accepts more.
+    func linkDrained(_ link: UpstreamLink)
+    /// The link is gone; nothing more will be called.
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
+    /// Whether a blocking command is all that is in flight on the link.
+    var hasOnlyBlockingCommand: Bool { get }
+    /// Whether the client whose command comes next has left, so that nothing more may run for it.
+    var isAbandoned: Bool { get }
+    /// The client that has sent last; nil if there is none.
+    var client: RequestLedger.Owner? { get }
+}
+
+extension UpstreamLinkOwner {
+    public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool { false }
+    public var hasOnlyBlockingCommand: Bool { false }
+    public var isAbandoned: Bool { false }
+    public var client: RequestLedger.Owner? { nil }
+}
+
+/// Why a link ended.
+public enum LinkEnd: Error, Sendable, CustomStringConvertible {
+    /// It never became ready, so nothing of its owner was sent.
+    case handshake(HandshakeFailure)
+    case unreachable(String)
+    /// It was ready, and was lost.
+    case lost(String)
+    /// It was cut because its server is no longer the master.
+    case fenced
+
+    public var description: String {
+        switch self {
+        case .handshake(let failure): failure.description
+        case .unreachable(let text), .lost(let text): text
+        case .fenced: "cut: the server is master no more"
+        }
+    }
+}

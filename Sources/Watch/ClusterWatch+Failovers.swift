@@ -1,0 +1,28 @@
+import Bytes
+import Cluster
+import Observability
+
+/// The failovers of each shard, for the status page, the log and the metrics.
+extension ClusterWatch {
+    /// Notes that a node has failed to answer, before it is marked so.
+    func recordSilence(of node: Node, _ reason: String) {
+        guard let id = node.id, isOwner(id), self.node(id) === node else { return }
+        guard node.isAnswering else { return failovers.troubleLasts(shard: id) }
+        failovers.noteTrouble("does not answer: \(reason)", from: "node \(node.endpoint)", master: "\(node.endpoint)", shard: id) {
+            ClusterState.text(claims.ranges.filter { $0.owner == id }.map(\.slots))
+        }
+    }
+
+    /// Notes that a node without slots has got some. That is a failover if their former owner has none left.
+    func recordPromotion(of new: ClusterReport.Node, at endpoint: Endpoint, over losers: Set<String>) {
+        guard let former = losers.first(where: { !isOwner($0) }) else { return }
+        for node in nodes.values where node.id == former || node.successorID == former { node.successorID = new.id }
+        failovers.noteTrouble(
+            "is the master, epoch \(new.epoch)", from: "node \(endpoint)", master: node(former)?.endpoint.description, shard: former
+        ) {
+            ClusterState.text(new.slots)
+        }
+        failovers.note("switched to \(endpoint)", shard: former)
+        failovers.switched(to: "\(endpoint)", shard: former, successor: new.id)
+    }
+}

@@ -1,0 +1,52 @@
+import LocalCluster
+import RESP
+import Testing
+
+extension RealServers {
+    @Suite("Transactions that arrive whole") struct WholeTransactions {
+        private static let oneLink = ["--threads", "1", "--redis-shared-links", "1"]
+
+        /// Sends MULTI, the commands and EXEC in one write.
+        private func send(_ commands: [String]..., by client: RESPClient) throws {
+            var requests: [UInt8] = []
+            for words in [["MULTI"]] + commands + [["EXEC"]] { CommandWriter.append(words.map { Array($0.utf8) }, to: &requests) }
+            try client.stream.write(requests)
+        }
+
+        private func replies(_ count: Int, to client: RESPClient) throws -> [ReplyValue] { try (0..<count).map { _ in try client.reply() } }
+
+        @Test("after the first one they use the shared link, also over HTTP") func shared() throws {
+            let redis = try RedisServer(["--slowlog-log-slower-than", "0", "--slowlog-max-len", "10000"])
+            let proxy = try redis.mastergate(Self.oneLink)
+            let (client, http) = (try proxy.resp(), try proxy.http())
+            for key in ["first", "second"] {
+                try send(["INCR", key], by: client)
+                #expect(try replies(3, to: client) == [.ok, .simpleString("QUEUED"), .array([.integer(1)])])
+            }
+            let post = { (body: String) in try http.request("POST", "/multi-exec", body: Array(body.utf8)) }
+            #expect(try post(#"[["INCR","web"],["GET","web"]]"#).text == #"[{"result":1},{"result":"1"}]"#)
+            _ = try client.command("INCR", "plain")
+            let entries = try redis.client().command("SLOWLOG", "GET", "-1").elements?.compactMap(\.elements) ?? []
+            let link = { (key: String) in entries.first { $0[3].elements?.last?.text == key }?[4] }
+            let plain = try #require(link("plain"))
+            #expect(link("second") == plain && link("web") == plain)
+            #expect(try post(#"[["INCR","web"],["INCR"]]"#).status == 400)
+            #expect(try post(#"[["SETRANGE","large","999999","x"],["GET","large"],["GET","web"]]"#).text.hasSuffix(#"x"},{"result":"1"}]"#))
+        }
+
+        @Test(
+            "others' commands never become part of one",
+            arguments: [[], ["--rename-command", "EXEC", "RUN"], ["--rename-command", "MULTI", "BEGIN"]])
+        func isolated(server: [String]) throws {
+            let redis = try RedisServer(server)
+            let proxy = try redis.mastergate(Self.oneLink)
+            let other = try proxy.resp()
+            for (round, command) in [["INCR", "n"], ["INCR"], ["LPOP", "n"], ["GET", "none"]].enumerated() {
+                let client = try proxy.resp()
+                try send(["INCR", "n"], command, by: client)
+                #expect(try other.command("INCR", "m") == .integer(Int64(round + 1)))
+                #expect(try replies(4, to: client).last?.text?.hasPrefix("UNKNOWN") != true)
+            }
+        }
+    }
+}
