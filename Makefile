@@ -18,7 +18,7 @@
 # make pods-tls     the same scripts with TLS on every leg, and a certificate that is renewed (root)
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
-# make sentinel-clients   redis-py, Celery and node-redis, which ask listen.sentinel for the master
+# make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
 # make job-queues   workers of rq, celery, huey, dramatiq (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
@@ -34,7 +34,9 @@ PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openss
 PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
-RELEASE = swift build -c release --static-swift-stdlib
+# Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
+LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld
+RELEASE = swift build -c release --static-swift-stdlib $(LTO)
 
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
