@@ -3,8 +3,8 @@
 
     make sentinel-clients                      # half a minute
 
-redis-py's Sentinel class, a Celery worker with a broker of sentinel://, node-redis's createSentinel where it can be installed, and redis-cli,
-before and after a failover. The packages come from PyPI and npm into folders below .build.
+redis-py's Sentinel class, a Celery worker with a broker of sentinel://, Sidekiq and node-redis's createSentinel where they can be had, and
+redis-cli, before and after a failover. The packages come from PyPI and npm into folders below .build.
 """
 import argparse, os, shutil, subprocess, sys, tempfile, time, venv
 
@@ -21,6 +21,17 @@ app.conf.broker_transport_options = {'master_name': 'mymaster'}
 @app.task
 def note(name):
     redis.Redis(port=%(redis)d).rpush('done', name)
+"""
+
+SIDEKIQ = """
+require 'sidekiq'
+BROKER = {url: 'redis://mymaster', sentinels: [{host: '127.0.0.1', port: %(sentinel)d}]}
+Sidekiq.configure_server { |settings| settings.redis = BROKER }
+Sidekiq.configure_client { |settings| settings.redis = BROKER }
+class Note
+  include Sidekiq::Worker
+  def perform(name) = Sidekiq.redis { |client| client.rpush('done', name) }
+end
 """
 
 NODE = """
@@ -74,6 +85,11 @@ def main():
         with open(os.path.join(folder, 'jobs.py'), 'w') as file:
             file.write(CELERY % ports)
         worker = start([python, '-m', 'celery', '-A', 'jobs', '--workdir', folder, 'worker', '-P', 'solo', '-l', 'warning'], log)
+        with open(os.path.join(folder, 'jobs.rb'), 'w') as file:
+            file.write(SIDEKIQ % ports)
+        sidekiq = shutil.which('sidekiq') and start(['sidekiq', '-r', file.name, '-c', '1'], log)
+        if not sidekiq:
+            print('-   Sidekiq is left out: apt-get install ruby-sidekiq', flush=True)
         program = subprocess.Popen([python, '-c', """
 import sys
 from redis.sentinel import Sentinel
@@ -97,6 +113,9 @@ for line in sys.stdin:
             subprocess.run([python, '-c', 'import jobs; jobs.note.delay("%d")' % count], cwd=folder, check=True)
             wait('the job', lambda: str(count) in Redis(ports['redis']).command('LRANGE', 'done', '0', '-1'))
             assert worker.poll() is None
+            if sidekiq:
+                subprocess.run(['ruby', '-r', './jobs.rb', '-e', 'Note.perform_async("ruby %d")' % count], cwd=folder, stderr=log, check=True)
+                wait("Sidekiq's job", lambda: 'ruby %d' % count in Redis(ports['redis']).command('LRANGE', 'done', '0', '-1'))
 
         all_work(1)
         old = cluster.master()
@@ -104,7 +123,7 @@ for line in sys.stdin:
         wait('the failover', lambda: cluster.master() != old)
         time.sleep(1)
         all_work(2)
-        print('ok  %s and Celery, before and after a failover' % ', '.join(programs), flush=True)
+        print('ok  %s and Celery, before and after a failover' % ', '.join([*programs] + ['Sidekiq'] * bool(sidekiq)), flush=True)
         for program in programs.values():
             program.stdin.close()
             program.wait(10)

@@ -48,6 +48,13 @@ spec:
         - name: redisinsight
           image: redis/redisinsight:2.70
           imagePullPolicy: IfNotPresent
+          # The image's own entrypoint, with the first line of the Secret: that may end in a newline, or have the former password after it.
+          command:
+            - sh
+            - -c
+            - |
+              RI_REDIS_PASSWORD=$(printf '%s\n' "$RI_REDIS_PASSWORD" | tr -d '\r' | grep -m 1 .)
+              exec ./docker-entry.sh node redisinsight/api/dist/src/main
           env:
             - {name: RI_APP_HOST, value: 0.0.0.0}
             - {name: RI_APP_PORT, value: "5540"}
