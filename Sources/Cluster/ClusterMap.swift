@@ -9,7 +9,7 @@ public final class ClusterMap: Sendable {
     private let owners: [UInt16]
     /// The masters, in the order of their first slots.
     public let masters: [Node]
-    /// All nodes that answer, masters first.
+    /// All nodes, masters first.
     public let nodes: [Node]
     private let addresses: [String: Node]
     /// Which keys belong to which pool; nil for a Redis Cluster. Each pool is a master then, and its number that of its only slot.

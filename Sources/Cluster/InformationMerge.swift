@@ -13,7 +13,7 @@ enum InformationMerge {
         "used_memory_peak", "used_memory_overhead", "used_memory_dataset", "used_memory_lua", "used_memory_scripts", "used_memory_functions",
         "total_connections_received", "total_commands_processed", "instantaneous_ops_per_sec", "total_net_input_bytes", "total_net_output_bytes",
         "rejected_connections", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "total_error_replies", "total_reads_processed",
-        "total_writes_processed", "rdb_changes_since_last_save",
+        "total_writes_processed", "rdb_changes_since_last_save", "tracking_total_keys", "tracking_total_items",
     ]
 
     /// - Parameter replies: whole replies, each a bulk or verbatim string.
@@ -68,13 +68,14 @@ enum InformationMerge {
         var sums: [(name: Substring, sum: Int64)] = []
         for field in values.flatMap({ $0.split(separator: ",") }) {
             let parts = field.split(separator: "=", maxSplits: 1)
-            guard let name = parts.first, let number = parts.last.flatMap({ Int64($0) ?? Double($0).map { Int64($0) } }) else { continue }
+            guard let name = parts.first, let number = parts.last.flatMap({ Int64($0) ?? Double($0).flatMap { Int64(exactly: $0.rounded(.down)) } })
+            else { continue }
             if let index = sums.firstIndex(where: { $0.name == name }) { sums[index].sum &+= number } else { sums.append((name, number)) }
         }
         let (calls, time) = (sums.first { $0.name == "calls" }?.sum ?? 0, sums.first { $0.name == "usec" }?.sum ?? 0)
         return sums.map { name, sum in
             guard name == "usec_per_call" else { return "\(name)=\(sum)" }
-            let hundredths = calls > 0 ? time * 100 / calls : 0
+            let hundredths = calls > 0 ? time &* 100 / calls : 0
             return "\(name)=\(hundredths / 100).\(hundredths % 100 / 10)\(hundredths % 10)"
         }.joined(separator: ",")
     }

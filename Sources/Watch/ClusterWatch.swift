@@ -34,6 +34,8 @@ final class ClusterWatch: PoolWatch {
         var connection: ServerConnection<ClusterNodeQuestions>?
         /// The route of the loops' links to it; nil until it has owned a slot.
         var links: WatchContext?
+        /// The same while it is a replica; see ``NodeRole/standby``.
+        var standbyLinks: WatchContext?
         var address: SocketAddress?
         var isAnswering = false
         /// The id of its master, if it is a replica.
@@ -106,7 +108,10 @@ final class ClusterWatch: PoolWatch {
 
     func stop() {
         timer = nil
-        for node in nodes.values { node.connection?.close() }
+        for node in nodes.values {
+            node.connection?.close()
+            node.standbyLinks?.routes.close()
+        }
     }
 
     /// Whether every slot has an owner that answers, and no node is suspected.
@@ -198,7 +203,10 @@ final class ClusterWatch: PoolWatch {
     }
 
     private func heard(_ answer: ServerConnection<ClusterNodeQuestions>.Answer, _ node: Node) {
-        defer { if chooseChannelMaster(), topology.master != nil { publishMap() } }
+        defer {
+            let isNewStandby = followStandby(node)
+            if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
+        }
         switch answer {
         case .found(.report(let report), let address, _):
             node.isAnswering = true
@@ -217,6 +225,18 @@ final class ClusterWatch: PoolWatch {
             noteTrouble(node, TroubleCause.words(reason, of: .redis, context.mannerTowardsServers) ?? reason)
             forgetIfGone(node)
         }
+    }
+
+    /// Keeps a route to `node` open while it is a replica that answers. Returns whether the map lacks it.
+    private func followStandby(_ node: Node) -> Bool {
+        guard node.isAnswering, node.masterID != nil, let address = node.address else {
+            node.standbyLinks?.routes.close()
+            return false
+        }
+        let isNew = node.standbyLinks == nil
+        if isNew { node.standbyLinks = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .standby) }
+        _ = node.standbyLinks?.routes.open(address, serverName: node.endpoint.host)
+        return isNew
     }
 
     private func noteTrouble(_ node: Node, _ reason: String) {
@@ -314,7 +334,7 @@ final class ClusterWatch: PoolWatch {
         let owners = claims.owners
         for (id, _) in owners {
             guard let node = node(id), let address = node.address else { continue }
-            if node.links == nil { node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)") }
+            if node.links == nil { node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .master) }
             node.closesAt = nil
             node.links?.routes.release(.succession)
             _ = node.links?.routes.open(address, serverName: node.endpoint.host)
@@ -355,7 +375,8 @@ final class ClusterWatch: PoolWatch {
             for case let host? in hosts { addresses["\(host):\(node.endpoint.port)"] = pool }
         }
         let map = ClusterMap(
-            owners: (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }, addresses: addresses,
+            owners: (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }, replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
+            addresses: addresses,
             channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: adaptedHold(),
             hasReplicas: context.settings.redis.reading.policy != .master)
         context.events.clusterChanged(map, ofPool: context.pool)

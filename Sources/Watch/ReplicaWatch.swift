@@ -157,7 +157,7 @@ final class ReplicaWatch {
     }
 
     private func open(_ endpoint: Endpoint, _ server: Server, _ address: SocketAddress) {
-        let links = server.links ?? context.events.makeReplica(ofPool: context.pool, named: "\(endpoint)")
+        let links = server.links ?? context.events.makeNode(ofPool: context.pool, named: "\(endpoint)", as: .replica)
         (server.links, server.isNear) = (links, isNear(server, address))
         _ = links.routes.open(address, serverName: endpoint.host)
         server.isOpen = true

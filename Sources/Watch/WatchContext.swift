@@ -15,9 +15,7 @@ package protocol WatchEvents: AnyObject {
     /// Called when the watch has connected to Redis from this local address. Clients that use MONITOR don't see the watch's commands.
     func watchSpeaks(from address: String)
     /// Gives the loops a pool of links to a node of the cluster `pool`, and returns what its watch needs.
-    func makeNode(ofPool pool: Int, named name: String) -> WatchContext
-    /// Gives the loops a pool of links to a replica of `pool`, and returns what is needed to open and close its route.
-    func makeReplica(ofPool pool: Int, named name: String) -> WatchContext
+    func makeNode(ofPool pool: Int, named name: String, as role: NodeRole) -> WatchContext
     /// Other servers may answer reads in place of the master of `pool`; nil for none.
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int)
     /// The masters or slots of the cluster `pool` have changed.

@@ -14,8 +14,8 @@ package final class WatchedPool {
     package fileprivate(set) var watch: any PoolWatch
     /// Nil if only the master answers reads.
     fileprivate var replicas: ReplicaWatch?
-    /// Whether it is a replica that answers reads of the pool ``cluster``.
-    package let isReplica: Bool
+    /// What it is to the pool ``cluster``.
+    package let role: NodeRole
     /// Nil without sentinels. Shared by all pools that are not described under `pools`.
     fileprivate var sentinels: SentinelWatcher?
     /// The index of the cluster that this is a node of; nil for a pool of the configuration.
@@ -27,9 +27,9 @@ package final class WatchedPool {
 
     fileprivate init(
         _ settings: Settings.Pool, _ context: WatchContext, _ sentinels: SentinelWatcher?, _ watch: any PoolWatch, nodeOf cluster: Int? = nil,
-        isReplica: Bool = false
+        role: NodeRole = .master
     ) {
-        self.isReplica = isReplica
+        self.role = role
         self.cluster = cluster
         name = settings.name
         self.settings = settings
@@ -156,23 +156,23 @@ package final class WatchedPools {
 
     /// Whether the master of `pool`, or a node of its cluster, refuses the password of the clients' links.
     package func areLinksRefused(of pool: WatchedPool) -> Bool {
-        all.contains { ($0 === pool || $0.cluster == pool.context.pool) && $0.areLinksRefused }
+        all.contains { ($0 === pool || $0.cluster == pool.context.pool) && $0.role != .standby && $0.areLinksRefused }
     }
 
     /// Adds a node of the cluster `pool`, or a replica that answers its reads, and returns its context.
-    package func addNode(of pool: Int, named name: String, isReplica: Bool = false) -> WatchContext {
+    package func addNode(of pool: Int, named name: String, as role: NodeRole) -> WatchContext {
         let cluster = all[pool]
         var settings = cluster.settings
-        settings.name = "\(cluster.name)/\(name)\(isReplica ? " (replica)" : "")"
+        settings.name = "\(cluster.name)/\(name)\(role == .master ? "" : " (\(role))")"
         // A node that comes back keeps its index, so that the tables do not grow.
         if let known = all.first(where: { $0.name == settings.name && $0.cluster == pool }) {
-            known.watch = ClusterNodeWatch(isReplica ? nil : cluster.watch, name: settings.name)
+            known.watch = ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name)
             return known.context
         }
         let context = makeContext(all.count, cluster.settings, cluster.context.settings, cluster.context.tls)
         all.append(
             WatchedPool(
-                settings, context, nil, ClusterNodeWatch(isReplica ? nil : cluster.watch, name: settings.name), nodeOf: pool, isReplica: isReplica))
+                settings, context, nil, ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name), nodeOf: pool, role: role))
         return context
     }
 

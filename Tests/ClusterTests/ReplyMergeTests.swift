@@ -89,6 +89,11 @@ import Testing
         #expect(ReplyValue(Array(text.utf8).span, reader: &reader)?.text?.hasPrefix("# Server\r\n") == true)
     }
 
+    @Test("no number of a node makes INFO fail", arguments: ["nan", "inf", "1e300", "\(Int64.max)"]) func hostileNumbers(number: String) {
+        let reply = bulk("# Commandstats\r\ncmdstat_get:calls=1,usec=\(number),usec_per_call=\(number)\r\n")
+        #expect(merged(.information, [reply]).contains("cmdstat_get:calls=1"))
+    }
+
     @Test("keys are counted even if the first master has none") func emptyFirst() {
         let text = merged(.information, [bulk(Self.information(keys: 0, memory: 1)), bulk(Self.information(keys: 3, memory: 1))])
         #expect(text.contains("# Keyspace\r\ndb0:keys=3,expires=1,avg_ttl=0\r\n"))

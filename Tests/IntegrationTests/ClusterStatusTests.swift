@@ -47,6 +47,25 @@ extension RealServers {
             #expect(metrics.contains(#"state="online"} 2"#) && metrics.contains(#"node="\#(masters[1])",role="replica"} 0"#))
         }
 
+        @Test("settings and users reach the replicas, so that a failover keeps them; a dead replica holds nothing up") func everyNode() throws {
+            let cluster = try LocalShards()
+            defer { cluster.stop() }
+            try cluster.start()
+            let proxy = try MastergateProcess(executable: Program.path, ["--cluster", "127.0.0.1:\(cluster.nodes[0].port)"], in: cluster.folder)
+            try proxy.awaitReady()
+            let client = try proxy.resp()
+            try Patience.wait("all nodes to have the user") {
+                try client.command("ACL", "SETUSER", "ann") == .ok
+                    && cluster.nodes.allSatisfy { try cluster.client($0).command("ACL", "USERS").elements?.contains(.bulk("ann")) == true }
+            }
+            cluster.nodes[5].process?.kill9()
+            try Patience.wait("the loss to be seen") { try proxy.metric("mastergate_cluster_node_up") == 5 }
+            #expect(try client.command("CONFIG", "SET", "maxmemory-samples", "7") == .ok)
+            for node in cluster.nodes.prefix(5) {
+                #expect(try cluster.client(node).command("CONFIG", "GET", "maxmemory-samples").elements?.last == .bulk("7"))
+            }
+        }
+
         @Test("a name that leads to all nodes, as that of a headless service does, changes nothing with each answer")
         func sharedSeedName() throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")

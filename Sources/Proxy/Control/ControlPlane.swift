@@ -120,7 +120,7 @@ final class ControlPlane {
             let isGone = pool == nil || (!pools.all.isEmpty && pools.all[cluster ?? index].isGone)
             let leadsToCluster = pool?.source.isCombined == true
             let kind: LoopPlan.Pool.Kind =
-                cluster == nil ? leadsToCluster ? .cluster : .server : pools.all[index].isReplica ? .replica : .clusterNode
+                cluster == nil ? leadsToCluster ? .cluster : .server : .node(pools.all[index].role)
             return LoopPlan.Pool(
                 kind: kind, name: names[index],
                 settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: tls[pool: name].redis,
@@ -190,15 +190,8 @@ extension ControlPlane: WatchEvents {
         statusChanged?()
     }
 
-    func makeNode(ofPool pool: Int, named name: String) -> WatchContext {
-        let context = pools.addNode(of: pool, named: name)
-        while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
-        for worker in workerMailboxes { worker.post { [plan] in $0.nodesChanged(plan) } }
-        return context
-    }
-
-    func makeReplica(ofPool pool: Int, named name: String) -> WatchContext {
-        let context = pools.addNode(of: pool, named: name, isReplica: true)
+    func makeNode(ofPool pool: Int, named name: String, as role: NodeRole) -> WatchContext {
+        let context = pools.addNode(of: pool, named: name, as: role)
         while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
         for worker in workerMailboxes { worker.post { [plan] in $0.nodesChanged(plan) } }
         return context

@@ -3,11 +3,15 @@ import EventLoop
 import Gateway
 import Settings
 import Upstream
+import Watch
 
 /// All pools and services, as every loop must know them. Immutable: a reload creates another one.
 struct LoopPlan: Sendable {
     struct Pool: Sendable {
-        enum Kind { case server, cluster, clusterNode, replica }
+        enum Kind: Equatable {
+            case server, cluster
+            case node(NodeRole)
+        }
 
         let kind: Kind
         let name: String

@@ -74,12 +74,12 @@ final class Worker {
     /// Applies the current pools and services. Clients of a service that now has another master are disconnected between two
     /// commands, and reconnect to the new one.
     private func apply(_ plan: LoopPlan) {
-        let linksMax = budget.linksMax(masters: plan.pools.count { !$0.isGone })
+        let linksMax = budget.linksMax(masters: plan.pools.count { !$0.isGone && $0.kind != .node(.standby) })
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
             upstream.linksMax = pool.kind == .cluster ? .max : min(upstream.linksMax, linksMax)
-            upstream.isClusterNode = pool.kind == .clusterNode
-            if pool.kind == .replica { upstream.isReplica = true }
+            upstream.isClusterNode = pool.kind == .node(.master)
+            if pool.kind == .node(.replica) || pool.kind == .node(.standby) { upstream.isReplica = true }
             if index < context.pools.count {
                 (context.pools[index].settings, context.pools[index].tls) = (upstream, pool.tls)
             } else {

@@ -53,7 +53,7 @@ public final class ClusterServer {
     /// Notes a change to the scripts, for this loop and for masters to come.
     func noteScriptEvent(_ event: ScriptEvent) {
         if case .flushed = event { scripts.removeAll() }
-        for node in map.nodes where context.pools.indices.contains(node) { _ = context.pools[node].noteScriptEvent(event) }
+        for node in map.masters where context.pools.indices.contains(node) { _ = context.pools[node].noteScriptEvent(event) }
     }
 
     /// Sends `count` requests to the mirror `node`.
@@ -69,7 +69,7 @@ public final class ClusterServer {
 
     /// Takes over a new map.
     public func mapChanged(_ map: ClusterMap) {
-        let former = Set(self.map.nodes)
+        let former = Set(self.map.masters)
         let mirrored = map.routes?.mirrors ?? []
         for (node, link) in mirrors where !mirrored.contains(node) {
             link.stop()
@@ -78,7 +78,7 @@ public final class ClusterServer {
         self.map = map
         routeTally.routesChanged(map.routes)
         pool.hotKeys?.mastersChanged()
-        for node in map.nodes where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].adoptScripts(of: pool) }
+        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].adoptScripts(of: pool) }
         for connection in Array(connections.values) { connection.mapChanged(map) }
     }
 
