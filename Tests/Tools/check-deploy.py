@@ -17,6 +17,8 @@ HELM = os.path.join(ROOT, '.build', 'check-deploy-helm', 'bin', 'helm')
 CHART = os.path.join(ROOT, 'k8s', 'helm', 'mastergate')
 # The newest, and the oldest of which there is a schema.
 KUBERNETES = ['1.33', '1.25']
+# The schemas of 1.20 are in an earlier version of the validator, which gets a folder of its own.
+OLD_VALIDATOR, OLD_FOLDER = 'kubernetes-validate==1.24.1', os.path.join(ROOT, '.build', 'check-deploy', 'old')
 SECURITY_MAX = 1.5  # systemd's measure of exposure, 0 to 10
 OVERLAYS = ['k8s/overlays/demo', 'k8s/overlays/production', 'k8s/cluster', 'k8s/overlays/cluster-client', 'k8s/rules', 'k8s/gateway']
 # Built once more with all the components that they name in comments.
@@ -210,6 +212,7 @@ def check_manifests(overlay, path, folder, given=()):
     for version in KUBERNETES:
         check('kubernetes-validate --strict %s (%d objects, Kubernetes %s)' % (overlay, len(own), version),
               [tool('kubernetes-validate'), '--strict', '-k', version, path])
+    check_oldest(overlay, path, folder)
     with open(path, 'w') as file:
         # A test's pod ends by itself: it needs no probes.
         file.write('\n---\n'.join(text for text in own if 'helm.sh/hook: test' not in text))
@@ -217,6 +220,20 @@ def check_manifests(overlay, path, folder, given=()):
     check('checkov %s' % overlay,
           [tool('checkov'), '-f', path, '--framework', 'kubernetes', '--quiet', '--compact', '--skip-download', '--skip-check', ','.join(skips)])
     report('rules for %s' % overlay, list(broken_rules(texts, folder, given)))
+
+
+def check_oldest(overlay, path, folder):
+    """The same manifests with the component beta-apis, by the schemas of Kubernetes 1.20. A kind that has none is a problem too."""
+    name = overlay + '-beta'
+    place = os.path.join(folder, name)
+    os.makedirs(place)
+    shutil.copy(path, os.path.join(place, 'all.yaml'))
+    with open(os.path.join(place, 'kustomization.yaml'), 'w') as file:
+        file.write('resources: [all.yaml]\ncomponents: [%s]\n' % os.path.relpath(os.path.join(folder, 'k8s', 'components', 'beta-apis'), place))
+    if old := built(name, folder):
+        result = subprocess.run([os.path.join(OLD_FOLDER, 'bin', 'kubernetes-validate'), '--strict', '-k', '1.20', old],
+                                env=dict(os.environ, PYTHONPATH=OLD_FOLDER, PYTHONWARNINGS='ignore'), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        report('kubernetes-validate --strict %s (Kubernetes 1.20)' % name, [line for line in result.stdout.splitlines() if not line.startswith('INFO')])
 
 
 def broken_rules(texts, folder, given):
@@ -319,7 +336,7 @@ def check_units():
 def install():
     """The tools of PyPI, into a virtual environment below .build; again when a version has changed."""
     stamp = os.path.join(TOOLS, '..', 'packages')
-    wanted = '\n'.join(PACKAGES)
+    wanted = '\n'.join(PACKAGES + [OLD_VALIDATOR])
     if os.path.exists(stamp):
         with open(stamp) as file:
             if file.read() == wanted:
@@ -327,6 +344,7 @@ def install():
     print('installing from PyPI: ' + ', '.join(PACKAGES), flush=True)
     venv.create(os.path.dirname(TOOLS), with_pip=True, clear=True, symlinks=True)
     subprocess.run([tool('pip'), 'install', '-q', '--disable-pip-version-check'] + PACKAGES, check=True)
+    subprocess.run([tool('pip'), 'install', '-q', '--disable-pip-version-check', '--target', OLD_FOLDER, OLD_VALIDATOR], check=True)
     with open(stamp, 'w') as file:
         file.write(wanted)
 
