@@ -204,13 +204,14 @@ extension RealServers {
             _ = try write(new.port)
             proxy.process.signal(SIGHUP)
             try Patience.wait("the channel to be subscribed on the new server") {
-                let back = try listen(proxy, "/SUBSCRIBE/a", Self.events + "Last-Event-ID: \(lastID(one))\r\n")
-                let start = try events(back) { $0.contains("subscribe") }
-                guard try new.client().command("PUBLISH", "a", "new") == .integer(1) else { return false }
-                let all = try start + events(back) { $0.contains("new") }
-                #expect(!all.contains("two"))
-                return true
+                try new.client().command("PUBSUB", "NUMSUB", "a").elements?.last == .integer(1)
             }
+            let back = try listen(proxy, "/SUBSCRIBE/a", Self.events + "Last-Event-ID: \(lastID(one))\r\n")
+            let start = try events(back) { $0.contains("subscribe") }
+            try new.client().command("PUBLISH", "a", "new")
+            let all = try start + events(back) { $0.contains("\"new\"") }
+            #expect(!all.contains("\"two\""))
+            withExtendedLifetime(first) {}
         }
     }
 }
