@@ -1,10 +1,14 @@
 import Observability
 
 extension ClusterWatch {
+    /// Each node once, without the addresses that it had before.
+    private var presentNodes: [Node] { Dictionary(grouping: nodes.values, by: \.id).compactMap { $0 == nil ? nil : $1.max(by: Node.isWorse) } }
+
     var replicaGroups: [ReplicaGroup] {
-        claims.owners.compactMap { id, _ in
+        let present = presentNodes
+        return claims.owners.compactMap { id, _ in
             guard let master = node(id), let pool = master.links?.pool else { return nil }
-            return ReplicaGroup(pool: pool, master: master.endpoint, replicas: nodes.values.filter { $0.masterID == id }.map(\.endpoint))
+            return ReplicaGroup(pool: pool, master: master.endpoint, replicas: present.filter { $0.masterID == id }.map(\.endpoint))
         }
     }
 
@@ -13,12 +17,12 @@ extension ClusterWatch {
     }
 
     var cluster: ClusterState? {
-        let ranges = claims.ranges
+        let (ranges, present) = (claims.ranges, presentNodes)
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in
             let master = node(id)
             // A master that has failed returns as a replica of its successor.
-            let replicas = nodes.values.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map {
+            let replicas = present.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map {
                 ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
             }
             return ClusterState.Shard(

@@ -13,7 +13,7 @@ import Sentinel
 final class ClusterWatch: PoolWatch {
     private static let pollMilliseconds = 500
     private static let suspiciousPollMilliseconds = 20
-    /// How often the seeds' names are resolved while no node answers.
+    /// How often the seeds' names are resolved.
     private static let resolveMilliseconds = 2000
     /// How long after a sign of trouble the nodes are asked often.
     private static let suspicionMilliseconds = 30_000
@@ -25,38 +25,6 @@ final class ClusterWatch: PoolWatch {
     private static let vacancyMilliseconds = 2000
     /// How long a node is kept that nobody names and that does not answer.
     private static let forgetMilliseconds = 60_000
-
-    final class Node {
-        let endpoint: Endpoint
-        /// The endpoint's name leads to several nodes. It helps to find them, and stands for none of them.
-        var isShared = false
-        var id: String?
-        var connection: ServerConnection<ClusterNodeQuestions>?
-        /// The route of the loops' links to it; nil until it has owned a slot.
-        var links: WatchContext?
-        /// The same while it is a replica; see ``NodeRole/standby``.
-        var standbyLinks: WatchContext?
-        var address: SocketAddress?
-        var isAnswering = false
-        /// The id of its master, if it is a replica.
-        var masterID: String?
-        /// The id of the master that has taken its slots.
-        var successorID: String?
-        var epoch: UInt64 = 0
-        /// The name that redirections may use instead of its address.
-        var hostname: String?
-        var namedAt: Int
-        var trouble: String?
-        /// What has been logged since it answered last. Reasons alternate, and each is worth one line.
-        var toldTroubles: Set<String> = []
-        /// When to cut the links to it, because it owns no slots any longer.
-        var closesAt: Int?
-
-        init(_ endpoint: Endpoint, now: Int) {
-            self.endpoint = endpoint
-            namedAt = now
-        }
-    }
 
     private let context: WatchContext
     private let seeds: [Endpoint]
@@ -121,25 +89,25 @@ final class ClusterWatch: PoolWatch {
 
     private func ask() {
         askedAt = now
-        if !isAnswering, now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
+        if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
         if suspiciousUntil > now + Self.calmMilliseconds, isHealthy { suspiciousUntil = now + Self.calmMilliseconds }
         hasSuspects = false
         for node in nodes.values { node.connection?.ask() }
     }
 
     /// Adds all addresses of the seeds that are names: behind the name of a headless service in Kubernetes are all nodes. They may
-    /// have changed together.
+    /// have changed together. While the first pod starts, such a name has only one address, so it is resolved until it is known to be shared.
     private func resolveSeeds() {
         resolvedAt = now
-        for seed in seeds where seed.address == nil {
+        for seed in seeds where seed.address == nil && (!isAnswering || nodes[seed]?.isShared != true) {
             context.resolve(seed, isUrgent: false) { [weak self] result in
                 guard let self, case .success(let addresses) = result, addresses.count > 1 || !isAnswering else { return }
-                seedAddresses[seed] = addresses.compactMap { self.add($0)?.endpoint }
+                seedAddresses[seed] = addresses.compactMap { Endpoint("\($0)", defaultPort: nil) }
+                // Those that are known keep their rank among the addresses of their node.
+                for address in seedAddresses[seed] ?? [] where nodes[address] == nil { add(address) }
             }
         }
     }
-
-    private func add(_ address: SocketAddress) -> Node? { Endpoint("\(address)", defaultPort: nil).map { add($0) } }
 
     /// Finds the seeds whose addresses belong to several nodes of the cluster. One node may have two addresses as well: IPv4 and IPv6.
     private func findSharedSeeds(_ report: ClusterReport) {
@@ -163,10 +131,11 @@ final class ClusterWatch: PoolWatch {
     private func share(_ node: Node) {
         guard !node.isShared else { return }
         node.isShared = true
-        (node.id, node.masterID) = (nil, nil)
+        (node.id, node.masterID, node.successorID) = (nil, nil, nil)
         node.links?.routes.hold(.succession)
         node.closesAt = now + Self.farewellMilliseconds
         if !claims.owners.isEmpty { ownersChanged() }
+        context.log.notice("this name leads to several nodes of the cluster", metadata: ["name": "\(node.endpoint)"])
     }
 
     private func suspect() {
@@ -251,7 +220,7 @@ final class ClusterWatch: PoolWatch {
     }
 
     private func forgetIfGone(_ node: Node) {
-        guard now - node.namedAt > Self.forgetMilliseconds, !seeds.contains(node.endpoint) else { return }
+        guard now - node.namedAt > Self.forgetMilliseconds, !(seeds + seedAddresses.values.joined()).contains(node.endpoint) else { return }
         node.connection?.close()
         node.links?.routes.close()
         nodes[node.endpoint] = nil
@@ -327,7 +296,7 @@ final class ClusterWatch: PoolWatch {
     func isOwner(_ id: String) -> Bool { claims.owners.contains { $0.id == id } }
 
     func node(_ id: String) -> Node? {
-        nodes.values.filter { $0.id == id && $0.address != nil }.max { ($0.isAnswering ? 1 : 0, $0.namedAt) < ($1.isAnswering ? 1 : 0, $1.namedAt) }
+        nodes.values.filter { $0.id == id && $0.address != nil }.max(by: Node.isWorse)
     }
 
     private func ownersChanged() {

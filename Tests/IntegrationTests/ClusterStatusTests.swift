@@ -66,8 +66,8 @@ extension RealServers {
             }
         }
 
-        @Test("a name that leads to all nodes, as that of a headless service does, changes nothing with each answer")
-        func sharedSeedName() throws {
+        @Test("a name that leads to all nodes, as that of a headless service does, is none of them", arguments: [1, 3])
+        func sharedSeedName(addressesAtFirst: Int) throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let (port, busPort) = (try FreePort.next(), try FreePort.next())
             let hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
@@ -92,11 +92,15 @@ extension RealServers {
                 }
             }
             // The proxy gets its own hosts file in a mount namespace; the machine's file is not changed.
-            let names = try folder.write("127.0.0.1 localhost\n" + hosts.map { "\($0) cluster.test\n" }.joined(), to: "hosts")
+            let lines = hosts.map { "\($0) cluster.test\n" }
+            let names = try folder.write(lines.prefix(addressesAtFirst).joined(), to: "hosts")
             let launcher = ["unshare", "-m", "--propagation", "private", "sh", "-c", "mount --bind \(names) /etc/hosts && exec \"$@\"", "sh"]
             let proxy = try MastergateProcess(
                 executable: Program.path, ["--cluster", "cluster.test:\(port)"], in: folder, launcher: launcher)
             try proxy.awaitReady()
+            try lines.joined().write(toFile: names, atomically: false, encoding: .utf8)
+            try Patience.wait("the name to be known as shared") { proxy.log.contains("leads to several nodes") }
+            #expect(try !proxy.admin("/status?format=text").text.contains("cluster.test"))
             #expect(try proxy.resp().command("MSET", "a", "1", "b", "2", "c", "3") == .ok)
             let maps = proxy.log.components(separatedBy: "cluster masters=").count
             #expect(maps > 1)

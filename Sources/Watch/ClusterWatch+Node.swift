@@ -1,0 +1,42 @@
+import Bytes
+import EventLoop
+
+extension ClusterWatch {
+    /// One address at which a node is asked. A node that has moved, or is a seed by name, has several.
+    final class Node {
+        let endpoint: Endpoint
+        /// The endpoint's name leads to several nodes. It helps to find them, and stands for none of them.
+        var isShared = false
+        var id: String?
+        var connection: ServerConnection<ClusterNodeQuestions>?
+        /// The route of the loops' links to it; nil until it has owned a slot.
+        var links: WatchContext?
+        /// The same while it is a replica; see ``NodeRole/standby``.
+        var standbyLinks: WatchContext?
+        var address: SocketAddress?
+        var isAnswering = false
+        /// The id of its master, if it is a replica.
+        var masterID: String?
+        /// The id of the master that has taken its slots.
+        var successorID: String?
+        var epoch: UInt64 = 0
+        /// The name that redirections may use instead of its address.
+        var hostname: String?
+        var namedAt: Int
+        var trouble: String?
+        /// What has been logged since it answered last. Reasons alternate, and each is worth one line.
+        var toldTroubles: Set<String> = []
+        /// When to cut the links to it, because it owns no slots any longer.
+        var closesAt: Int?
+
+        init(_ endpoint: Endpoint, now: Int) {
+            self.endpoint = endpoint
+            namedAt = now
+        }
+
+        /// Orders the addresses of one node: the best one answers, and was named last.
+        static func isWorse(_ one: Node, than other: Node) -> Bool {
+            (one.isAnswering ? 1 : 0, one.namedAt) < (other.isAnswering ? 1 : 0, other.namedAt)
+        }
+    }
+}
