@@ -13,6 +13,8 @@ public protocol ClusterLinks: AnyObject {
     func linkNumber(of node: ClusterMap.Node) -> Int
     /// Sends `count` whole requests.
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
+    /// Hides `count` of the next commands to `node` from MONITOR: no client has sent them.
+    func hideFromMonitors(_ count: Int, at node: ClusterMap.Node)
     /// Passes a part of a reply, or several, to the client.
     func answer(_ bytes: UnsafeRawBufferPointer)
     /// The rest of a reply, or the fate of a transaction, is lost: the client must be told by losing its link.
@@ -36,6 +38,7 @@ public protocol ClusterLinks: AnyObject {
 }
 
 extension ClusterLinks {
+    public func hideFromMonitors(_ count: Int, at node: ClusterMap.Node) {}
     public func count(_ verdict: ReturnedRequest) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
     public func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}

@@ -2,7 +2,12 @@ import Bytes
 import RESP
 
 /// Replies that no node gives, in Redis's own words where it has some.
-enum ClusterReply {
+public enum ClusterReply {
+    /// Returns a text for people: a bulk string, or a verbatim string in RESP3.
+    public static func text(_ text: [UInt8], protocolVersion: Int) -> [UInt8] {
+        Array((protocolVersion == 3 ? "=\(text.count + 4)\r\ntxt:" : "$\(text.count)\r\n").utf8) + text + Array("\r\n".utf8)
+    }
+
     static let ok = Array("+OK\r\n".utf8)
     static let queued = Array("+QUEUED\r\n".utf8)
     static let null = Array("_\r\n".utf8)

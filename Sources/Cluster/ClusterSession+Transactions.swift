@@ -75,7 +75,7 @@ extension ClusterSession {
         // They would hold for one master only.
         case .auth, .hello: return abort(ClusterReply.notInMulti)
         case .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .monitor, .clientReply, .clientTracking,
-            .clientSetName, .clientGetName, .clientID:
+            .clientSetName, .clientGetName, .clientID, .namesClient:
             return abort(ClusterReply.connectionInMulti)
         case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
         default: break
@@ -199,6 +199,8 @@ extension ClusterSession {
     func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
         units[answer.place]?.refusal = nil
         endWatchOfOthers(at: lane.node, except: answer.place)
+        // MULTI and DISCARD: the command between them does not run.
+        if unit.isTrial { links.hideFromMonitors(2, at: lane.node) }
         lane.outgoing.append(unit.requests)
         lane.outgoingCount += unit.count
         lane.noteWrite(answer.place)

@@ -265,6 +265,7 @@ extension ClusterSession {
         if request.runsAlone { lonePlace = request.place }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1
+            if patience[request.place] != nil { links.hideFromMonitors(1, at: node) }
             lane(of: node).append(
                 sent.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
         }

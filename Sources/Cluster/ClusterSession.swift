@@ -89,6 +89,8 @@ public final class ClusterSession {
     var nextPlace: Int { head + places.count }
     /// Whether a transaction is being queued.
     public var isInTransaction: Bool { transaction != nil }
+    /// Number of commands in it; nil if there is none.
+    public var queuedCount: Int? { transaction.map { $0.count - 1 } }
     /// Whether keys are watched on a link.
     public var isWatching: Bool { watch != nil }
     /// The nodes that the client has used, in the order of their lanes.

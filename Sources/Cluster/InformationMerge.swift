@@ -10,7 +10,8 @@ import RESP
 enum InformationMerge {
     private static let added: Set<String> = [
         "blocked_clients", "connected_clients", "tracking_clients", "clients_in_timeout_table", "connected_slaves", "used_memory", "used_memory_rss",
-        "used_memory_peak", "used_memory_overhead", "used_memory_dataset", "used_memory_lua", "used_memory_scripts", "used_memory_functions",
+        "used_memory_peak", "maxmemory", "used_memory_overhead", "used_memory_dataset", "used_memory_lua", "used_memory_scripts",
+        "used_memory_functions",
         "total_connections_received", "total_commands_processed", "instantaneous_ops_per_sec", "total_net_input_bytes", "total_net_output_bytes",
         "rejected_connections", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "total_error_replies", "total_reads_processed",
         "total_writes_processed", "rdb_changes_since_last_save", "tracking_total_keys", "tracking_total_items",
@@ -31,15 +32,17 @@ enum InformationMerge {
             } else if name.hasPrefix("errorstat_") || name.hasPrefix("cmdstat_") {
                 statistics[name, default: []].append(value)
             } else if name.hasPrefix("db"), name.dropFirst(2).allSatisfy(\.isNumber) {
-                let numbers = value.split(separator: ",").map { Int64($0.split(separator: "=").last ?? "") ?? 0 }
-                databases[name] = zip(databases[name] ?? [0, 0, 0], numbers + [0, 0, 0]).map { $0 &+ $1 }
+                let numbers = value.split(separator: ",").map { Int64($0.split(separator: "=").last ?? "") ?? 0 } + [0, 0, 0]
+                // The average time to live counts once for each key that has one.
+                databases[name] = zip(databases[name] ?? [0, 0, 0], [numbers[0], numbers[1], numbers[2] &* numbers[1]]).map { $0 &+ $1 }
             }
         }
         var lines: [String] = []
         for line in first.split(separator: "\r\n", omittingEmptySubsequences: false) {
             let name = line.prefix { $0 != ":" }
             if databases[name] != nil || statistics[name] != nil { continue }
-            lines.append(fixed[name] ?? sums[name].map { "\(name):\($0)" } ?? String(line))
+            let readable = name.hasSuffix("_human") ? sums[name.dropLast("_human".count)].map { "\(name):\(size($0))" } : nil
+            lines.append(fixed[name] ?? readable ?? sums[name].map { "\(name):\($0)" } ?? String(line))
             if line == "# Commandstats" || line == "# Errorstats" {
                 let kind = line == "# Errorstats" ? "errorstat_" : "cmdstat_"
                 for (name, values) in statistics.sorted(by: { $0.key < $1.key }) where name.hasPrefix(kind) {
@@ -50,17 +53,10 @@ enum InformationMerge {
             }
             guard line == "# Keyspace" else { continue }
             for (name, numbers) in databases.sorted(by: { $0.key < $1.key }) {
-                lines.append("\(name):keys=\(numbers[0]),expires=\(numbers[1]),avg_ttl=\(numbers[2] / Int64(texts.count))")
+                lines.append("\(name):keys=\(numbers[0]),expires=\(numbers[1]),avg_ttl=\(numbers[2] / max(1, numbers[1]))")
             }
         }
-        let text = Array(lines.joined(separator: "\r\n").utf8)
-        var output: [UInt8] = []
-        if replies[0].first == UInt8(ascii: "=") {
-            output = Array("=\(text.count + 4)\r\ntxt:".utf8) + text + Array("\r\n".utf8)
-        } else {
-            text.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-        }
-        return output
+        return ClusterReply.text(Array(lines.joined(separator: "\r\n").utf8), protocolVersion: replies[0].first == UInt8(ascii: "=") ? 3 : 2)
     }
 
     /// Adds the numbers of lists such as `calls=2,usec=7,usec_per_call=3.50`.
@@ -75,9 +71,20 @@ enum InformationMerge {
         let (calls, time) = (sums.first { $0.name == "calls" }?.sum ?? 0, sums.first { $0.name == "usec" }?.sum ?? 0)
         return sums.map { name, sum in
             guard name == "usec_per_call" else { return "\(name)=\(sum)" }
-            let hundredths = calls > 0 ? time &* 100 / calls : 0
-            return "\(name)=\(hundredths / 100).\(hundredths % 100 / 10)\(hundredths % 10)"
+            return "\(name)=\(quotient(time, calls))"
         }.joined(separator: ",")
+    }
+
+    /// Returns a quotient with two decimals; 0 if there is none.
+    private static func quotient(_ dividend: Int64, _ divisor: Int64) -> String {
+        let hundredths = divisor > 0 ? dividend &* 100 / divisor : 0
+        return "\(hundredths / 100).\(hundredths % 100 / 10)\(hundredths % 10)"
+    }
+
+    /// Returns a number of bytes as Redis writes it for people, such as `1.50M`.
+    private static func size(_ bytes: Int64) -> String {
+        for (unit, shift) in [("T", 40), ("G", 30), ("M", 20), ("K", 10)] where bytes >= 1 << shift { return quotient(bytes, 1 << shift) + unit }
+        return "\(bytes)B"
     }
 
     private static let fixed: [Substring: String] = [

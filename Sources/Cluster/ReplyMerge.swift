@@ -25,7 +25,7 @@ public enum ReplyMerge: Sendable, Equatable {
     indirect case subsequence(LongestSubsequence)
     /// The error, which is all that is wanted.
     case refusal
-    case information, slowLog, slowLogLength, byTime, histograms
+    case information, slowLog, slowLogLength, byTime, histograms, latestEvents, memory
     /// One master's reply to SCAN, with a cursor for all masters.
     case cursor(master: Int, of: Int)
     /// The reply of one pool, with the clients' names for its keys.
@@ -53,10 +53,11 @@ public enum ReplyMerge: Sendable, Equatable {
         switch self {
         case .succeeded, .oneSucceeded: return first
         case .sum: return Self.number(replies.compactMap(Self.integer).reduce(0) { $0 &+ $1 })
+        case .least where Self.integer(first) == nil: return Self.combined(replies) { $0.min() ?? 0 }
         case .least: return Self.number(replies.compactMap(Self.integer).min() ?? 0)
         case .everywhere: return Self.conjunction(replies)
         case .values: return Self.ordered(replies, places)
-        case .pairs: return Self.added(replies)
+        case .pairs: return Self.combined(replies) { $0.reduce(0, &+) }
         case .joined: return Self.list(replies.flatMap(Self.elements))
         case .any: return replies.filter { !Self.isNull($0) }.randomElement() ?? first
         case .information: return InformationMerge.merged(replies)
@@ -75,6 +76,8 @@ public enum ReplyMerge: Sendable, Equatable {
         case .subsequence(let operation): return operation.result(of: replies)
         case .refusal: return ClusterReply.crossSlot
         case .histograms: return StatisticsMerge.histograms(replies)
+        case .latestEvents: return StatisticsMerge.latestEvents(replies)
+        case .memory: return StatisticsMerge.memory(replies)
         case .byTime: return Self.byTime(replies)
         }
     }
@@ -137,13 +140,14 @@ public enum ReplyMerge: Sendable, Equatable {
         return output
     }
 
-    private static func added(_ replies: [[UInt8]]) -> [UInt8] {
+    /// Merges arrays of the same shape, number by number.
+    private static func combined(_ replies: [[UInt8]], by combine: ([Int64]) -> Int64) -> [UInt8] {
         let lists = replies.map(elements)
         guard let first = lists.first else { return list([]) }
         return list(
             first.indices.map { index in
                 guard first[index].first == UInt8(ascii: ":") else { return first[index] }
-                return number(lists.compactMap { $0.indices.contains(index) ? integer(Array($0[index])) : nil }.reduce(0, &+))[...]
+                return number(combine(lists.compactMap { $0.indices.contains(index) ? integer(Array($0[index])) : nil }))[...]
             })
     }
 

@@ -47,7 +47,7 @@ public struct RouteTally {
             return
         }
         var rest = requests
-        while let routes, let frame = RequestScanner.wholeRequest(rest, limits: Shortcut.limits) {
+        while let routes, let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) {
             counts[routes.place(of: rest.extracting(frame.second)) + 1] &+= 1
             rest = rest.extracting(frame.byteCount..<rest.count)
         }

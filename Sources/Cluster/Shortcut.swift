@@ -19,13 +19,11 @@ public struct Shortcut {
     /// The place of their route; nil if they have several.
     private(set) var onlyRoute: Int?
 
-    static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
-
     /// Returns nil if the `count` whole `requests` have no shortcut.
     public init?(_ requests: Span<UInt8>, count: Int, _ map: ClusterMap) {
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
         guard map.hasShortcuts, count == 1 || map.isAcrossPools else { return nil }
-        let (table, commands, limits) = (CommandTable.standard, map.commands, Self.limits)
+        let (table, commands, limits) = (CommandTable.standard, map.commands, RESPLimits.checkedBefore)
         var (offset, reads, first) = (0, 0, 0)
         for index in 0..<count {
             let rest = requests.extracting(offset..<requests.count)

@@ -73,8 +73,6 @@ public enum ReturnedRequest: Sendable, Equatable {
 
 /// Reads consecutive requests in a buffer, all arrays of bulk strings.
 enum KeptRequest {
-    private static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
-
     /// Returns the length of the first request; of all bytes if it is incomplete.
     static func firstLength(in bytes: Span<UInt8>) -> Int { bytes.count > 0 ? frame(in: bytes)?.byteCount ?? bytes.count : 0 }
 
@@ -109,9 +107,9 @@ enum KeptRequest {
     }
 
     private static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
-        if let frame = RequestScanner.wholeRequest(bytes, limits: limits) { return frame }
+        if let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return frame }
         var scanner = RequestScanner()
-        guard case .complete(let frame) = scanner.scan(bytes, limits: limits) else { return nil }
+        guard case .complete(let frame) = scanner.scan(bytes, limits: .checkedBefore) else { return nil }
         return frame
     }
 }

@@ -260,6 +260,7 @@ public struct SharedLinkSession: ~Copyable {
     private func verdict(on error: Span<UInt8>, _ trust: () -> Trust) -> Verdict {
         let trust = trust()
         if trust.isClusterNode {
+            if nextKind == .eval || nextKind == .alone { return NotMasterReply.isOfClusterNode(toScript: error) ? .refuses : .passes }
             return NotMasterReply.isOfClusterNode(error) || (trust.endsWaits && NotMasterReply.isUnblocking(error)) ? .refuses : .passes
         }
         guard nextKind.isAnsweredByServer else { return .passes }

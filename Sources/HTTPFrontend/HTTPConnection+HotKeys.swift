@@ -5,14 +5,12 @@ import Upstream
 
 /// Reads that are answered from memory.
 extension HTTPConnection {
-    private static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
-
     func writesWereOverlooked() { link?.writesWereOverlooked() }
 
     /// Answers a read from memory, with `link` ready for it. Returns false if it must wait, and nil if it must be sent.
     func answerFromMemory(_ command: borrowing GatewayCommand, _ hotKeys: HotKeys, _ link: SharedLink) -> Bool? {
         let request = command.arguments.span
-        guard let frame = RequestScanner.wholeRequest(request, limits: Self.limits) else { return nil }
+        guard let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore) else { return nil }
         switch hotKeys.answer(request, frame, link.state, for: owner) {
         case .ask: return nil
         case .wait:

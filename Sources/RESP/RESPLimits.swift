@@ -11,6 +11,9 @@ public struct RESPLimits: Sendable, Equatable {
     /// Largest bulk string in bytes from a client that is not yet authenticated. Redis allows 16 KiB.
     public var unauthenticatedBulkBytesMax: Int
 
+    /// For requests that have passed the configured limits already.
+    public static var checkedBefore: RESPLimits { RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4) }
+
     public init(
         bulkBytesMax: Int = 512 << 20, argumentCountMax: Int = 1 << 20, inlineBytesMax: Int = 64 << 10,
         nestingDepthMax: Int = 128, unauthenticatedBulkBytesMax: Int = 16 << 10

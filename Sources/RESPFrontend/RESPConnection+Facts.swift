@@ -1,3 +1,4 @@
+import Cluster
 import Observability
 import Upstream
 
@@ -14,6 +15,19 @@ extension RESPConnection {
         facts.database = session.state.database
         facts.isWaiting = isWaiting
         return facts
+    }
+
+    func listing(now: Int) -> ListedClient? {
+        guard !isKilled, let facts = facts(now: now) else { return nil }
+        let linkID = own?.link.serverID
+        var client = ListedClient(id: session.keepsLink && !knowsNumber ? linkID ?? number.value : number.value)
+        client.linkID = linkID
+        (client.address, client.localAddress, client.name) = (facts.address, socket?.localAddress.map { "\($0)" } ?? "", facts.name)
+        client.user = facts.user.isEmpty ? pool.ownUserName : facts.user
+        (client.ageSeconds, client.idleSeconds) = (connectedMilliseconds(now: now) / 1000, idleMilliseconds(now: now) / 1000)
+        (client.database, client.protocolVersion, client.isBlocked) = (session.state.database, session.state.protocolVersion, session.isBlocking)
+        (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingInput.count, bufferedBytes, heldBytes)
+        return client
     }
 
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }

@@ -6,8 +6,6 @@ import Upstream
 
 /// Reads that are answered from memory.
 extension RESPConnection {
-    private static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
-
     /// Sends the `count` requests in `range` of the input over the shared link, unless the first ones are answered from memory. Returns where
     /// the next request begins.
     func share(_ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int) -> (next: Int, StepResult) {
@@ -29,7 +27,7 @@ extension RESPConnection {
             // The rest is sent to Redis, whose replies wait while the client does not read.
             if let socket, socket.unsentBytes > context.comfortableOutputBytes { break }
             let rest = requests.extracting(offset..<requests.count)
-            guard let frame = RequestScanner.wholeRequest(rest, limits: Self.limits) else { break }
+            guard let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) else { break }
             switch hotKeys.answer(rest.extracting(0..<frame.byteCount), frame, session.state, for: owner) {
             case .reply(let reply, _):
                 if isWaiting { stopWaiting() }

@@ -6,7 +6,7 @@ public final class ServerCensus: Sendable {
     private let links = Atomic<Int>(0)
     private let monitors = Atomic<Int>(0)
     /// The watch has one connection to ask the master for its role.
-    private static let watchLinks = 1
+    fileprivate static let watchLinks = 1
 
     public init() {}
 
@@ -20,8 +20,19 @@ public final class ServerCensus: Sendable {
     /// Whether a client runs MONITOR.
     var isMonitored: Bool { monitors.load(ordering: .relaxed) > 0 }
 
-    /// The difference between the number of clients and the server's number of connections.
-    var clientsLessLinks: Int { clients.load(ordering: .relaxed) &- links.load(ordering: .relaxed) &- Self.watchLinks }
+    fileprivate var clientCount: Int { clients.load(ordering: .relaxed) }
+}
+
+extension UpstreamPool {
+    /// The difference between the number of clients and the number of the proxy's connections that INFO counts.
+    var clientsLessLinks: Int { census.clientCount &- linksInInformation }
+
+    private var linksInInformation: Int {
+        guard let map = cluster?.map else { return census.linkCount &+ ServerCensus.watchLinks }
+        // Only the first of several pools answers.
+        let asked = map.masters.prefix(map.isAcrossPools ? 1 : .max).filter(context.pools.indices.contains)
+        return asked.reduce(0) { $0 &+ context.pools[$1].linksInInformation }
+    }
 }
 
 /// Counts a client that runs MONITOR, for as long as the object exists.

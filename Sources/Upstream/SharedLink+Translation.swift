@@ -57,7 +57,7 @@ extension SharedLink {
         case .cursor: ScanCursor.marked(head, link.serverMark ?? ScanCursor.unmarked)
         case .information where pool.settings.countsClients:
             InformationReply.counted(
-                head, difference: pool.census.clientsLessLinks, presentsCluster: context.settings.listen.presentsCluster)
+                head, difference: pool.clientsLessLinks, presentsCluster: context.settings.listen.presentsCluster)
         case .client(let client) where client.action == .kill || client.action == .killOthers: killed(client, head)
         case .client, .information, nil: .asItIs
         }

@@ -18,6 +18,9 @@ extension UpstreamPool {
         identities.credentials(of: identity).map { String(decoding: $0.user ?? Array("default".utf8), as: UTF8.self) } ?? ""
     }
 
+    /// The user that clients without one of their own are at the server.
+    public var ownUserName: String { login.shown.user.map { String(decoding: $0, as: UTF8.self) } ?? "default" }
+
     /// Notes that a client has changed its identity.
     public func identityChanged(from old: Int, to new: Int) {
         guard old != new else { return }

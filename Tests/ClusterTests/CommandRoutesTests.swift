@@ -46,11 +46,12 @@ import Testing
         "everyMaster": """
         bgrewriteaof bgsave client|pause client|unpause dbsize flushall flushdb function|delete function|flush function|kill function|load
         function|restore info keys lastsave latency|histogram
-        memory|purge pubsub|shardchannels pubsub|shardnumsub randomkey save script|exists script|flush script|kill script|load
-        slowlog|get slowlog|len slowlog|reset wait waitaof
+        memory|purge memory|stats pubsub|shardchannels pubsub|shardnumsub randomkey save script|exists script|flush script|kill script|load
+        slowlog|get slowlog|len wait waitaof
         """,
         "everyNode": """
         acl|deluser acl|load acl|save acl|setuser config|resetstat config|rewrite config|set latency|history latency|latest latency|reset
+        slowlog|reset
         """,
         "refused": """
         asking cluster cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|count-failure-reports cluster|countkeysinslot
@@ -67,7 +68,7 @@ import Testing
         ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.config ft.create ft.cursor ft.dictadd ft.dictdel ft.dictdump
         ft.drop ft.dropindex ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.spellcheck ft.syndump ft.synupdate ft.tagvals
         function function|dump function|help function|list function|stats hello latency latency|doctor latency|graph latency|help
-        lolwut memory memory|doctor memory|help memory|malloc-stats memory|stats module module|help module|list module|load
+        lolwut memory memory|doctor memory|help memory|malloc-stats module module|help module|list module|load
         module|loadex module|unload monitor multi object object|help pfselftest ping psubscribe pubsub pubsub|help punsubscribe quit reset role
         scan script script|debug script|help select slowlog slowlog|help subscribe swapdb time ts.mget ts.mrange ts.mrevrange
         ts.queryindex unsubscribe unwatch xgroup xgroup|help xinfo xinfo|help

@@ -10,6 +10,29 @@ import Testing
         return String(decoding: merge.merged(replies.map { Array($0.utf8) }, places: places, request: bytes), as: UTF8.self)
     }
 
+    @Test("WAITAOF tells the least of each number") func leastOfEach() {
+        #expect(merged(.least, ["*2\r\n:1\r\n:0\r\n", "*2\r\n:0\r\n:2\r\n"]) == "*2\r\n:0\r\n:0\r\n")
+    }
+
+    @Test("LATENCY LATEST has each event once, with the longest duration of any node") func latestEvents() {
+        let event = { (time: Int, last: Int, most: Int) in "*1\r\n*4\r\n$4\r\nfork\r\n:\(time)\r\n:\(last)\r\n:\(most)\r\n" }
+        #expect(merged(.latestEvents, [event(5, 1, 90), "*1\r\n*0\r\n", event(7, 2, 3)]) == event(7, 2, 90))
+    }
+
+    @Test("MEMORY STATS adds numbers, also of a database that the first master lacks") func memory() {
+        let database = "+db.0\r\n%1\r\n+main\r\n:4\r\n"
+        let replies = ["%2\r\n+total\r\n:1\r\n+ratio\r\n,1.5\r\n", "%2\r\n+total\r\n:2\r\n" + database]
+        #expect(merged(.memory, replies) == "%3\r\n+total\r\n:3\r\n+ratio\r\n,1.5\r\n" + database)
+    }
+
+    @Test("INFO weighs the time to live, and its sizes for people are those of the sums") func weighedInformation() {
+        let texts = [(1, 100), (3, 500)].map {
+            "used_memory:786432\r\nused_memory_human:768.00K\r\n# Keyspace\r\ndb0:keys=5,expires=\($0),avg_ttl=\($1)\r\n"
+        }
+        let text = merged(.information, texts.map { "$\($0.utf8.count)\r\n\($0)\r\n" })
+        #expect(text.contains("used_memory_human:1.50M") && text.contains("db0:keys=10,expires=4,avg_ttl=400"))
+    }
+
     private static let error = "-ERR no\r\n"
 
     @Test(

@@ -92,7 +92,7 @@ extension RealServers {
                 try Patience.wait("service", seconds: 10) { try proxy.resp().command("SET", "k", "v") == .ok }
                 #expect(try direct.command("GET", "k") == .bulk("v"))
             }
-            #expect(try proxy.admin("/readyz").status == 200)
+            try Patience.wait("the new node to be known") { try proxy.admin("/readyz").status == 200 }
         }
 
         @Test("a node of another cluster at a known address gets nothing, whatever it claims") func aNodeOfAnotherClusterGetsNothing() throws {

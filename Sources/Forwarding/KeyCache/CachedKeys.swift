@@ -71,7 +71,7 @@ public struct CachedKeys: Sendable, Equatable {
         var start = 0
         while start < requests.count {
             let rest = requests.extracting(start..<requests.count)
-            guard let frame = RequestScanner.wholeRequest(rest, limits: Self.limits) else {
+            guard let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) else {
                 // The key may be in the other part.
                 touched.isAll = true
                 break
@@ -81,8 +81,6 @@ public struct CachedKeys: Sendable, Equatable {
         }
         return touched
     }
-
-    private static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
 
     private static let scripts: [StaticString] = ["EVAL", "EVALSHA", "FCALL", "DEBUG"]
 

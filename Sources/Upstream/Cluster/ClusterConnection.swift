@@ -14,7 +14,6 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private static let retryMilliseconds = 10
     /// Size from which on a request goes over a link of its own, which Redis's memory for it ends with; in bytes.
     private static let largeRequestBytes = 1 << 20
-    private static let limits = RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4)
 
     let server: ClusterServer
     let pool: UpstreamPool
@@ -63,8 +62,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private var isHeldUp: Bool { unfinished != nil || awaitsConfirmation || isQuitting }
     /// Whether the client has sent QUIT, so that the connection ends after the last reply.
     private var isQuitting = false
-    /// Whether the client itself is to be disconnected then.
-    private var isResetting = false
+    /// The client that is to be disconnected then; nil for none. It may give the link back with its last reply.
+    private var resetClient: RequestLedger.Owner?
     private var input = ByteBuffer()
     private var scanner = RequestScanner()
     private var output = ByteBuffer()
@@ -75,6 +74,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private var deliveredCount = 0
     /// The last command that has no subcommands, by its name.
     private var recent: (name: [UInt8], place: Int, kind: CommandKind) = ([], 0, .unknown)
+    /// The place of the last command in the table; nil if it is not listed.
+    private(set) var lastPlace: Int?
     /// Whether the link has more than was taken.
     private var mustReportRoom = false
     private var retryTimer: LoopTimer?
@@ -130,14 +131,14 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         var offset = 0
         while offset < span.count, !isHeldUp {
             let rest = span.extracting(offset..<span.count)
-            if let frame = RequestScanner.wholeRequest(rest, limits: Self.limits) {
+            if let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) {
                 scanner = RequestScanner()
                 session.hasMoreInput = frame.byteCount < rest.count
                 run(rest.extracting(0..<frame.byteCount), frame)
                 offset += frame.byteCount
                 continue
             }
-            switch scanner.scan(rest, limits: Self.limits) {
+            switch scanner.scan(rest, limits: .checkedBefore) {
             case .incomplete: return offset
             case .nothing(let count): offset += count
             case .complete(let frame):
@@ -156,6 +157,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         let (place, kind) = command(name, second)
         let session = session
         if frame.byteCount > Self.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
+        if kind == .plain, pool.serverIsPaused { usesOwnLinks = true }
+        lastPlace = place
         if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place) }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
@@ -167,7 +170,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             return session.answer(refusal)
         }
         let answersPing = link?.isReady != true || subscriptionCount > 0
-        if !session.isInTransaction, let wanted = ConnectionRequest(kind, request, frame, answersPing: answersPing) {
+        if !session.isInTransaction, let wanted = ConnectionRequest(kind, request, frame, answersPing: answersPing, isListed: ownListing != nil) {
             unfinished = wanted
             return finishConnectionRequest()
         }
@@ -220,7 +223,6 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         guard server.isNew(copy) else { return }
         var request: [UInt8] = []
         CommandWriter.append([Array("SCRIPT".utf8), Array("LOAD".utf8), copy], to: &request)
-        for place in nodeLinks { place.link.link?.tellMonitors(1) }
         session.submitSilently(request, now: context.loop.nowMilliseconds)
     }
 
@@ -297,13 +299,13 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     ///
     /// - Parameter isReset: whether the client itself is disconnected.
     func quit(isReset: Bool = false) {
-        (isQuitting, isResetting) = (true, isReset)
+        (isQuitting, resetClient) = (true, isReset ? client : nil)
         outputIsDue()
     }
 
     private func endIfQuitting() {
         guard isQuitting, session.unansweredCount == 0, output.isEmpty else { return }
-        guard isResetting, let client = client.flatMap({ context.clients[$0] }) else { return socket?.carrierReachedEnd() ?? () }
+        guard let client = resetClient.flatMap({ context.clients[$0] }) else { return socket?.carrierReachedEnd() ?? () }
         if client.front == .resp { client.kill() } else { client.evict() }
     }
 

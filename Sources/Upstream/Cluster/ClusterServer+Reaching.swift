@@ -1,30 +1,54 @@
+import Cluster
 import Forwarding
 import RESP
 
-/// CLIENT UNBLOCK and CLIENT KILL ID: the nodes know the client that is named under other ids.
+/// Finds clients on all loops. The nodes know none of them: they see only links.
 ///
 /// Sources: https://redis.io/docs/latest/commands/client-unblock/ and https://redis.io/docs/latest/commands/client-kill/
 extension ClusterServer {
-    enum Reach {
-        case kill
-        case unblock(isError: Bool)
+    /// Finds the clients of `selection` on one loop after another. `done` is called on this loop.
+    ///
+    /// - Parameter kills: whether a client that is found is disconnected.
+    func find(
+        _ selection: ClientSelection, kills: @escaping @Sendable (ListedClient) -> Bool,
+        _ done: @escaping @Sendable (LoopContext, [ListedClient]) -> Void
+    ) {
+        let (pool, here) = (pool.index, context.index)
+        @Sendable func search(_ loop: Int, from context: LoopContext, after found: [ListedClient]) {
+            let isAsked = context.tell(loop) { other in
+                let cluster = other.pools.indices.contains(pool) ? other.pools[pool].cluster : nil
+                search(loop + 1, from: other, after: found + (cluster?.findHere(selection, kills: kills) ?? []))
+            }
+            if !isAsked { _ = context.tell(here) { done($0, found) } }
+        }
+        search(0, from: context, after: [])
     }
 
-    /// Ends the connection with `number`, or its blocking command, on any loop. `done` is called on this loop, with the answer.
-    func reach(_ number: Int, _ reach: Reach, _ done: @escaping @Sendable (LoopContext, ReplyValue) -> Void) {
-        let (pool, here) = (pool.index, context.index)
-        let isAsked = context.tell((number - 1) % context.loopCount) { other in
-            guard let cluster = other.pools[pool].cluster else { return }
-            let answered = { (answer: ReplyValue) in _ = other.tell(here) { done($0, answer) } }
-            switch reach {
-            case .unblock(let isError): cluster.unblockHere(number, isError: isError, answered)
-            case .kill:
-                let connection = cluster.connection(number)
-                connection?.socket?.carrierReachedEnd()
-                answered(.integer(connection == nil ? 0 : 1))
+    private func findHere(_ selection: ClientSelection, kills: (ListedClient) -> Bool) -> [ListedClient] {
+        (0..<context.clients.slotCount).compactMap { slot in
+            guard let client = context.clients[slot: slot], client.pool === pool, let listed = listing(of: client), selection.includes(listed) else {
+                return nil
             }
+            if kills(listed) { client.kill() }
+            return listed
         }
-        if !isAsked { done(context, .integer(0)) }
+    }
+
+    /// Returns what the front knows of `client`, with the state of its own link.
+    func listing(of client: any FrontConnection) -> ListedClient? {
+        guard var listed = client.listing(now: context.loop.nowMilliseconds) else { return nil }
+        listed.linkID.flatMap(connection)?.describe(&listed)
+        return listed
+    }
+
+    /// Ends the blocking command of the connection with `number`, on any loop. `done` is called on this loop, with the answer.
+    func unblock(_ number: Int, isError: Bool, _ done: @escaping @Sendable (LoopContext, ReplyValue) -> Void) {
+        let (pool, here) = (pool.index, context.index)
+        _ = context.tell((max(1, number) - 1) % context.loopCount) { other in
+            let answered = { (answer: ReplyValue) in _ = other.tell(here) { done($0, answer) } }
+            guard other.pools.indices.contains(pool), let cluster = other.pools[pool].cluster else { return answered(.integer(0)) }
+            cluster.unblockHere(number, isError: isError, answered)
+        }
     }
 
     private func unblockHere(_ number: Int, isError: Bool, _ done: @escaping (ReplyValue) -> Void) {

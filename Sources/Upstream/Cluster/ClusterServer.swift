@@ -13,7 +13,7 @@ public final class ClusterServer {
     public private(set) var map = ClusterMap.empty
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
-    private var connections: [ObjectIdentifier: ClusterConnection] = [:]
+    private var connections: [Int: ClusterConnection] = [:]
     public var routeTally = RouteTally()
     private var lastNumber = 0
     /// Links to the pools that get a copy of the clients' commands, by their numbers.
@@ -32,7 +32,7 @@ public final class ClusterServer {
     func connect(_ link: UpstreamLink) -> StreamSocket {
         lastNumber += 1
         let connection = ClusterConnection(self, pool, context, number: lastNumber * context.loopCount + context.index + 1)
-        connections[ObjectIdentifier(connection)] = connection
+        connections[connection.number] = connection
         let socket = StreamSocket(context.loop, carrier: connection, peer: nil, delegate: link)
         connection.socket = socket
         connection.link = link
@@ -63,9 +63,9 @@ public final class ClusterServer {
         mirrors[node]?.send(requests, count: count, database: database, comparison)
     }
 
-    func connection(_ number: Int) -> ClusterConnection? { connections.values.first { $0.number == number } }
+    func connection(_ number: Int) -> ClusterConnection? { connections[number] }
 
-    func closed(_ connection: ClusterConnection) { connections[ObjectIdentifier(connection)] = nil }
+    func closed(_ connection: ClusterConnection) { connections[connection.number] = nil }
 
     /// Takes over a new map.
     public func mapChanged(_ map: ClusterMap) {

@@ -61,6 +61,14 @@ final class ClusterSubscriptions {
 
     private func count(_ kind: Kind) -> Int { topics.count { ($0.topic.kind == .shard) == (kind == .shard) } }
 
+    /// Adds what the client listens to.
+    func describe(_ client: inout ListedClient) {
+        client.isMonitor = isMonitoring
+        client.channels = topics.count { $0.topic.kind == .channel }
+        client.patterns = topics.count { $0.topic.kind == .pattern }
+        client.shardChannels = count(.shard)
+    }
+
     // MARK: Requests
 
     func subscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {

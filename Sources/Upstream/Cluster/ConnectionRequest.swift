@@ -6,11 +6,14 @@ import RESP
 struct ConnectionRequest {
     let kind: CommandKind
     let arguments: [[UInt8]]
+    let byteCount: Int
 
     /// Returns nil for all other requests.
     ///
-    /// - Parameter answersPing: whether no node is needed for a PING either.
-    init?(_ kind: CommandKind, _ request: Span<UInt8>, _ frame: RequestFrame, answersPing: Bool) {
+    /// - Parameters:
+    ///   - answersPing: whether no node is needed for a PING either.
+    ///   - isListed: whether CLIENT LIST shows the client.
+    init?(_ kind: CommandKind, _ request: Span<UInt8>, _ frame: RequestFrame, answersPing: Bool, isListed: @autoclosure () -> Bool) {
         switch kind {
         // A server knows the right words for a wrong number of arguments.
         case _
@@ -18,17 +21,16 @@ struct ConnectionRequest {
             argumentCount: frame.argumentCount):
             return nil
         case .hello, .auth, .select, .reset, .quit, .clientSetName, .clientGetName, .clientSetInfo, .clientID, .clientNoEvict, .clientNoTouch,
-            .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .monitor, .clientReply, .clientTracking:
+            .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .monitor, .clientReply, .clientTracking, .namesClient:
             break
-        case .namesClient:
-            let isKill = ASCII.equalsIgnoringCase(request.extracting(frame.second), "KILL") && frame.argumentCount == 4
-            guard isKill || ASCII.equalsIgnoringCase(request.extracting(frame.second), "UNBLOCK") else { return nil }
+        case .spending where ASCII.equalsIgnoringCase(request.extracting(frame.name), "CLIENT"):
+            let action = request.extracting(frame.second)
+            guard ASCII.equalsIgnoringCase(action, "LIST") || ASCII.equalsIgnoringCase(action, "INFO") && isListed() else { return nil }
         default: guard answersPing, frame.argumentCount <= 2, ASCII.equalsIgnoringCase(request.extracting(frame.name), "PING") else { return nil }
         }
         self.kind = kind
         arguments = RequestArguments.all(of: request)
-        // The masters know what else a client can be named by.
-        if kind == .namesClient, CommandWord.equals(arguments[1], "KILL"), !CommandWord.equals(arguments[2], "ID") { return nil }
+        byteCount = request.count
         guard Self.isValid(arguments.last ?? [], for: kind) else { return nil }
     }
 }
@@ -111,7 +113,7 @@ extension ClusterConnection {
             ReplyWriter.append(name.isEmpty ? .null : .bulkString(name), protocolVersion: session.protocolVersion, to: &output)
             return output
         case .clientID: return Array(":\(number)\r\n".utf8)
-        case .namesClient: return reach(arguments)
+        case .namesClient, .spending: return replyAboutClients(arguments)
         case .reset:
             (credentials, name, session.protocolVersion, database) = (nil, [], 2, 0)
             (tracking, relay) = ([], nil)
@@ -142,35 +144,6 @@ extension ClusterConnection {
         ("-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used "
             + "to authenticate the client and select the RESP protocol version at the same time\r\n").utf8)
 
-    /// Ends another client's blocking command, or its connection.
-    private func reach(_ arguments: [[UInt8]]) -> [UInt8]? {
-        if let answer {
-            self.answer = nil
-            var output: [UInt8] = []
-            ReplyWriter.append(answer, protocolVersion: 2, to: &output)
-            return output
-        }
-        guard !isAsking else { return nil }
-        let isKill = CommandWord.equals(arguments[1], "KILL")
-        guard let number = Int(String(decoding: arguments[isKill ? 3 : 2], as: UTF8.self)), number > 0 else {
-            guard !isKill else { return Array("-ERR client-id should be greater than 0\r\n".utf8) }
-            return Array("-ERR value is not an integer or out of range\r\n".utf8)
-        }
-        let isError = !isKill && arguments.count > 3 && CommandWord.equals(arguments[3], "ERROR")
-        guard isKill || arguments.count < 4 || isError || CommandWord.equals(arguments[3], "TIMEOUT") else {
-            return Array("-ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR\r\n".utf8)
-        }
-        // A client does not kill itself, unless it says so.
-        if isKill, number == self.number { return Array(":0\r\n".utf8) }
-        isAsking = true
-        server.reach(number, isKill ? .kill : .unblock(isError: isError)) { [owner] context, answer in
-            guard let connection = context.clients[owner] as? ClusterConnection else { return }
-            (connection.isAsking, connection.answer) = (false, answer)
-            connection.proceed()
-        }
-        return nil
-    }
-
     /// Returns nil while the first pool has to be asked whether it has the database.
     private func select(_ argument: [UInt8]) -> [UInt8]? {
         guard let wanted = Int(String(decoding: argument, as: UTF8.self)) else {
@@ -194,7 +167,7 @@ extension ClusterConnection {
         }
     }
 
-    private var anyMaster: UpstreamPool? {
+    var anyMaster: UpstreamPool? {
         let masters = server.map.masters.filter { context.pools.indices.contains($0) }.map { context.pools[$0] }
         // Only the first of several pools speaks for all.
         if server.map.isAcrossPools { return masters.first }
@@ -251,22 +224,31 @@ extension ClusterConnection {
             return Array("+OK\r\n".utf8)
         }
         guard !isAsking, let master = anyMaster else { return nil }
-        var encoded: [UInt8] = []
-        CommandWriter.append([Array("AUTH".utf8)] + (client.user.map { [$0] } ?? []) + [client.password], to: &encoded)
-        let question = ServerQuestion(encoded) { [weak self] answered in
-            answered?.link.discard()
-            self?.isAsking = false
-            self?.answer = answered?.answer
-            self?.proceed()
-        }
         let state = SessionState(identity: master.refusesWithoutPassword ? SessionState.unauthenticated : 0)
-        guard let link = master.link(carrying: state, for: question) else {
-            master.addWaiter(self)
-            return nil
+        ask(master, [Array("AUTH".utf8)] + (client.user.map { [$0] } ?? []) + [client.password], carrying: state) { [weak self] answered in
+            answered?.link.discard()
+            self?.answered(answered?.answer)
         }
+        return nil
+    }
+
+    /// Asks `master` on a link for that alone, or waits for one. `done` gets nil if the link is lost, and must lead to ``answered(_:)``.
+    func ask(
+        _ master: UpstreamPool, _ arguments: [[UInt8]], carrying state: SessionState,
+        done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void
+    ) {
+        var encoded: [UInt8] = []
+        CommandWriter.append(arguments, to: &encoded)
+        let question = ServerQuestion(encoded, done: done)
+        guard let link = master.link(carrying: state, for: question) else { return master.addWaiter(self) }
         isAsking = true
         if link.isReady { question.linkBecameReady(link) }
-        return nil
+    }
+
+    /// Continues with the unfinished request. Without an answer, its question is asked again.
+    func answered(_ answer: ReplyValue?) {
+        (isAsking, self.answer) = (false, answer)
+        proceed()
     }
 }
 

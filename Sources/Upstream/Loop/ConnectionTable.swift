@@ -1,3 +1,4 @@
+import Cluster
 import Forwarding
 import Observability
 
@@ -26,6 +27,8 @@ package protocol FrontConnection: SharedLinkUser {
     func gatewayRulesChanged()
     /// Returns what the status page shows of the client; nil for nothing.
     func facts(now: Int) -> ClientFacts?
+    /// Returns what CLIENT LIST shows of the client where the proxy answers it; nil for nothing.
+    func listing(now: Int) -> ListedClient?
     /// Returns the id of the client's own link, which no other client gets afterwards; nil if it has none.
     func disclosedLinkID() -> Int?
     /// Disconnects the client after sending its pending output.
@@ -39,6 +42,7 @@ package protocol FrontConnection: SharedLinkUser {
 extension FrontConnection {
     public func gatewayRulesChanged() {}
     package func facts(now: Int) -> ClientFacts? { nil }
+    public func listing(now: Int) -> ListedClient? { nil }
     public func disclosedLinkID() -> Int? { nil }
     public func kill() {}
     public func searchEnded() {}

@@ -1,0 +1,36 @@
+/// A client of the proxy, as CLIENT LIST shows it where no single server knows it.
+///
+/// Source: https://redis.io/docs/latest/commands/client-list/
+public struct ListedClient: Sendable {
+    /// What CLIENT ID or HELLO has told the client, or would tell it.
+    public var id: Int
+    /// The number of the connection behind its own link; nil if it has none.
+    public var linkID: Int?
+    public var (address, localAddress, name, user) = ("", "", "", "default")
+    public var (ageSeconds, idleSeconds, database, protocolVersion) = (0, 0, 0, 2)
+    public var (channels, patterns, shardChannels) = (0, 0, 0)
+    /// Number of commands in its open transaction; nil outside of one.
+    public var queuedCount: Int?
+    public var (isMonitor, isBlocked, isTracking) = (false, false, false)
+    /// The client that gets its invalidations; nil for itself.
+    public var redirection: Int?
+    public var (inputBytes, outputBytes, heldBytes) = (0, 0, 0)
+    /// Its last command; nil if that is not known, as on a shared link.
+    public var command: String?
+
+    public init(id: Int) { self.id = id }
+
+    var isSubscribed: Bool { channels + patterns + shardChannels > 0 }
+
+    /// Its line, with all fields of Redis 7.0, because libraries expect them. Those about the server's own buffers are 0.
+    public var line: String {
+        let flags = [(isMonitor, "O"), (isSubscribed, "P"), (queuedCount != nil, "x"), (isBlocked, "b"), (isTracking, "t")].filter(\.0).map(\.1)
+        return """
+            id=\(id) addr=\(address) laddr=\(localAddress) fd=-1 name=\(name) age=\(ageSeconds) idle=\(idleSeconds) \
+            flags=\(flags.isEmpty ? "N" : flags.joined()) db=\(database) sub=\(channels) psub=\(patterns) ssub=\(shardChannels) \
+            multi=\(queuedCount ?? -1) qbuf=\(inputBytes) qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=\(outputBytes) \
+            tot-mem=\(heldBytes) events=r cmd=\(command ?? "NULL") user=\(user) redir=\(isTracking ? redirection ?? 0 : -1) resp=\(protocolVersion)
+
+            """
+    }
+}

@@ -1,0 +1,73 @@
+import LocalCluster
+import RESP
+import Testing
+
+extension RealServers {
+    @Suite("What clients of a cluster see of each other") struct ClusterClients {
+        private let cluster: RedisCluster
+        private let proxy: MastergateProcess
+
+        init() throws {
+            cluster = try RedisCluster()
+            proxy = try cluster.mastergate()
+        }
+
+        @Test("CLIENT LIST shows the proxy's clients, and CLIENT KILL ends only those that it names, for a user who may") func listAndKill() throws {
+            let admin = try proxy.resp()
+            let others = try (0..<4).map { _ in try proxy.resp() }
+            for (number, client) in others.enumerated() { try client.command("CLIENT", "SETNAME", "c\(number)") }
+            try others[2].command("SUBSCRIBE", "news")
+            let lines = try #require(admin.command("CLIENT", "LIST").text).split(separator: "\n")
+            func field(_ name: String, of number: Int) throws -> String {
+                let line = try #require(lines.first { $0.contains(" name=c\(number) ") })
+                return String(try #require(line.split(separator: " ").first { $0.hasPrefix(name + "=") }).dropFirst(name.count + 1))
+            }
+            #expect(try lines.count == 5 && field("flags", of: 2) == "P" && field("sub", of: 2) == "1")
+            try Patience.wait("INFO to count them") { try admin.command("INFO", "clients").text?.contains("connected_clients:5\r\n") == true }
+            #expect(try admin.command("CLIENT", "LIST", "TYPE", "a\r\n+OK") == .error("ERR Unknown client type 'a  +OK'"))
+
+            try admin.command("ACL", "SETUSER", "ann", "on", ">secret", "+@all", "-@dangerous")
+            #expect(try others[3].command("AUTH", "ann", "secret") == .ok)
+            let id = try field("id", of: 0)
+            for words in [["KILL", "ID", id], ["KILL", "TYPE", "normal"], ["UNBLOCK", "1"], ["LIST"]] {
+                #expect(try "\(others[3].command((["CLIENT"] + words).map { Array($0.utf8) }))".contains("NOPERM"))
+            }
+
+            for (number, filter) in [["ID", id], ["ADDR", try field("addr", of: 1)], ["TYPE", "pubsub"], ["USER", "ann"]].enumerated() {
+                #expect(try admin.command("CLIENT", "KILL", filter[0], filter[1]) == .integer(1))
+                #expect(throws: (any Error).self) { try others[number].command("PING") }
+            }
+            #expect(try admin.command("CLIENT", "KILL", "TYPE", "normal") == .integer(0))
+            #expect(try admin.command("CLIENT", "KILL", "SKIPME", "no") == .integer(1))
+            #expect(throws: (any Error).self) { try admin.command("PING") }
+        }
+
+        @Test("a script that writes and then returns an error like a node's runs once") func errorsOfScripts() throws {
+            let client = try proxy.resp()
+            let texts = ["TRYAGAIN in 5 s", "MOVED to the archive", "ASK somebody", "LOADING the cart", "CLUSTERDOWN here"]
+            for text in texts {
+                #expect(try client.command("EVAL", "redis.call('incr', KEYS[1]) return {err = ARGV[1]}", "1", "runs", text) == .error(text))
+            }
+            #expect(try client.command("GET", "runs") == .bulk("\(texts.count)"))
+        }
+
+        @Test("MONITOR shows neither how a script is loaded everywhere nor how a queued command is tried out") func monitor() throws {
+            let proxy = try MastergateProcess(
+                executable: Program.path, ["--cluster", "127.0.0.1:\(cluster.nodes[0].port)", "--threads", "1"], in: cluster.folder)
+            try proxy.awaitReady()
+            let (monitor, client) = (try proxy.resp(), try proxy.resp())
+            try monitor.command("MONITOR")
+            for node in 0..<RedisCluster.masterCount {
+                try Patience.wait("each master to be heard") { try cluster.client(node).command("CLIENT", "LIST").text?.contains("flags=O") == true }
+            }
+            let commands = [["eval", "return 1", "1", "k"], ["multi"], ["incr", "k"], ["exec"]]
+            for words in commands { try client.command(words.map { Array($0.utf8) }) }
+            var shown = ""
+            try Patience.wait("the last command") {
+                shown += try monitor.reply().text ?? ""
+                return shown.contains("\"exec\"")
+            }
+            #expect(commands.allSatisfy { shown.contains($0[0]) } && !["SCRIPT", "MULTI", "DISCARD"].contains { shown.contains($0) }, "\(shown)")
+        }
+    }
+}
