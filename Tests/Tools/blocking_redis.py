@@ -1,13 +1,16 @@
 """A Redis client without packages, for the programs beside this file."""
-import socket
+import socket, ssl
 
 
 class Redis:
     """A plain RESP2 client of blocking calls."""
 
-    def __init__(self, port, host='127.0.0.1', password=None, timeout=30.0):
+    def __init__(self, port, host='127.0.0.1', password=None, timeout=30.0, authority=None):
+        """With `authority`, the file of a CA, it speaks TLS to a server named localhost."""
         self.socket = socket.create_connection((host, port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if authority:
+            self.socket = ssl.create_default_context(cafile=authority).wrap_socket(self.socket, server_hostname='localhost')
         self.file = self.socket.makefile('rb')
         if password:
             self.command('AUTH', password)

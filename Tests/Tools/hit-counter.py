@@ -10,7 +10,7 @@ First: hits behind Mastergate, while the master is killed with SIGKILL. Then: a 
 the Job, and Mastergate in front of it; a master is killed and comes back with a new address; then all six come back with new
 addresses at once.
 """
-import http.client, os, subprocess, sys, threading, time, venv
+import http.client, os, signal, subprocess, sys, threading, time, venv
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import pods
@@ -143,7 +143,7 @@ class Node(pods.Pod):
         addresses = {node.address for node in nodes}
         lines = self.view()
         return ('cluster_state:ok' in self.ask('CLUSTER', 'INFO') and len(lines) == len(nodes)
-                and {line[1].split(':')[0] for line in lines} == addresses and all(line[7] == 'connected' and 'fail' not in line[2] for line in lines))
+                and {line[1].split(':')[0] for line in lines} == addresses and all(line[7] == 'connected' and ',fail' not in line[2] for line in lines))
 
     def is_master(self):
         return self.ask('ROLE')[0] == 'master'
@@ -199,9 +199,28 @@ def on_a_redis_cluster(cluster, began):
     assert last == hits + 51, last
     assert pods.wait('the application behind Mastergate', plain.hit) == last + 1
     pods.tell('all six killed, back at once with new addresses: the counter goes on, with and without Mastergate', began)
+    stop_without_votes(owner(), nodes, plain, began)
     counter.stop()
     plain.stop()
     mastergate.kill()
+
+
+def stop_without_votes(master, nodes, counter, began):
+    """A master is stopped on purpose while the other masters do not answer its replica."""
+    voters = [node for node in nodes if node is not master and node.is_master()]
+    before, visitors = counter.hit(), Visitors(counter)
+    script = master.spawn(['sh', os.path.join(CLUSTER, 'scripts', 'stop-node.sh')])
+    time.sleep(0.8)
+    for node in voters:
+        node.process.send_signal(signal.SIGSTOP)
+    pods.wait('the replica to take over', lambda: not master.is_master(), 6)
+    for node in voters:
+        node.process.send_signal(signal.SIGCONT)
+    assert script.wait(10) == 0
+    pods.wait('the cluster to agree', lambda: all(node.is_whole(nodes) for node in nodes))
+    counted, unsure = visitors.finish()
+    assert not unsure and counter.hit() == before + len(counted) + 1, (before, len(counted), unsure)
+    pods.tell('a master handed over without votes: %d hits, none lost, longest wait %d ms' % (len(counted), visitors.longest * 1000), began)
 
 
 def install():

@@ -9,7 +9,7 @@ On Debian: `apt-get install containerd runc nftables conntrack podman buildah de
 """
 import collections, glob, json, os, re, shutil, subprocess, sys, tempfile, threading, time
 
-import containers
+import containers, exhaustion
 from blocking_redis import Redis
 from kubernetes_nodes import Kubernetes, enter, run, wait
 from network_policies import NetworkPolicies
@@ -85,8 +85,8 @@ def build_hit_counter(folder):
 class Space:
     """A namespace of the cluster with a Mastergate in it."""
 
-    def __init__(self, name, password):
-        self.name, self.password = name, password
+    def __init__(self, name, password, authority=None):
+        self.name, self.password, self.authority = name, password, authority
 
     def kubectl(self, *words, **options):
         return run('kubectl', '-n', self.name, *words, **options)
@@ -95,7 +95,7 @@ class Space:
         return self.kubectl('get', 'service', service, '-o', 'jsonpath={.spec.clusterIP}')
 
     def client(self, service='mastergate', timeout=60):
-        return Redis(6379, self.address(service), self.password, timeout)
+        return Redis(6379, self.address(service), self.password, timeout, self.authority)
 
     def status(self):
         return self.kubectl('exec', 'deploy/mastergate', '--', 'mastergate', 'status')
@@ -139,7 +139,7 @@ class Writers:
         while not self.isEnding:
             began = time.monotonic()
             try:
-                client = client or Redis(6379, self.address, self.space.password, 90)
+                client = client or Redis(6379, self.address, self.space.password, 90, self.space.authority)
                 number += 1
                 reply = client.command('SET', self.key(writer, number), 'x')
             except OSError:
@@ -213,16 +213,13 @@ def demonstration(cluster):
 
 def fill_memory(space):
     """Whoever finds no memory is refused, before the kernel ends a server, and before it ends the next one."""
-    client, written = space.client(), 0
-    while (reply := client.command('SET', 'large%d' % written, 'x' * 1000000)) == 'OK':
-        written += 1
-    assert 'OOM' in str(reply), reply
+    client = space.client()
+    written = exhaustion.write_until_memory_is_full(client)
     for number in range(3):
         space.kubectl('delete', 'pod', 'redis-%d' % number)
         space.roll_out('statefulset/redis')
         wait('its data', lambda: space.pods_are_ready(REDIS_PODS))
-    there = sum(client.command('EXISTS', 'large%d' % number) for number in range(written))
-    assert there == written, '%d of %d values are left' % (there, written)
+    exhaustion.check_large_values(client, written)
     pods = json.loads(space.kubectl('get', 'pods', '-l', REDIS_PODS, '-o', 'json'))['items']
     assert not any(status['restartCount'] for pod in pods for status in pod['status']['containerStatuses']), 'a server was ended'
     client.command('FLUSHALL')
@@ -263,28 +260,43 @@ def fill_volumes(cluster, space):
     space.kubectl('scale', 'statefulset/redis', '--replicas=3')
     space.roll_out('statefulset/redis')
 
-    client, last, refused, longest, end = space.client(timeout=90), {}, 0, 0.0, time.monotonic() + 60
-    for place in volumes:
-        subprocess.run(['dd', 'if=/dev/zero', 'of=' + place + '/ballast', 'bs=1M'], stderr=subprocess.DEVNULL)
-    number = 0
-    while time.monotonic() < end:
-        if volumes and time.monotonic() > end - 35:
-            while volumes:
-                os.remove(volumes.pop() + '/ballast')
-        number, began = number + 1, time.monotonic()
-        reply = client.command('SET', 'key%d' % (number % 20), '%d:' % number + 'x' * 100000)
-        longest = max(longest, time.monotonic() - began)
-        if reply == 'OK':
-            last[number % 20] = number
-        else:
-            assert 'MISCONF' in str(reply), reply
-            refused += 1
-            time.sleep(0.05)
-    assert refused, 'nobody was refused although the volumes were full'
-    assert reply == 'OK', 'writes are still refused although there is room: %s' % reply
-    wrong = [key for key, number in last.items() if client.command('GET', 'key%d' % key).split(':')[0] != str(number)]
-    assert not wrong, 'not what was acknowledged last: %s' % wrong
-    tell('full volumes: %d written, %d refused with MISCONF, none forgotten, longest wait %.1f s' % (number - refused, refused, longest))
+    tell(exhaustion.write_while_volumes_are_full(space.client(timeout=90), volumes))
+
+
+def components(cluster):
+    """The demonstration with each component that needs no other image, TLS among them."""
+    folder = cluster.path('manifests')
+    overlay = shutil.copytree(os.path.join(ROOT, 'k8s'), folder) + '/overlays/demo'
+    for name in ('kustomization.yaml', 'namespace.yaml'):
+        with open(os.path.join(overlay, name)) as file:
+            text = file.read().replace('mastergate-demo', 'components')
+        write(overlay, name, re.sub(r'# (- .*/(load-balancer|replicas|backup|hit-counter-outside|tls))$', r'\1', text, flags=re.M))
+    certificate, key = folder + '/tls.crt', folder + '/tls.key'
+    run('openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=redis', '-keyout', key, '-out', certificate,
+        '-addext', 'subjectAltName=DNS:redis,DNS:sentinel,DNS:mastergate,DNS:mastergate-replicas,DNS:localhost')
+    space = Space('components', 'demo-only-clients', certificate)
+    run('kubectl', 'apply', '-k', overlay)
+    space.kubectl('create', 'secret', 'generic', 'redis-tls', '--from-file', certificate, '--from-file', key, '--from-file', 'ca.crt=' + certificate)
+    space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/mastergate-replicas', 'deployment/hit-counter')
+    wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+
+    client, reader = space.client(), space.client('mastergate-replicas')
+    assert client.command('SET', 'kept', 'yes') == 'OK'
+    wait('a replica to answer', lambda: reader.command('GET', 'kept') == 'yes')
+    assert 'NOPERM' in str(reader.command('SET', 'kept', 'no'))
+    for job in ('backup', 'restore'):
+        space.kubectl('create', 'job', '--from=cronjob/' + job, job)
+        space.kubectl('wait', '--for=condition=complete', 'job/' + job, '--timeout=90s')
+        assert client.command('GET', 'kept') == 'yes'
+        client.command('FLUSHALL')
+    tell('TLS on every leg: reads from replicas, a backup and the way back')
+
+    writers = Writers(space)
+    space.kubectl('patch', 'secret', 'redis-password', '-p', json.dumps({'stringData': {'redis': 'changed'}}))
+    space.kubectl('rollout', 'restart', 'statefulset/redis')
+    space.roll_out('statefulset/redis')
+    writers.finish('the password of Redis changed, and every server replaced at once after it')
+    run('kubectl', 'delete', 'namespace', space.name)
 
 
 def redis_cluster(cluster):
@@ -372,7 +384,7 @@ def rules(cluster):
     run('kubectl', 'delete', 'namespace', space.name)
 
 
-SCENARIOS = [demonstration, redis_cluster, chart, rules]
+SCENARIOS = [demonstration, redis_cluster, chart, rules, components]
 
 
 def main():

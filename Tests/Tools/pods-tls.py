@@ -20,14 +20,7 @@ class Redis(blocking_redis.Redis):
     """The same client with TLS."""
 
     def __init__(self, port, host='127.0.0.1', password=None, timeout=30.0):
-        super().__init__(port, host, None, timeout)
-        context = ssl.create_default_context(cafile=os.path.join(FOLDER, 'ca.crt'))
-        # Pods are called by their addresses here.
-        context.check_hostname = False
-        self.socket = context.wrap_socket(self.socket)
-        self.file = self.socket.makefile('rb')
-        if password:
-            self.command('AUTH', password)
+        super().__init__(port, host, password, timeout, os.path.join(FOLDER, 'ca.crt'))
 
 
 class Mastergate(pods.Mastergate):

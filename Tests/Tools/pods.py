@@ -2,7 +2,7 @@
 """The Kubernetes start scripts, run for real: k8s/base/scripts with the servers, sentinels and a Mastergate in network
 namespaces that stand for pods.
 
-    make pods                                   # a minute; root is needed for the namespaces
+    make pods                                   # five minutes; root is needed for the namespaces
 
 Each pod has an address of its own, and a new one whenever it is made anew; its volume is a folder that stays. Names are
 answered by a DNS server in here as a cluster's own does it: those of pods that are gone at once with "no such name". What
@@ -11,6 +11,7 @@ Everything happens in namespaces of its own and ends with this program.
 """
 import argparse, contextlib, os, re, shutil, signal, socket, struct, subprocess, sys, tempfile, threading, time
 
+import exhaustion
 from blocking_redis import Redis
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -250,6 +251,8 @@ class Writer(threading.Thread):
 
     def run(self):
         client = Redis(6379, self.address, PASSWORDS['clients'], 90.0)
+        # What an earlier writer has counted would hide a loss.
+        client.command('DEL', 'n')
         while not self.isEnding:
             began = time.monotonic()
             try:
@@ -424,6 +427,7 @@ def scenarios(cluster):
 
     read_replicas(cluster, began)
     back_up_and_restore(cluster, began)
+    fill_memory_and_volumes(cluster, began)
 
     with cluster.names.lock:
         inside = {pod.address for pod in pods}
@@ -491,6 +495,27 @@ def back_up_and_restore(cluster, began):
     tell('a backup through Mastergate, everything lost, and the data restored into empty servers', began)
 
 
+def fill_memory_and_volumes(cluster, began):
+    """Whoever finds no room is told so, and nothing that was acknowledged is forgotten."""
+    def replace(server):
+        server.stop()
+        if not os.path.ismount(server.volume):
+            run('mount', '-t', 'tmpfs', '-o', 'size=200m,uid=%d' % USER, 'volume', server.volume)
+        server.start(MEMORY_LIMIT=str(64 << 20))
+        cluster.await_settled(server.name + ' with limits')
+
+    for server in cluster.servers:
+        replace(server)
+    client = Redis(6379, cluster.mastergate.address, PASSWORDS['clients'], 90.0)
+    written = exhaustion.write_until_memory_is_full(client)
+    assert 0 < written <= 64 * 0.6, written
+    replace(cluster.masters()[0])
+    exhaustion.check_large_values(client, written)
+    client.command('FLUSHALL')
+    tell('full memory: %d values of 1 MB taken, the next refused with OOM, all there after a failover' % written, began)
+    tell(exhaustion.write_while_volumes_are_full(client, [server.volume for server in cluster.servers]), began)
+
+
 def change_passwords(cluster, began):
     """The passwords of Redis and the sentinels change while clients write, and each pod learns of it at another moment."""
     writer = Writer(cluster.mastergate.address)
@@ -548,7 +573,8 @@ def run_inside(document, scenarios):
                               sys.executable, os.path.abspath(sys.argv[0]), '--inside'])
     run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
     run('ip', 'link', 'set', 'lo', 'up')
-    run('ip', 'link', 'add', 'pods', 'type', 'bridge')
+    # Without an address of its own, a bridge takes that of a pod, and loses it with that pod.
+    run('ip', 'link', 'add', 'pods', 'address', '02:00:00:00:00:01', 'type', 'bridge')
     run('ip', 'addr', 'add', HERE + '/16', 'dev', 'pods')
     run('ip', 'link', 'set', 'pods', 'up')
     folder = tempfile.mkdtemp(prefix='mastergate-pods-')

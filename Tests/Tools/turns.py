@@ -31,6 +31,7 @@ MEASURES = {
     'ping1': Measure(GET, 1), 'c1000': Measure(GET, 1000), 'churn': Measure(GET, ending='close'),
     'big100k': Measure(resp('GET big100k'), 8), 'big1m': Measure(resp('GET big1m'), 8),
     'multi': Measure(resp('MULTI', 'SET key ' + VALUE, 'GET key', 'EXEC')),
+    'script': Measure(resp("EVAL return(redis.call('get',KEYS[1])) 1 key")),
     'hget': Measure(HTTP_GET), 'hpipe': Measure(HTTP_GET, depth=16), 'hbig': Measure(http('GET', '/GET/big100k.raw'), 8),
     'hput': Measure(http('PUT', '/SET/key', VALUE)), 'hpost': Measure(http('POST', '/', 'SET/key/' + VALUE)),
     'h1000': Measure(HTTP_GET, 1000), 'h1': Measure(HTTP_GET, 1),

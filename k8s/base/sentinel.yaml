@@ -29,6 +29,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # A sentinel stands still while it waits for a name. After 2 s of that it decides nothing for 30 s, and one lost packet would take 5 s.
+      dnsConfig: {options: [{name: timeout, value: "1"}]}
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true

@@ -49,7 +49,10 @@ introduce() {
             continue
         fi
         whole=0
-        for address in $addresses; do node CLUSTER MEET "$address" 6379 >/dev/null || true; done
+        for address in $addresses; do
+            # Meeting a node that is connected replaces the link to it, and a vote that is on its way gets lost.
+            echo "$view" | grep -F " $address:6379@" | grep -v -e fail -e noaddr | grep -q " connected" || node CLUSTER MEET "$address" 6379 >/dev/null || true
+        done
     done
 }
 

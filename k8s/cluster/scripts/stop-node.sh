@@ -36,15 +36,33 @@ replica() {
     done
 }
 
-end=$(($(date +%s) + 15))
-while is_master && [ "$(date +%s)" -lt "$end" ]; do
-    successor=$(replica)
-    # Where all nodes are stopped at once, each keeps its role.
-    [ -n "$successor" ] || break
-    ask "$successor" CLUSTER FAILOVER >/dev/null || true
+await_successor() {
     tried=0
     while [ "$tried" -lt 20 ] && is_master; do
         sleep 0.1
         tried=$((tried + 1))
     done
+}
+
+offset() { ask "$1" INFO replication | sed -n 's/^master_repl_offset://p'; }
+
+# Whether the successor has everything, in a cluster that works. This node takes no writes since the successor has asked to take over.
+lacks_only_votes() {
+    is_master && ask "$successor" CLUSTER INFO | grep -q ^cluster_state:ok || return 1
+    copied=$(offset "$successor")
+    [ -n "$copied" ] && [ "$copied" = "$(offset "$POD_IP")" ]
+}
+
+end=$(($(date +%s) + 15))
+while is_master && [ "$(date +%s)" -lt "$end" ]; do
+    successor=$(replica)
+    # Where all nodes are stopped at once, each keeps its role.
+    [ -n "$successor" ] || break
+    answer=$(ask "$successor" CLUSTER FAILOVER) || true
+    await_successor
+    # After an election whose votes were lost, Redis holds no other for four node timeouts.
+    if [ "$answer" = OK ] && lacks_only_votes; then
+        ask "$successor" CLUSTER FAILOVER TAKEOVER >/dev/null || true
+        await_successor
+    fi
 done

@@ -62,6 +62,10 @@ spec:
         {{- end }}
     spec:
       {{- include "mastergate.pod" (merge (dict "values" $v "user" 10999) $part) | nindent 6 }}
+      {{- if not $isServer }}
+      # A sentinel stands still while it waits for a name. After 2 s of that it decides nothing for 30 s.
+      dnsConfig: {options: [{name: timeout, value: "1"}]}
+      {{- end }}
       # The stop script moves the master, which takes some seconds; then Redis saves.
       terminationGracePeriodSeconds: {{ ternary 60 15 $isServer }}
       containers:
