@@ -14,7 +14,7 @@
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
-# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what (root)
+# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what; hit-counter too (root)
 # make pods-tls     the same scripts with TLS on every leg, and a certificate that is renewed (root)
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
@@ -35,7 +35,7 @@ PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-de
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
 # Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
-LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld
+LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld -Xlinker --no-export-dynamic
 RELEASE = swift build -c release --static-swift-stdlib $(LTO)
 
 help:
@@ -115,7 +115,7 @@ http-clients: build
 check-deploy: build
 	python3 Tests/Tools/check-deploy.py
 
-pods: build
+pods: build hit-counter
 	python3 Tests/Tools/pods.py
 
 kubernetes: build

@@ -12,8 +12,23 @@ public struct RawWriter {
 
     @inline(__always) public mutating func write(_ bytes: UnsafeRawBufferPointer) {
         guard let source = bytes.baseAddress else { return }
-        next.copyMemory(from: source, byteCount: bytes.count)
+        // For a name or a key, the call of memmove costs more than the copy.
+        switch bytes.count {
+        case 16...32: copy(source, bytes.count, inTwo: SIMD16<UInt8>.self)
+        case 8..<16: copy(source, bytes.count, inTwo: UInt64.self)
+        case 4..<8: copy(source, bytes.count, inTwo: UInt32.self)
+        case 2..<4: copy(source, bytes.count, inTwo: UInt16.self)
+        default: next.copyMemory(from: source, byteCount: bytes.count)
+        }
         next += bytes.count
+    }
+
+    /// Copies the first word and the last one, which may overlap.
+    @inline(__always) private func copy<Word: BitwiseCopyable>(_ source: UnsafeRawPointer, _ count: Int, inTwo word: Word.Type) {
+        let offset = count &- MemoryLayout<Word>.size
+        let (first, last) = (source.loadUnaligned(as: word), source.loadUnaligned(fromByteOffset: offset, as: word))
+        next.storeBytes(of: first, as: word)
+        next.storeBytes(of: last, toByteOffset: offset, as: word)
     }
 
     @inline(__always) public mutating func write(_ bytes: Span<UInt8>) { bytes.withUnsafeBytes { write($0) } }

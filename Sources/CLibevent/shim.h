@@ -24,6 +24,7 @@
 #include <netinet/tcp.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -86,6 +87,9 @@ static inline ssize_t mg_send(int fd, const void *bytes, size_t count) {
 static inline ssize_t mg_receive(int fd, void *bytes, size_t count) {
     return syscall(SYS_recvfrom, (long)fd, bytes, count, 0L, NULL, NULL);
 }
+
+// By default the kernel lets a thread sleep 50 microseconds longer than it has asked for.
+static inline void mg_sleep_exactly(void) { prctl(PR_SET_TIMERSLACK, 1000UL); }
 
 static inline int mg_set_option(int fd, int level, int name, int value) {
     return setsockopt(fd, level, name, &value, sizeof value);

@@ -27,7 +27,9 @@ public struct Shortcut {
         var (offset, reads, first) = (0, 0, 0)
         for index in 0..<count {
             let rest = requests.extracting(offset..<requests.count)
-            guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { return nil }
+            guard let frame = index == count - 1 ? RequestScanner.onlyRequest(rest) : RequestScanner.wholeRequest(rest, limits: limits) else {
+                return nil
+            }
             let key = rest.extracting(frame.second)
             guard let place = table.place(of: rest.extracting(frame.name), second: key),
                 commands.hasOneKey(at: place, argumentCount: frame.argumentCount)

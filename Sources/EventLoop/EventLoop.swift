@@ -9,7 +9,8 @@ public protocol TurnEndWorker: AnyObject {
 
 /// The events of one thread: sockets, timers and messages from other threads, on one libevent base.
 ///
-/// A turn waits for events, runs their callbacks, runs the actions deferred with ``atTurnEnd(_:)``, sends the buffered output
+/// A turn waits for events, runs their callbacks, reads from the clients (``GatheredInput``),
+/// runs the actions deferred with ``atTurnEnd(_:)``, sends the buffered output
 /// (one `send` per socket) and releases what was closed. A callback may therefore close anything, itself included, without
 /// freeing an object in use. Everything here belongs to the thread that runs the loop; other threads use ``Mailbox``.
 public final class EventLoop {
@@ -22,6 +23,8 @@ public final class EventLoop {
     let receiveBuffer: UnsafeMutableRawBufferPointer
     /// Spare memory for buffers that are empty at the end of most turns, such as the sockets' output.
     public var outputReserve = ByteBufferReserve()
+    private var batchPause = BatchPause()
+    var gatheredInput = GatheredInput()
     private var turnEndActions: [() -> Void] = []
     private var turnEndWorkers: [any TurnEndWorker] = []
     private var unsent: [StreamSocket] = []
@@ -72,7 +75,18 @@ public final class EventLoop {
     /// - Parameter waiting: whether to wait until an event is ready.
     func turn(waiting: Bool = true) {
         event_base_loop(base, EVLOOP_ONCE | (waiting ? 0 : EVLOOP_NONBLOCK))
+        let (readCount, began) = (gatheredInput.count, turnBeganAt)
+        guard readCount > 0 else { return endTurn() }
+        gatheredInput.deliver(on: self)
         endTurn()
+        let pause = batchPause.after(readingFrom: readCount, now: began)
+        if pause > 0 { usleep(UInt32(clamping: pause)) }
+    }
+
+    /// Lets the loop sleep for up to `microseconds` after a turn while many clients are active; see ``BatchPause``.
+    public func pauseForBatches(upTo microseconds: Int) {
+        batchPause.microsecondsMax = microseconds
+        mg_sleep_exactly()
     }
 
     /// Ends ``run()`` after the current turn.

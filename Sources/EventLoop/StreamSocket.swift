@@ -15,9 +15,12 @@ public final class StreamSocket: SocketEventHandler {
 
     /// How long, and for how many bytes, to keep reading from a peer that still sends after our last byte.
     private static let lingerMilliseconds = 1000
-    private static let lingerBytesMax = 1 << 20
+    static let lingerBytesMax = 1 << 20
     /// How long a finishing socket waits for a peer that takes none of the unsent bytes.
     private static let finishStallMilliseconds = 10_000
+
+    /// The most bytes for which a copy costs less than an interruption by a system call.
+    private static let copiedBytesMax = 2048
 
     private(set) var fd: Int32
     /// Once more than this many bytes were unsent, ``StreamSocketDelegate/streamDrained(_:)`` reports that all are sent.
@@ -34,6 +37,8 @@ public final class StreamSocket: SocketEventHandler {
     private var hasReachedEnd = false
     private var isDrainReportDue = false
     private var isLingering = false
+    /// Whether it is read together with others (``GatheredInput``). Its owner must then accept one more delivery after a pause.
+    public var gathersInput = false
     var delegate: (any StreamSocketDelegate)?
     private var output = ByteBuffer()
     var readEvent: SocketEvent?
@@ -105,7 +110,7 @@ public final class StreamSocket: SocketEventHandler {
     public var isOpen: Bool { phase == .open }
 
     /// Makes `delegate` the owner of the connection.
-    public func handOver(to delegate: any StreamSocketDelegate) { self.delegate = delegate }
+    public func handOver(to delegate: any StreamSocketDelegate) { (self.delegate, gathersInput) = (delegate, false) }
 
     // MARK: Writing
 
@@ -149,6 +154,9 @@ public final class StreamSocket: SocketEventHandler {
         noteWatermark()
         watchWritable()
     }
+
+    /// Sends `bytes` in the cheaper way: a few at the end of the turn, many at once and without a copy.
+    public func sendSoon(_ bytes: UnsafeRawBufferPointer) { if bytes.count > Self.copiedBytesMax { sendNow(bytes) } else { send(bytes) } }
 
     private func noteWatermark() {
         if output.count > Int(watermark) { isDrainReportDue = true }
@@ -251,6 +259,7 @@ public final class StreamSocket: SocketEventHandler {
         case .connecting, .closed: return
         case .handshaking: return handshake()
         case .lingering: return discard()
+        case .open where gathersInput && tls == nil: return loop.gatheredInput.add(self)
         case .open, .finishing: break
         }
         repeat {
@@ -261,34 +270,6 @@ public final class StreamSocket: SocketEventHandler {
         } while phase != .closed && isReadingWanted && tls?.hasPending == true
         // TLS may have needed this read before it could continue writing.
         if tls != nil, phase != .closed, !output.isEmpty { writeOutput() }
-    }
-
-    private func discard() {
-        guard let count = readOnce() else { return }
-        lingeredBytes += count
-        if count == 0 || lingeredBytes > Self.lingerBytesMax { close() }
-    }
-
-    /// Reads into the loop's buffer. Returns the number of bytes, 0 at the end of the stream, and nil if nothing is available.
-    private func readOnce() -> Int? {
-        let buffer = loop.receiveBuffer
-        if let tls {
-            switch tls.read(into: buffer) {
-            case .done(let count): return count
-            case .ended: return 0
-            case .wantsRead: return nil
-            case .wantsWrite:
-                watchWritable()
-                return nil
-            case .failed(let error):
-                fail(.failed(error))
-                return nil
-            }
-        }
-        let count = mg_receive(fd, buffer.baseAddress, buffer.count)
-        if count >= 0 { return count }
-        if errno != EAGAIN, errno != EINTR { fail(.failed(IOError("recv", errno))) }
-        return nil
     }
 
     func reachedEnd() {

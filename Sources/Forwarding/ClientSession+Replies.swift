@@ -15,6 +15,9 @@ extension ClientSession {
     /// The most requests that may be in flight on the shared link now.
     var windowNow: Int { isProven ? window : min(window, rules.newcomers.size) }
 
+    /// Whether the own link may owe more replies than were counted; see ``CommandKind/mayForgeReplies``.
+    public var linkMayOweReplies: Bool { pinBox.map { $0.session.hasSent.script && ($0.hasError || $0.session.hasSent.transaction) } ?? false }
+
     /// Notes `count` complete replies on the shared link, of `bytes` bytes in total.
     public mutating func repliesArrived(_ count: Int, bytes: Int = 0) {
         inFlight = max(0, inFlight &- count)
@@ -33,7 +36,10 @@ extension ClientSession {
     public mutating func ownReplyArrived(marker: UInt8, edges: ReplyEdges) -> OwnReplyEffect {
         guard let box = pinBox else { return .none }
         if largeCountdown > 0 { largeCountdown -= 1 }
-        if marker == UInt8(ascii: "-") { rules.tally.countError(box.sent.firstKind ?? .unknown) }
+        if marker == UInt8(ascii: "-") {
+            rules.tally.countError(box.sent.firstKind ?? .unknown)
+            box.hasError = true
+        }
         if marker == UInt8(ascii: "*"), box.sent.firstKind == .exec { rules.transactions.transactionRan(as: state.identity) }
         if box.session.plainReplyArrived(marker: marker) {
             if rules.keepsClients { box.firstAnswered() }

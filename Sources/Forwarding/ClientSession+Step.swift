@@ -10,6 +10,9 @@ extension ClientSession {
         /// Send the transaction up to `end`, from MULTI to EXEC, over the shared link in one piece, then call ``shared(_:)`` for one request.
         /// It has `count` commands, and as many replies.
         case shareTransaction(end: Int, count: Int, reads: Int)
+        /// Run the script up to `end`: as for ``share(end:count:reads:)`` if it is short, otherwise as for ``needLink(end:afterWrites:)`` once
+        /// nothing is in flight.
+        case callScript(ShortScripts.Name, CommandKind, end: Int)
         /// Send one request in this form over the shared link, then call ``shared(_:)``.
         case shareRewritten([UInt8], end: Int, reads: Int)
         /// Send the request up to `end` over a link for itself and translate its reply, then call ``shared(_:)``. If the request

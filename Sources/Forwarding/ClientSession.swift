@@ -222,9 +222,14 @@ public struct ClientSession: ~Copyable {
             return inFlight == 0 ? .translate(translation, nil, end: end &+ unshareable.frame.byteCount) : .wait
         }
         if let unshareable, unshareable.kind.needsOwnLinkAsItIs {
-            guard inFlight == 0 else { return .wait }
             unsharedKind = unshareable.kind
             needsLinkForLogin = false
+            if unshareable.kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue,
+                let name = ShortScripts.Name(bytes.extracting(end..<bytes.count).extracting(unshareable.frame.second))
+            {
+                return .callScript(name, unshareable.kind, end: end &+ unshareable.frame.byteCount)
+            }
+            guard inFlight == 0 else { return .wait }
             return .needLink(end: end &+ unshareable.frame.byteCount, afterWrites: unshareable.kind == .waitsForReplicas)
         }
         return nextUnusual(bytes, from: start, unshareable?.frame)

@@ -74,6 +74,13 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
         }
     }
 
+    /// Whether it runs a script or a function.
+    public var callsScript: Bool { self == .eval || self == .alone }
+
+    /// Whether its error may be followed by replies that the client has made up: many servers copy a script's line ends into it.
+    /// Source: CVE-2025-67733
+    public var mayForgeReplies: Bool { callsScript || self == .scriptLoad }
+
     /// How the reply is translated.
     public var translation: ReplyTranslation? {
         switch self {
@@ -254,6 +261,8 @@ public final class CommandKinds: Sendable {
         "config|set": .reconfigures, "acl|setuser": .reconfigures, "acl|deluser": .reconfigures, "acl|load": .reconfigures,
         // The client may kill itself.
         "client|kill": .namesClient, "client|unblock": .namesClient,
+        // Their errors can repeat a client's line ends, so that one request has several replies.
+        "function|load": .spending, "function|list": .spending, "function|restore": .spending,
         // COMMAND works without a subcommand, too.
         "command": .spending,
         // It may store an updated count, although Redis 7.0 flags it as read-only.

@@ -19,6 +19,12 @@ public final class CommandTally {
 
     @inline(__always) public func count(_ kind: CommandKind) { counts[Int(kind.rawValue) & (Self.kindCount - 1)] &+= 1 }
 
+    /// Corrects the kind of a request that ``sentRun(_:reads:)`` has counted as a write.
+    public func recountWrite(as kind: CommandKind) {
+        counts[Int(CommandKind.plain.rawValue)] &-= 1
+        count(kind)
+    }
+
     /// Counts an error reply to a command of `kind`; ``CommandKind/unknown`` if that is not known.
     public func countError(_ kind: CommandKind) { counts[Self.kindCount + Int(kind.rawValue) & (2 * Self.kindCount - 1)] &+= 1 }
 

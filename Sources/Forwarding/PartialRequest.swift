@@ -27,6 +27,8 @@ final class PinnedBox {
     var tracking: [UInt8]?
     /// The error in a request that was partly sent to Redis. It is reported once everything before it is answered.
     var failure: RequestError?
+    /// Whether any reply was an error.
+    var hasError = false
 
     init(bytesMax: Int) {
         sent = SentRequests(bytesMax: bytesMax)
@@ -44,6 +46,7 @@ final class PinnedBox {
         if !scripts.isEmpty { scripts = [] }
         tracking = nil
         failure = nil
+        hasError = false
     }
 }
 

@@ -18,6 +18,7 @@ public final class SessionRules {
     let boxReserve = PinnedBoxReserve()
     let libraries = ClientLibraries()
     let transactions: TransactionTrust
+    let scripts: ShortScripts
     /// The link ids that clients know.
     let knownLinkIDs: KnownLinkIDs
     let newcomers: NewcomerWindow
@@ -29,7 +30,7 @@ public final class SessionRules {
         kinds: CommandKinds = .standard, tally: CommandTally = CommandTally(), knownLinkIDs: KnownLinkIDs = KnownLinkIDs(),
         newcomers: NewcomerWindow = NewcomerWindow(), limits: RESPLimits, authentication: ClientAuthentication?, inFlightMax: Int = 1024,
         keepsClients: Bool = true, clientMemoryBytes: Int = 1 << 20, rerunAgeMax: Int = .max,
-        transactions: TransactionTrust = TransactionTrust(isPossible: false)
+        transactions: TransactionTrust = TransactionTrust(isPossible: false), scripts: ShortScripts = ShortScripts()
     ) {
         self.kinds = kinds
         self.tally = tally
@@ -42,5 +43,6 @@ public final class SessionRules {
         self.clientMemoryBytes = clientMemoryBytes
         self.rerunAgeMax = rerunAgeMax
         self.transactions = transactions
+        self.scripts = scripts
     }
 }

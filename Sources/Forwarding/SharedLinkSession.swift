@@ -73,6 +73,8 @@ public struct SharedLinkSession: ~Copyable {
     public var reportsPushes = false
     /// Whether everything was answered although more bytes had arrived: they answer nothing that was sent since.
     private var hasSurplus = false
+    /// Whether any request was answered with an error.
+    public private(set) var hasError = false
     private var disowned: DisownedRequests?
     /// How many replies to the next request have arrived, if it is a transaction and the server is disowned.
     private var transactionReplies = 0
@@ -143,6 +145,7 @@ public struct SharedLinkSession: ~Copyable {
                 framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
                 return .replies(count: count, end: start, next: start)
             case .reply(let marker, let end):
+                if marker == UInt8(ascii: "-") { hasError = true }
                 if marker == UInt8(ascii: "-"), partialBytes == 0 {
                     let verdict = verdict(on: bytes.extracting(start..<end), trust)
                     if verdict != .passes {
@@ -260,7 +263,7 @@ public struct SharedLinkSession: ~Copyable {
     private func verdict(on error: Span<UInt8>, _ trust: () -> Trust) -> Verdict {
         let trust = trust()
         if trust.isClusterNode {
-            if nextKind == .eval || nextKind == .alone { return NotMasterReply.isOfClusterNode(toScript: error) ? .refuses : .passes }
+            if nextKind.callsScript { return NotMasterReply.isOfClusterNode(toScript: error) ? .refuses : .passes }
             return NotMasterReply.isOfClusterNode(error) || (trust.endsWaits && NotMasterReply.isUnblocking(error)) ? .refuses : .passes
         }
         guard nextKind.isAnsweredByServer else { return .passes }

@@ -18,6 +18,7 @@ extension HTTPConnection {
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === self.link, !inFlight.isEmpty else { return }
         unfinished?.cutShortCount = 0
+        pool.timeScripts(bytes, completing: count, for: owner)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
         if unfinished?.long != nil { return hold(bytes, isWhole: count > 0) }
         guard count > 0 else { return keep(bytes) }

@@ -42,10 +42,17 @@ extension HTTPConnection {
             respond(.outcomeUnknown, command.presentation)
             return true
         }
+        return send(command)
+    }
+
+    /// Sends a command with one reply that nothing holds up but its link. Returns false if it must wait.
+    private func send(_ command: borrowing GatewayCommand) -> Bool {
         let request = command.arguments.span
         let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
-        let placement = CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused)
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
+        let isTimed = kind.callsScript && translation == nil && !command.isLarge
+        let script = isTimed ? ShortScripts.Name(request.extracting(command.firstArgument ?? 0..<0)) : nil
+        let placement = mayShare(script, command.presentation) ? .shared : CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused)
         let isExclusive = placement != .shared || command.isLarge || command.isRerun
         switch takeLink(
             command.database, isExclusive: isExclusive, mayBlock: placement != .shared && translation == nil, isRerun: command.isRerun, translation,
@@ -62,11 +69,13 @@ extension HTTPConnection {
             context.counters.countHTTPCommands(1)
             heedSyncToken(command.presentation)
             pool.tally.count(kind)
+            if let script { pool.shortScripts.called(script, by: owner, after: inFlight.count, now: context.loop.turnStamp) }
             inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
             if isExclusive {
                 begunWork.sentAt = context.loop.nowMilliseconds
                 begunWork.blocked = linkMayBlock && command.mayLast ? copy command : nil
                 if placement == .last { link.spend() }
+                if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
                 // The command may block.
                 if http.timedRequest.owner == owner.key { http.timedRequest.owner = 0 }
                 (socket?.carrier as? HTTP2Stream)?.holdsUpNobody()
@@ -79,6 +88,11 @@ extension HTTPConnection {
             submit(command.arguments, count: 1, link)
             return true
         }
+    }
+
+    @inline(__always) private func mayShare(_ script: ShortScripts.Name?, _ shown: borrowing ReplyPresentation) -> Bool {
+        guard let script, let identity = identity(of: shown) else { return false }
+        return pool.mayShare(script, as: identity)
     }
 
     /// Answers a command whose cursor is another server's.
@@ -130,6 +144,7 @@ extension HTTPConnection {
                 return true
             }
             if !leavesLinkClean(batch) { link.spend() }
+            if !batch.allCommands({ !context.kinds.kind(of: $0, second: $1).mayForgeReplies }) { link.noteScripts(inTransaction: true) }
             for _ in 0..<count { inFlight.append(shown) }
             begunWork.sentAt = context.loop.nowMilliseconds
             submit(requests, count: count, link)

@@ -170,7 +170,7 @@ extension HTTPConnection: ChannelListener {
         noteActivity()
         stream?.lastSentAt = context.loop.nowMilliseconds
         context.counters.bytesToClients += bytes.count
-        socket.send(bytes)
+        bytes.withUnsafeBytes(socket.sendSoon)
         cutIfOverLimit()
     }
 

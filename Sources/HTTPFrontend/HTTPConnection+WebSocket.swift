@@ -192,7 +192,7 @@ extension HTTPConnection {
         noteActivity()
         webSocket?.lastActivity = context.loop.nowMilliseconds
         context.counters.bytesToClients += frame.count
-        socket?.send(frame)
+        frame.withUnsafeBytes { socket?.sendSoon($0) }
         cutIfOverLimit()
     }
 

@@ -84,6 +84,18 @@ public struct RequestScanner: Sendable {
         return RequestFrame(byteCount: position, argumentCount: count, name: name, second: second, isInline: false)
     }
 
+    /// Does the same for `bytes` that are known to be exactly one request, with at least two arguments. It reads no further ones.
+    public static func onlyRequest(_ bytes: Span<UInt8>) -> RequestFrame? {
+        var position = 1
+        guard let count = shortLength(bytes, &position), count > 1 else { return nil }
+        position &+= 1
+        guard let nameBytes = shortLength(bytes, &position) else { return nil }
+        let name = position..<(position &+ nameBytes)
+        position = name.upperBound &+ 3
+        guard let secondBytes = shortLength(bytes, &position), position &+ secondBytes < bytes.count else { return nil }
+        return RequestFrame(byteCount: bytes.count, argumentCount: count, name: name, second: position..<(position &+ secondBytes), isInline: false)
+    }
+
     /// Reads a length of up to six digits with its line end, and moves `position` past both.
     @inline(__always)
     private static func shortLength(_ bytes: Span<UInt8>, _ position: inout Int) -> Int? {

@@ -54,6 +54,7 @@ extension RESPConnection {
         guard let socket else { return }
         noteActivity()
         noteTouchedKeys()
+        pool.timeScripts(bytes, completing: 1, for: owner)
         if own?.replies.restoration != nil { return readRestoration(bytes) }
         if let whole = own?.replies.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
         if session.isLinkEnding { return readLastReplies(bytes, socket) }
@@ -204,6 +205,7 @@ extension RESPConnection {
             return processPending()
         } else if session.isPinOver {
             if session.isLinkSpent { own?.link.isSpent = true }
+            if session.linkMayOweReplies { own?.link.mayOweReplies = true }
             session.unpinned()
             // The client keeps a link whose id it knows, and one that shows its name, unless that is spent.
             if !session.keepsLink, own?.showsName != true || own?.link.isSpent == true { recycleOwnLink() }

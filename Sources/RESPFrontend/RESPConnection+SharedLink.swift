@@ -159,7 +159,8 @@ extension RESPConnection {
         context.counters.bytesToClients &+= bytes.count
         noteActivity()
         session.repliesArrived(count, bytes: bytes.count)
-        socket.sendNow(bytes)
+        pool.timeScripts(bytes, completing: count, for: owner)
+        if link.session.ledger.isEmpty { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
         if socket.unsentBytes > context.comfortableOutputBytes { tooMuchUnsent(socket, link) }
         if count > 0, !pendingInput.isEmpty || !returnedRequests.isEmpty { processPending() }
         if hasEnded || isDraining { closeWhenSettled() }

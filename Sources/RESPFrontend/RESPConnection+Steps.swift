@@ -17,6 +17,17 @@ extension RESPConnection {
         return .done
     }
 
+    /// Sends the call of a script over the shared link, or takes a link of the client's own for it.
+    func call(_ script: ShortScripts.Name, _ kind: CommandKind, _ request: UnsafeRawBufferPointer) -> StepResult {
+        let before = session.inFlight
+        let isShared = refusalInProgress == nil && pool.mayShare(script, as: session.state.identity)
+        guard isShared || before == 0 else { return .waits }
+        let result = isShared ? share(request, 1, reads: 0) : useOwnLink(endsHere: true, afterWrites: false)
+        if session.inFlight > before { pool.tally.recountWrite(as: kind) }
+        if session.inFlight > before || session.isPinned { pool.shortScripts.called(script, by: owner, after: before, now: context.loop.turnStamp) }
+        return result
+    }
+
     /// Takes a link of the client's own for the next request, or refuses the request.
     ///
     /// - Parameter endsHere: whether the request has arrived whole.

@@ -83,6 +83,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
+        socket.gathersInput = true
         connection = socket
     }
 
@@ -190,9 +191,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             case .shareTransaction(let end, let count, let reads):
                 next = end
                 progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), count, reads: reads, isTransaction: true)
-            case .shareRewritten(let request, let end, let reads):
-                next = end
-                progress = request.withUnsafeBytes { share($0, 1, reads: reads) }
+            case .callScript(let name, let kind, let end): (next, progress) = (end, call(name, kind, .init(rebasing: bytes[offset..<end])))
+            case .shareRewritten(let request, let end, let reads): (next, progress) = (end, request.withUnsafeBytes { share($0, 1, reads: reads) })
             case .translate(let translation, let rewritten, let end):
                 next = end
                 progress = translate(translation, rewritten ?? Array(bytes[offset..<end]))
@@ -358,6 +358,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         guard let own else { return }
         self.own = nil
         if session.isLinkSpent { own.link.isSpent = true }
+        if session.linkMayOweReplies { own.link.mayOweReplies = true }
         let isGood = session.isOwnLinkClean && own.link.isReady && own.replies.isClean
         if own.showsName, isGood { pool.recycle(own.link) } else { own.link.release() }
         if own.showsName { pool.namedLinkEnded() }

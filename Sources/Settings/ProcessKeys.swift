@@ -4,6 +4,10 @@ extension SettingKey {
     package static let logFormat = SettingKey("log.format", .choice(["text", "json"]), default: "text", "The format of log lines")
     package static let threads = SettingKey(
         "threads", .integer(0...256), default: "0", "Worker threads; 0 for one per core")
+    package static let batchPause = SettingKey(
+        "batch_pause_us", .integer(0...1000), default: "100",
+        "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
+    )
     package static let drainTimeout = SettingKey(
         "drain_timeout", .duration(SettingBounds.optionalWait), default: "10s", "How long unanswered requests may still take after SIGTERM")
     package static let upgradeTimeout = SettingKey(
@@ -36,7 +40,8 @@ extension SettingKey {
 
     static let processKeys: [SettingKey] =
         failoverKeys + memoryKeys + [
-            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, drainTimeout, upgradeTimeout, readiness, reloadOnChange, daemonize,
+            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, batchPause, drainTimeout, upgradeTimeout, readiness, reloadOnChange,
+            daemonize,
             pidFile,
             user, group,
         ]

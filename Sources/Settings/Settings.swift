@@ -54,6 +54,7 @@ package struct Settings: Sendable, Equatable {
     package var log: Log
     /// What one loop may keep for one mirror.
     package var mirrorBufferBytes: Int
+    package var batchPauseMicroseconds: Int
     /// Number of worker loops; 0 for one per core.
     package var threads: Int
     /// How long open requests may take after SIGTERM.
@@ -116,6 +117,7 @@ package struct Settings: Sendable, Equatable {
         package var linkBufferBytes: Int
         /// What the nodes of a cluster may send for one command whose keys are on several of them.
         package var crossSlotBytesMax: Int
+        package var sharedScriptMilliseconds: Int
         /// For shared links; 0 for no limit.
         package var commandTimeoutMilliseconds: Int
         /// 0 for the system's default.

@@ -90,6 +90,7 @@ extension Settings {
             level: Log.Level(rawValue: values[.logLevel].text) ?? .info,
             format: Log.Format(rawValue: values[.logFormat].text) ?? .text, requestsMax: values[.logAccess].number,
             file: values.text(.logFile) ?? "", syncsEachLine: values[.logFsync].text == "all", queueBytes: values[.logQueue].number)
+        batchPauseMicroseconds = values[.batchPause].number
         mirrorBufferBytes = values[.mirrorBuffer].number
         threads = values[.threads].number
         drainTimeoutMilliseconds = values[.drainTimeout].number
@@ -279,7 +280,7 @@ extension Settings.Redis {
             namedLinks: values[.redisNamedLinks].number,
             idleLinkTimeoutMilliseconds: values[.redisIdleLinkTimeout].number,
             linkBufferBytes: values[.redisLinkBuffer].number,
-            crossSlotBytesMax: values[.redisCrossSlotMemory].number,
+            crossSlotBytesMax: values[.redisCrossSlotMemory].number, sharedScriptMilliseconds: values[.scriptsSharedBelow].number,
             commandTimeoutMilliseconds: values[.redisCommandTimeout].number,
             tcpUserTimeoutMilliseconds: values[.redisTCPUserTimeout].number,
             tcpKeepAliveMilliseconds: values[.redisTCPKeepAlive].number,

@@ -113,6 +113,10 @@ extension SettingKey {
         "redis.info", .choice(["clients", "server"]), default: "clients",
         "What INFO reports as connected_clients: clients for those of this Mastergate, server for all connections of the Redis server")
 
+    package static let scriptsSharedBelow = SettingKey(
+        "scripts.shared_below", .duration(0...1000), default: "1ms",
+        "Scripts and functions whose calls take less than this use the shared connections; 0 gives each call a connection of its own")
+
     static let redisKeys: [SettingKey] =
         [
             redisUser, redisPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout, redisSharedLinks, redisWarmLinks, redisNamedLinks,

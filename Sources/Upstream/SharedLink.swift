@@ -72,6 +72,7 @@ public final class SharedLink: UpstreamLinkOwner {
     private(set) var link: UpstreamLink? { didSet { if isForRerun, link == nil { pool.rerunLinkEnded() } } }
     public internal(set) var session: SharedLinkSession
     private(set) var isRetired = false
+    private var hasScripts: Bool
     /// When its first large reply arrived; nil again once it no longer keeps others waiting.
     var heldUpSince: Int?
     /// The first bytes of the reply to be translated, until there are enough; nil if none is awaited.
@@ -109,6 +110,7 @@ public final class SharedLink: UpstreamLinkOwner {
         self.translation = translation
         self.isForNewcomers = isForNewcomers
         self.isForRerun = isForRerun
+        hasScripts = isForRerun
         self.pool = pool
         self.context = context
         loop = context.loop
@@ -169,6 +171,12 @@ public final class SharedLink: UpstreamLinkOwner {
     public func spend() { link?.isSpent = true }
     public var isSpent: Bool { link?.isSpent ?? true }
 
+    /// Notes that its only user sends scripts; see ``CommandKind/mayForgeReplies``. The result of a transaction hides their errors.
+    public func noteScripts(inTransaction: Bool) {
+        hasScripts = true
+        if inTransaction { link?.mayOweReplies = true }
+    }
+
     /// Takes no more requests, and returns the link to the pool when all replies have arrived.
     public func retire() {
         guard !isRetired else { return }
@@ -181,6 +189,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public func release() {
         guard let link else { return }
         self.link = nil
+        if hasScripts, session.hasError { link.mayOweReplies = true }
         if session.isBetweenReplies, link.isReady { pool.recycle(link) } else { link.release() }
     }
 
@@ -284,10 +293,9 @@ public final class SharedLink: UpstreamLinkOwner {
 
     private func recycleWhenIdle() {
         guard isRetired, !session.isDisowned, session.isBetweenReplies, let link else { return }
-        self.link = nil
         pausedSince = nil
         link.resumeReading()
-        if link.isReady { pool.recycle(link) } else { link.release() }
+        release()
     }
 
     public func linkDrained(_ link: UpstreamLink) {
@@ -301,7 +309,7 @@ public final class SharedLink: UpstreamLinkOwner {
         let isAnswer = if case .handshake(let failure) = reason { pool.refused(self, failure) } else { false }
         if case .lost = reason {
             closedByServer = link.generation
-            pool.transactions.forget()
+            pool.distrustServer()
             if session.ledger.count > NewcomerWindow.usualMax { newcomers.lostBusyLink(now: loop.nowMilliseconds) }
             if session.isBetweenReplies { pool.serverClosedIdleLink(after: loop.nowMilliseconds - waitingSince) }
         }

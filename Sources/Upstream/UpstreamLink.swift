@@ -39,6 +39,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     var library: ClientLibrary?
     /// Whether nobody may use the link after its current owner, because its state may have changed.
     public var isSpent = false
+    /// Whether a script may have made up replies, so that real ones are still to come.
+    public var mayOweReplies = false
     /// The link's id at the server; nil if unknown.
     public var serverID: Int? { session.clientID }
     /// The server's mark in cursors; nil if the server was not identified yet.

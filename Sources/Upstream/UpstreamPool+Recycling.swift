@@ -1,4 +1,6 @@
+import EventLoop
 import Forwarding
+import RESP
 
 /// Links that are returned to the pool, to be lent again.
 extension UpstreamPool {
@@ -12,6 +14,7 @@ extension UpstreamPool {
         guard link.isReady, !link.isSpent, link.generation == route?.generation else { return link.release() }
         // Reading may be paused because of its last client.
         link.resumeReading()
+        if link.mayOweReplies, cluster == nil { return recycleIfInStep(link) }
         guard settings.checksLinks, cluster == nil, !census.isMonitored else { return keepIdle(link) }
         _ = LinkCheck(
             self, link, expecting: CleanLink(user: link.shownUser, state: link.carried),
@@ -21,6 +24,21 @@ extension UpstreamPool {
                 context.foundUncleanLink(differences, link.trail?.names ?? [])
                 link.release()
             })
+    }
+
+    /// Takes the link back if its next reply answers its next request: a word that no client could know.
+    private func recycleIfInStep(_ link: UpstreamLink) {
+        link.mayOweReplies = false
+        let word = String(UInt64.random(in: 0 ... .max))
+        // A reply that was made up may never end.
+        let deadline = LoopTimer(loop, milliseconds: settleTimeoutMilliseconds) { [weak link] in link?.discard() }
+        let question = ServerQuestion(CommandWriter.encode("PING", word)) { [unowned self] answered in
+            deadline.cancel()
+            guard let (link, answer) = answered else { return }
+            if answer.text == word { recycle(link) } else { link.discard() }
+        }
+        link.lend(to: question)
+        question.linkBecameReady(link)
     }
 
     private func keepIdle(_ link: UpstreamLink) {

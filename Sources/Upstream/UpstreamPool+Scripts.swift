@@ -4,6 +4,7 @@ import Forwarding
 extension UpstreamPool {
     /// Notes a change to the server's scripts. Returns whether it is new.
     func noteScriptEvent(_ event: ScriptEvent) -> Bool {
+        if case .flushed = event { shortScripts.forget() }
         guard scripts.noteScriptEvent(event) else { return false }
         cluster?.noteScriptEvent(event)
         return true
@@ -22,6 +23,7 @@ extension UpstreamPool {
             newLink(carrying: SessionState(), for: loader) != nil
         } done: {
             [unowned self] link in
+            link?.mayOweReplies = true
             if let link { recycle(link) }
             wakeWaiters()
         }

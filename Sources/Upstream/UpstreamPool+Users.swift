@@ -62,7 +62,7 @@ extension UpstreamPool {
 
     /// Notes that the server was reconfigured, so that what is known of it may be outdated.
     func serverReconfigured() {
-        transactions.forget()
+        distrustServer()
         access.forget(now: loop.nowMilliseconds)
         reconfiguredAt = loop.nowMilliseconds
         for version in facts.keys { facts[version]?.mayHaveChanged = true }

@@ -38,6 +38,7 @@ public final class UpstreamPool {
             login.change(to: settings.login)
             identities.change(own: settings.login.user, settings.login.password)
             areLinksRefused = false
+            limitShortScripts()
             for index in groups.indices { groups[index].refusal = nil }
             (idle.warmCount, idle.timeoutMilliseconds) = (settings.warmLinks, settings.idleLinkTimeoutMilliseconds)
             if settings.sharedLinksPerLoop != oldValue.sharedLinksPerLoop { replaceSharedLinks() }
@@ -56,8 +57,13 @@ public final class UpstreamPool {
     public private(set) var cluster: ClusterServer?
 
     /// Makes the links lead to a cluster, whose nodes have pools of their own.
-    public func leadToCluster() { (cluster, transactions.isPossible) = (cluster ?? ClusterServer(self, context), false) }
+    public func leadToCluster() {
+        (cluster, transactions.isPossible) = (cluster ?? ClusterServer(self, context), false)
+        limitShortScripts()
+    }
+
     public let transactions: TransactionTrust
+    public let shortScripts = ShortScripts()
     /// The replicas that may answer reads in place of the pool's master; nil without such a rule.
     var readServers: ReadServers?
     /// The number of clients that have got a server for reads.
@@ -110,6 +116,7 @@ public final class UpstreamPool {
         idle = IdleLinks(warmCount: settings.warmLinks, timeoutMilliseconds: settings.idleLinkTimeoutMilliseconds)
         // Most clients use the default state, so its group comes first.
         groups = [SharedLinkGroup(SessionState().shared, count: settings.sharedLinksPerLoop)]
+        limitShortScripts()
         idle.wasLost = { [unowned self] link, reason in
             idleLinkEnded(link, reason)
             loop.atTurnEnd { [self] in warmUp() }
@@ -204,7 +211,7 @@ public final class UpstreamPool {
         gate.closed()
         settledCount = 0
         facts = [:]
-        transactions.forget()
+        distrustServer()
         // Links opened before this no longer count. Those opened within this millisecond do.
         access.forget(now: loop.nowMilliseconds - 1)
         idleMillisecondsMax = .max

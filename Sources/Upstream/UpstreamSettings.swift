@@ -12,6 +12,7 @@ public struct UpstreamSettings: Sendable {
     public internal(set) var commandTimeoutMilliseconds: Int
     var linkBufferBytes: Int
     var crossSlotBytesMax: Int
+    var sharedScriptMicroseconds: Int
     public var linksMax: Int
     /// Name of shared links; none when empty.
     var sharedLinkName: [UInt8]
@@ -76,6 +77,7 @@ public struct UpstreamSettings: Sendable {
         userTimeoutMilliseconds = settings.redis.tcpUserTimeoutMilliseconds
         commandTimeoutMilliseconds = settings.redis.commandTimeoutMilliseconds
         linkBufferBytes = settings.redis.linkBufferBytes
+        sharedScriptMicroseconds = settings.redis.sharedScriptMilliseconds * 1000
         crossSlotBytesMax = settings.redis.crossSlotBytesMax
         linksMax = settings.redis.dedicatedLinksMax
         sharedLinkName = Array(settings.redis.clientName.utf8)

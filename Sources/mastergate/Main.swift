@@ -6,6 +6,8 @@ import EventLoop
 struct Mastergate: ParsableCommand {
     static let version = "0.2.0"
 
+    private static let versionLine = "mastergate \(version) (Swift \(swiftVersion), libevent \(LibraryVersions.libevent), \(LibraryVersions.openSSL))"
+
     static let configuration = CommandConfiguration(
         commandName: "mastergate",
         abstract: "A proxy that always leads to the Redis master that Sentinel names, over RESP and HTTP.",
@@ -34,7 +36,7 @@ struct Mastergate: ParsableCommand {
               mastergate check-config --config mastergate.yaml
               mastergate failover --master-name mymaster
             """,
-        version: "mastergate \(version) (Swift \(swiftVersion), libevent \(LibraryVersions.libevent), \(LibraryVersions.openSSL))",
+        version: versionLine,
         subcommands: [
             RunCommand.self, DemoCommand.self, CheckConfigCommand.self, ConvertConfigCommand.self, ReferenceCommand.self, HealthCommand.self,
             StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self, ResumeCommand.self,
@@ -44,6 +46,8 @@ struct Mastergate: ParsableCommand {
 
     /// Reports unknown flags first, and handles `--help-all`.
     static func main() {
+        // The parser of flags takes longer to set up than everything else.
+        if CommandLine.arguments.count == 2, CommandLine.arguments[1] == "--version" { return StandardStreams.writeOutput(versionLine + "\n") }
         let arguments = FlagCheck.completed(Array(CommandLine.arguments.dropFirst()))
         if let problem = FlagCheck.problem(arguments) {
             StandardStreams.writeError(problem)

@@ -15,6 +15,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.memoryMax) var memoryMax: String?
     @Option(.memoryUnfinished) var memoryUnfinished: String?
     @Option(.memoryWait) var memoryWait: String?
+    @Option(.batchPause) var batchPause: String?
     @Option(.mirrorBuffer) var mirrorBuffer: String?
     @Option(.cacheKeys) var cacheKeys: [String]
     @Option(.cacheCommands) var cacheCommands: [String]
@@ -53,6 +54,7 @@ struct ProcessOptions: ParsableArguments {
         flags.add(.memoryMax, memoryMax)
         flags.add(.memoryUnfinished, memoryUnfinished)
         flags.add(.memoryWait, memoryWait)
+        flags.add(.batchPause, batchPause)
         flags.add(.mirrorBuffer, mirrorBuffer)
         flags.add(.cacheKeys, cacheKeys)
         flags.add(.cacheCommands, cacheCommands)

@@ -45,6 +45,7 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.redisNamedLinks) var redisNamedLinks: String?
     @Option(.redisIdleLinkTimeout) var redisIdleLinkTimeout: String?
     @Option(.redisLinkBuffer) var redisLinkBuffer: String?
+    @Option(.scriptsSharedBelow) var scriptsSharedBelow: String?
     @Option(.redisCrossSlotMemory) var redisCrossSlotMemory: String?
     @Option(.redisCommandTimeout) var redisCommandTimeout: String?
     @Option(.redisTCPUserTimeout) var redisTCPUserTimeout: String?
@@ -112,6 +113,7 @@ struct UpstreamOptions: ParsableArguments {
         flags.add(.redisNamedLinks, redisNamedLinks)
         flags.add(.redisIdleLinkTimeout, redisIdleLinkTimeout)
         flags.add(.redisLinkBuffer, redisLinkBuffer)
+        flags.add(.scriptsSharedBelow, scriptsSharedBelow)
         flags.add(.redisCrossSlotMemory, redisCrossSlotMemory)
         flags.add(.redisCommandTimeout, redisCommandTimeout)
         flags.add(.redisTCPUserTimeout, redisTCPUserTimeout)

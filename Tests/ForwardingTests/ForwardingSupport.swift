@@ -115,7 +115,7 @@ struct ClientRun: Equatable {
                     upstream += rest[..<stepEnd]
                     session.shared(count)
                     start += stepEnd
-                case .shareTransaction(let stepEnd, _, _):
+                case .shareTransaction(let stepEnd, _, _), .callScript(_, _, let stepEnd):
                     upstream += rest[..<stepEnd]
                     session.shared(1)
                     start += stepEnd

@@ -52,7 +52,7 @@ struct LinkWorld: ~Copyable {
             session.shared(count)
             session.repliesArrived(count)
             return end
-        case .shareTransaction(let end, _, _):
+        case .shareTransaction(let end, _, _), .callScript(_, _, let end):
             runShared(Array(bytes[..<end]))
             session.shared(1)
             session.repliesArrived(1)

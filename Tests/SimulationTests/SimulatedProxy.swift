@@ -277,6 +277,7 @@ final class SimulatedProxy {
             case .share(let end, let count, _):
                 guard share(client, Array(bytes[offset..<end]), count) else { return offset }
                 offset = end
+            case .callScript: preconditionFailure("The simulated clients call no scripts")
             case .shareTransaction(let end, let count, _):
                 guard share(client, Array(bytes[offset..<end]), count, isTransaction: true) else { return offset }
                 offset = end

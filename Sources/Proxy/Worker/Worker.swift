@@ -65,6 +65,7 @@ final class Worker {
         apply(plan)
         context.limitRates(plan.rates)
         context.beginAccessLog()
+        loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
         loop.turnEnded = { [turns] in turns.record($0) }
         sweepTimer = LoopTimer(loop, milliseconds: Self.sweepMilliseconds, repeating: true) { [unowned self] in sweep() }
     }
@@ -116,7 +117,8 @@ final class Worker {
             pool: context.pools[service.pool],
             sessionRules: SessionRules(
                 context.settings, credentials: service.credentials, context.kinds, context.pools[service.pool].tally,
-                context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions),
+                context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions,
+                context.pools[service.pool].shortScripts),
             gatewayRules: GatewayRules(
                 context.settings.http, credentials: service.credentials, names: names, service: number,
                 notesSender: context.settings.client.limitsRates),
@@ -134,6 +136,7 @@ final class Worker {
         context.memory = MemoryBounds(settings.memory)
         context.limitRates(plan.rates)
         context.beginAccessLog()
+        loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
         context.checkMemory()
         let former = context.services
         apply(plan)

@@ -139,6 +139,7 @@ extension ClusterConnection: ClusterLinks {
     func release(_ place: NodeLink) {
         if place.isOwn {
             if leavesTraces || !tracking.isEmpty || session.isWatching { place.link.spend() }
+            if sentScripts.any { place.link.noteScripts(inTransaction: sentScripts.inTransaction) }
             place.link.release()
         } else {
             place.link.clientLeft(owner, awaiting: session.awaitedCount(of: place.node))
@@ -151,7 +152,7 @@ extension ClusterConnection: ClusterLinks {
         guard usesOwnLinks, session.isIdle, !session.isInTransaction, tracking.isEmpty else { return }
         for place in nodeLinks where place.isOwn { release(place) }
         nodeLinks.removeAll(where: \.isOwn)
-        (usesOwnLinks, leavesTraces) = (false, false)
+        (usesOwnLinks, leavesTraces, sentScripts) = (false, false, (false, false))
     }
 
     /// Notes that the client has changed its state by `request`. Links of its own stay, because they may watch or track keys.

@@ -33,6 +33,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     var usesOwnLinks = false
     /// Whether its commands may have left something on its own links, which nobody gets afterwards.
     var leavesTraces = false
+    /// Whether it has sent scripts over them, and whether in a transaction.
+    var sentScripts = (any: false, inTransaction: false)
     /// Whether new links must know the writes up to now, for WAIT.
     var isWaitingForReplicas = false
     /// What the client has logged in with; nil for the proxy's own user. Links of the former user are not used any longer.
@@ -176,6 +178,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         }
         if !tracking.isEmpty, !session.isInTransaction, decidesCaching(request, frame) { return }
         if !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
+        if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || session.isInTransaction) }
         isWaitingForReplicas = kind == .waitsForReplicas
         if !kind.leavesLinkClean { (usesOwnLinks, leavesTraces) = (true, true) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.

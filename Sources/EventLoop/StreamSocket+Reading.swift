@@ -1,0 +1,38 @@
+import CLibevent
+import Glibc
+
+/// The system calls that read.
+extension StreamSocket {
+    func discard() {
+        guard let count = readOnce() else { return }
+        lingeredBytes += count
+        if count == 0 || lingeredBytes > Self.lingerBytesMax { close() }
+    }
+
+    /// Reads into the loop's buffer. Returns the number of bytes, 0 at the end of the stream, and nil if nothing is available.
+    func readOnce() -> Int? {
+        let buffer = loop.receiveBuffer
+        if let tls {
+            switch tls.read(into: buffer) {
+            case .done(let count): return count
+            case .ended: return 0
+            case .wantsRead: return nil
+            case .wantsWrite:
+                watchWritable()
+                return nil
+            case .failed(let error):
+                fail(.failed(error))
+                return nil
+            }
+        }
+        return readPlain(into: buffer)
+    }
+
+    /// Does the same without TLS, into `buffer`.
+    @inline(__always) func readPlain(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
+        let count = mg_receive(fd, buffer.baseAddress, buffer.count)
+        if count >= 0 { return count }
+        if errno != EAGAIN, errno != EINTR { fail(.failed(IOError("recv", errno))) }
+        return nil
+    }
+}
