@@ -21,7 +21,8 @@ COPY Sources Sources
 # The manifest names the test targets as well, and the package manager wants to see them.
 COPY Tests Tests
 # Swift's own libraries go into the program, and its symbols out of it (-s).
-RUN swift build -c release --product mastergate --static-swift-stdlib --experimental-lto-mode full -Xswiftc -use-ld=lld -Xlinker -s \
+RUN swift build -c release --product mastergate --static-swift-stdlib --experimental-lto-mode full -Xswiftc -use-ld=lld \
+        -Xlinker --no-export-dynamic -Xlinker -s \
     && install -D "$(swift build -c release --static-swift-stdlib --show-bin-path)/mastergate" /out/mastergate
 
 FROM ${RUN_IMAGE}

@@ -156,12 +156,20 @@ extension RESPConnection {
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard let socket, link === shared else { return }
-        context.counters.bytesToClients &+= bytes.count
-        noteActivity()
-        session.repliesArrived(count, bytes: bytes.count)
+        noteReplies(bytes, completing: count)
         pool.timeScripts(bytes, completing: count, for: owner)
         if link.session.ledger.isEmpty { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
         if socket.unsentBytes > context.comfortableOutputBytes { tooMuchUnsent(socket, link) }
+        continueAfterReplies(count)
+    }
+
+    @inline(__always) func noteReplies(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
+        context.counters.bytesToClients &+= bytes.count
+        noteActivity()
+        session.repliesArrived(count, bytes: bytes.count)
+    }
+
+    @inline(__always) func continueAfterReplies(_ count: Int) {
         if count > 0, !pendingInput.isEmpty || !returnedRequests.isEmpty { processPending() }
         if hasEnded || isDraining { closeWhenSettled() }
     }

@@ -14,7 +14,8 @@ extension RESPConnection {
 
     /// Sends the requests by a shortcut. Returns false if they must take the long way.
     func takeShortcut(_ requests: UnsafeRawBufferPointer, count: Int, reads: Int, _ cluster: ClusterServer) -> Bool {
-        guard takesShortcuts, attempt == .first, returnedRequests.isEmpty, session.inFlight == 0 || isOnShortcut, session.state.identity == 0,
+        guard takesShortcuts, attempt == .first, returnedRequests.isEmpty, session.inFlight == 0 || shared?.pool !== pool,
+            session.state.identity == 0,
             isAccessKnown,
             !session.isRerunning, pool.hasRoute, pool.hotKeys == nil
         else { return false }
@@ -24,7 +25,7 @@ extension RESPConnection {
         else {
             // These requests wait for a reply now. On the long way, the next ones need not.
             if session.inFlight > 0 { takesShortcuts = false }
-            return false
+            return takesShortcuts && count == 1 && splitRead(requests.bindMemory(to: UInt8.self).span, cluster)
         }
         guard let link = sharedLink(to: shortcut.node) else { return false }
         cluster.routeTally.count(requests.bindMemory(to: UInt8.self).span, count: count, by: shortcut)
@@ -38,10 +39,8 @@ extension RESPConnection {
     private func sharedLink(to node: ClusterMap.Node) -> SharedLink? {
         let isNewcomer = !session.isProven && context.newcomers.isCautious
         if let shared, shared.pool.index == node, shared.takesMore, shared.isForNewcomers == isNewcomer { return shared }
-        guard session.inFlight == 0, context.pools.indices.contains(node) else { return nil }
-        let server = context.pools[node]
-        guard server.cluster == nil, server.isServing, pool.keepsClients,
-            case .ready(let link) = server.sharedLink(carrying: session.state, slot: Int(owner.slot), isNewcomer: isNewcomer), link.hasRoom
+        guard session.inFlight == 0, pool.keepsClients,
+            let link = context.shortcutLink(to: node, carrying: session.state, for: owner, isNewcomer: isNewcomer)
         else { return nil }
         shared?.clientDrained(owner)
         link.hasShortcuts = true
@@ -51,10 +50,15 @@ extension RESPConnection {
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
         guard link === shared, socket != nil else { return }
+        takeLongWay(.resend(request))
+    }
+
+    /// Sends the only request in flight again.
+    private func takeLongWay(_ request: ReturnedRequest) {
         shared = nil
         session.sharedLinkLost(1)
         // A redirection is followed even for a client that has closed its side.
-        returnedRequests = leaveShortcut([.resend(request)]) + returnedRequests
+        returnedRequests = leaveShortcut([request]) + returnedRequests
         masterMayBeReachable()
     }
 
@@ -80,4 +84,27 @@ extension RESPConnection {
         guard let shared, isOnShortcut, !shared.pool.hasRoute else { return [] }
         return [(shared.pool.index, session.inFlight)]
     }
+}
+
+extension RESPConnection: SplitReadClient {
+    /// Sends an MGET straight to the nodes. Nothing holds its reply back, so the client must have read all earlier ones.
+    private func splitRead(_ request: Span<UInt8>, _ cluster: ClusterServer) -> Bool {
+        guard session.isProven, pool.keepsClients, bufferedBytes == 0, cluster.split(request, session.state, for: self, owner) else { return false }
+        stopWaiting()
+        shared?.clientDrained(owner)
+        shared = nil
+        context.counters.commands &+= 1
+        pool.tally.sentRun(1, reads: 1)
+        session.shared(1)
+        return true
+    }
+
+    func splitReadAnswered(_ reply: UnsafeRawBufferPointer) {
+        guard let socket else { return }
+        noteReplies(reply, completing: 1)
+        socket.sendSoon(reply)
+        continueAfterReplies(1)
+    }
+
+    func splitReadFailed(_ request: ReturnedRequest) { if socket != nil { takeLongWay(request) } }
 }

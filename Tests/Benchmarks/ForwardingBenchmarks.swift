@@ -1,3 +1,4 @@
+import Bytes
 import Cluster
 import Forwarding
 import RESP
@@ -15,6 +16,9 @@ enum ForwardingBenchmarks {
             session("session/16 pipelined GET", pipelined: 16),
             transaction,
             shortcut,
+            script,
+            splitRead,
+            hotKey,
             match("ledger/50 owners in turn", owners: 50),
             match("ledger/one owner", owners: 1),
         ]
@@ -75,6 +79,55 @@ enum ForwardingBenchmarks {
                 }
                 _ = link.read(replies.hidden.span, from: 0, .together, trust: .init(believesDenials: true))
                 keep(link.ledger.count)
+            }
+        }
+    }
+
+    private static var script: Benchmark {
+        let digest = Input(String(repeating: "a", count: 40))
+        return Benchmark("session/short script, timed", isAllocationFree: true) { stopwatch in
+            let (scripts, client) = (ShortScripts(limitMicroseconds: 1000), RequestLedger.Owner(slot: 1, generation: 1))
+            stopwatch.measure {
+                guard let name = ShortScripts.Name(digest.hidden.span) else { preconditionFailure("Cannot name the script") }
+                keep(scripts.isShort(name) ? 1 : 0)
+                scripts.called(name, by: client, after: 0, now: 0)
+                scripts.repliesArrived(1, isError: false, for: client, now: 50)
+            }
+        }
+    }
+
+    private static var splitRead: Benchmark {
+        var bytes: [UInt8] = []
+        CommandWriter.append((["MGET"] + (0..<20).map { "key:\($0)" }).map { Array($0.utf8) }, to: &bytes)
+        let (request, value) = (Input(bytes), Input("*1\r\n$5\r\nvalue\r\n"))
+        let map = ClusterMap(owners: (0..<HashSlot.count).map { $0 * 3 / HashSlot.count })
+        return Benchmark("cluster/MGET of 20 keys", isAllocationFree: true) { stopwatch in
+            var read = SplitRead()
+            var reply = ByteBuffer()
+            stopwatch.measure {
+                guard read.divide(request.hidden.span, map) else { preconditionFailure("Cannot split the request") }
+                for part in 0..<read.partCount {
+                    var (count, node) = (0, read.node(of: part))
+                    read.takeRequests(of: part) { count = $1 }
+                    for _ in 0..<count { _ = value.hidden.span.withUnsafeBytes { read.received($0, completing: 1, from: node) } }
+                }
+                keep(read.appendReply(to: &reply) ? 1 : 0)
+                reply.consume(reply.count)
+            }
+        }
+    }
+
+    private static var hotKey: Benchmark {
+        let request = Input(CommandWriter.encode("GET", "hot"))
+        return Benchmark("cache/GET from memory", isAllocationFree: true) { stopwatch in
+            let keys = CachedKeys(patterns: ["hot"], commands: [], bytesMax: 1 << 20, valueBytesMax: 64, ageMax: 1000, isStrict: false)
+            var cache = KeyCache(keys, share: 1, KeyVersions())
+            stopwatch.measure {
+                switch cache.read(request.hidden.span, key: 17..<20, SessionState(), for: RequestLedger.Owner(slot: 1, generation: 1), now: 0) {
+                case .reply(let reply, _): keep(reply.count)
+                case .fetch(let number): _ = cache.fetched(number, Array("$1\r\nv\r\n".utf8), expiresIn: .never, now: 0)
+                case .ask, .wait: preconditionFailure("Cannot remember the key")
+                }
             }
         }
     }

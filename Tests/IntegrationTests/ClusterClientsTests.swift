@@ -42,6 +42,20 @@ extension RealServers {
             #expect(throws: (any Error).self) { try admin.command("PING") }
         }
 
+        @Test("MGET is right while a master changes, with a write behind it, and with large values") func manyKeys() throws {
+            let client = try proxy.resp()
+            let keys = try (0..<RedisCluster.masterCount).map { try cluster.key(of: $0) }
+            for number in 0..<300 {
+                let value = number == 250 ? String(repeating: "x", count: 600_000) : "\(number)"
+                try client.command("MSET", keys[0], value, keys[1], value, keys[2], value)
+                if number == 200 { try cluster.failOver(1) }
+                try client.send("MGET", keys[2], "none", keys[1], keys[0])
+                if number > 290 { try client.send("DEL", keys[1]) }
+                #expect(try client.reply() == .array([.bulk(value), .null, .bulk(value), .bulk(value)]))
+                if number > 290 { #expect(try client.reply() == .integer(1)) }
+            }
+        }
+
         @Test("a script that writes and then returns an error like a node's runs once") func errorsOfScripts() throws {
             let client = try proxy.resp()
             let texts = ["TRYAGAIN in 5 s", "MOVED to the archive", "ASK somebody", "LOADING the cart", "CLUSTERDOWN here"]

@@ -1,3 +1,4 @@
+import Bytes
 import Cluster
 import EventLoop
 import Forwarding
@@ -16,6 +17,9 @@ public final class ClusterServer {
     private var connections: [Int: ClusterConnection] = [:]
     public var routeTally = RouteTally()
     private var lastNumber = 0
+    var spareReaders: [SplitReader] = []
+    /// Where they put their replies together; empty between two uses.
+    var splitReply = ByteBuffer()
     /// Links to the pools that get a copy of the clients' commands, by their numbers.
     private var mirrors: [Int: MirrorLink] = [:]
     /// What each client has read and written, by its slot in the loop's table.
