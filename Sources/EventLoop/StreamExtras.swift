@@ -1,6 +1,12 @@
 /// State that only some sockets need: those that are connecting, closing, waiting to write, using TLS or using a carrier. All
 /// others pay one word for it.
 final class StreamExtras {
+    static let usualWatermarkBytes = 64 << 10
+
+    var watermarkBytes = usualWatermarkBytes
+    var isDrainReportDue = false
+    var isWritingHeld = false
+    var isLingering = false
     var tls: TLSConnection?
     var writeEvent: SocketEvent?
     var deadline: LoopTimer?
@@ -16,6 +22,15 @@ final class StreamExtras {
 }
 
 extension StreamSocket {
+    /// Once more than this many bytes were unsent, ``StreamSocketDelegate/streamDrained(_:)`` reports that all are sent. 64 KB at first.
+    public var watermarkBytes: Int {
+        get { extras?.watermarkBytes ?? StreamExtras.usualWatermarkBytes }
+        set { if newValue != watermarkBytes { madeExtras.watermarkBytes = newValue } }
+    }
+
+    /// Whether sending is suspended until ``resumeWriting()``.
+    public var isWritingHeld: Bool { extras?.isWritingHeld ?? false }
+
     /// Waits until the socket is writable. Most sockets never have to, so the event is created on demand.
     func watchWritable() {
         let extras = madeExtras

@@ -22,23 +22,15 @@ public final class StreamSocket: SocketEventHandler {
     /// The most bytes for which a copy costs less than an interruption by a system call.
     private static let copiedBytesMax = 2048
 
+    /// How input is read.
+    private enum Input { case singly, gathered, ended }
+
+    // With more than these four bytes beside the descriptor, every idle client would take 16 bytes more.
     private(set) var fd: Int32
-    /// Once more than this many bytes were unsent, ``StreamSocketDelegate/streamDrained(_:)`` reports that all are sent.
-    public var watermarkBytes: Int {
-        get { Int(watermark) }
-        set { watermark = UInt32(clamping: newValue) }
-    }
-    private var watermark: UInt32 = 1 << 20
     var phase: Phase
+    private var input = Input.singly
     private var isListedUnsent = false
     public private(set) var isReadingWanted = true
-    /// Whether sending is suspended until ``resumeWriting()``.
-    public private(set) var isWritingHeld = false
-    private var hasReachedEnd = false
-    private var isDrainReportDue = false
-    private var isLingering = false
-    /// Whether it is read together with others (``GatheredInput``). Its owner must then accept one more delivery after a pause.
-    public var gathersInput = false
     var delegate: (any StreamSocketDelegate)?
     private var output = ByteBuffer()
     var readEvent: SocketEvent?
@@ -110,7 +102,13 @@ public final class StreamSocket: SocketEventHandler {
     public var isOpen: Bool { phase == .open }
 
     /// Makes `delegate` the owner of the connection.
-    public func handOver(to delegate: any StreamSocketDelegate) { (self.delegate, gathersInput) = (delegate, false) }
+    public func handOver(to delegate: any StreamSocketDelegate) {
+        self.delegate = delegate
+        if input == .gathered { input = .singly }
+    }
+
+    /// Lets it be read together with others (``GatheredInput``). Its owner must then accept one more delivery after a pause.
+    public func gatherInput() { if input == .singly { input = .gathered } }
 
     // MARK: Writing
 
@@ -138,7 +136,7 @@ public final class StreamSocket: SocketEventHandler {
     }
 
     /// Requests a `streamDrained` call once everything is sent, however little it is.
-    public func reportWhenSent() { isDrainReportDue = true }
+    public func reportWhenSent() { madeExtras.isDrainReportDue = true }
 
     /// Buffers `bytes`, to be sent at the end of the turn.
     public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
@@ -159,7 +157,7 @@ public final class StreamSocket: SocketEventHandler {
     public func sendSoon(_ bytes: UnsafeRawBufferPointer) { if bytes.count > Self.copiedBytesMax { sendNow(bytes) } else { send(bytes) } }
 
     private func noteWatermark() {
-        if output.count > Int(watermark) { isDrainReportDue = true }
+        if output.count > watermarkBytes { madeExtras.isDrainReportDue = true }
     }
 
     /// Sends the buffered output. Called by the loop at the end of its turn.
@@ -173,12 +171,12 @@ public final class StreamSocket: SocketEventHandler {
 
     /// Suspends sending until ``resumeWriting()``. Output is buffered meanwhile.
     public func holdWriting() {
-        isWritingHeld = true
+        madeExtras.isWritingHeld = true
         if phase == .open || phase == .finishing { unwatchWritable() }
     }
 
     public func resumeWriting() {
-        isWritingHeld = false
+        extras?.isWritingHeld = false
         if !output.isEmpty { listUnsent() }
     }
 
@@ -203,10 +201,10 @@ public final class StreamSocket: SocketEventHandler {
         unwatchWritable()
         if phase == .finishing {
             tls?.endWriting()
-            return isLingering ? linger() : closeDescriptor(reason: .local)
+            return extras?.isLingering == true ? linger() : closeDescriptor(reason: .local)
         }
-        if isDrainReportDue {
-            isDrainReportDue = false
+        if let extras, extras.isDrainReportDue {
+            extras.isDrainReportDue = false
             delegate?.streamDrained(self)
         }
     }
@@ -247,7 +245,7 @@ public final class StreamSocket: SocketEventHandler {
     /// Resumes reading.
     public func resumeReading() {
         isReadingWanted = true
-        guard phase == .open, !hasReachedEnd else { return }
+        guard phase == .open, input != .ended else { return }
         readEvent?.add()
         guard let extras else { return }
         extras.carrier?.wantsInput()
@@ -259,7 +257,7 @@ public final class StreamSocket: SocketEventHandler {
         case .connecting, .closed: return
         case .handshaking: return handshake()
         case .lingering: return discard()
-        case .open where gathersInput && tls == nil: return loop.gatheredInput.add(self)
+        case .open where input == .gathered && tls == nil: return loop.gatheredInput.add(self)
         case .open, .finishing: break
         }
         repeat {
@@ -273,7 +271,7 @@ public final class StreamSocket: SocketEventHandler {
     }
 
     func reachedEnd() {
-        hasReachedEnd = true
+        input = .ended
         readEvent?.remove()
         if phase == .open { delegate?.streamReachedEnd(self) }
     }
@@ -315,9 +313,9 @@ public final class StreamSocket: SocketEventHandler {
     ///   reset the connection, and the peer could lose what was sent (RFC 9112, section 9.6).
     public func finish(lingering: Bool = false) {
         guard phase == .open else { return close() }
-        isWritingHeld = false
+        extras?.isWritingHeld = false
         phase = .finishing
-        isLingering = lingering && !hasReachedEnd && fd >= 0
+        if lingering, input != .ended, fd >= 0 { madeExtras.isLingering = true }
         readEvent?.remove()
         if !output.isEmpty { watchProgress() }
         if !isWaitingWritable { loop.hasUnsent(self) }

@@ -103,7 +103,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
             }
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
-        socket.gathersInput = true
+        socket.gatherInput()
         connection = socket
     }
 

@@ -44,6 +44,8 @@ package struct PoolCounters: Sendable, Equatable {
     package var cacheHits = 0
     package var cacheMisses = 0
     package var cacheOutdated = 0
+    /// Remembered replies that were dropped, by the number of the reason.
+    package var cacheDrops: [Int: Int] = [:]
     package var cacheBytes = 0
     /// Bytes that wait for Redis to read them.
     package var linkBufferBytes = 0
@@ -88,6 +90,7 @@ package struct PoolCounters: Sendable, Equatable {
         cacheHits += other.cacheHits
         cacheMisses += other.cacheMisses
         cacheOutdated += other.cacheOutdated
+        cacheDrops.merge(other.cacheDrops, uniquingKeysWith: +)
         cacheBytes += other.cacheBytes
         linksUnclean += other.linksUnclean
         linkBufferBytes += other.linkBufferBytes

@@ -73,7 +73,7 @@ extension RESPConnection {
         let isUserRefused = ClientAuthentication.isRefusal(reply)
         if isUserRefused { noteRefusal(reply, of: Span()) }
         // State from its last link could not be restored, or the commands after a refused MULTI would run outside a transaction.
-        guard !isUserRefused, !session.needsRestoration, returnedRequests.isEmpty, !session.isMidRequest, !session.needsLinkForTransaction else {
+        guard !isUserRefused, !session.needsRestoration, !hasReturnedRequests, !session.isMidRequest, !session.needsLinkForTransaction else {
             answer(reply)
             return leave()
         }

@@ -12,7 +12,7 @@ extension RESPConnection {
     /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
     func nextLimited(_ bytes: Span<UInt8>, from start: Int) -> ClientSession.Step {
         // Requests that are sent again were charged the first time.
-        guard let rates = context.rates, returnedRequests.isEmpty else { return session.next(bytes, from: start) }
+        guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start) }
         charge(rates)
         rates.sentBefore = sentCount
         let (now, identity) = (context.loop.nowMilliseconds, heldIdentity)

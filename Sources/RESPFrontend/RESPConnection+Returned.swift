@@ -41,7 +41,7 @@ extension RESPConnection {
 
     /// Continues with returned requests. Returns false while some must wait.
     func processReturned() -> Bool {
-        guard !returnedRequests.isEmpty else { return true }
+        guard hasReturnedRequests else { return true }
         let beginning = session.setBeginningAside()
         defer { session.restoreBeginning(beginning) }
         return runReturned()
@@ -54,7 +54,7 @@ extension RESPConnection {
                 let used = request.withUnsafeBytes { process($0) }
                 guard used >= request.count else {
                     // A transaction may go over the client's own link now, command by command.
-                    if used > 0, !returnedRequests.isEmpty { returnedRequests[0] = .resend(Array(request[used...])) }
+                    if used > 0, hasReturnedRequests { returnedRequests[0] = .resend(Array(request[used...])) }
                     return false
                 }
             case .rerun(let request):
@@ -75,7 +75,7 @@ extension RESPConnection {
                 guard session.awaitedCount == 0 else { return false }
                 answer(ReturnedRequest.notExecutedReply)
             }
-            if !returnedRequests.isEmpty { returnedRequests.removeFirst() }
+            if hasReturnedRequests { returnedRequests.removeFirst() }
         }
         return true
     }

@@ -14,7 +14,7 @@ extension RESPConnection {
 
     /// Sends the requests by a shortcut. Returns false if they must take the long way.
     func takeShortcut(_ requests: UnsafeRawBufferPointer, count: Int, reads: Int, _ cluster: ClusterServer) -> Bool {
-        guard takesShortcuts, attempt == .first, returnedRequests.isEmpty, session.inFlight == 0 || shared?.pool !== pool,
+        guard takesShortcuts, attempt == .first, !hasReturnedRequests, session.inFlight == 0 || shared?.pool !== pool,
             session.state.identity == 0,
             isAccessKnown,
             !session.isRerunning, pool.hasRoute, pool.hotKeys == nil
@@ -74,7 +74,7 @@ extension RESPConnection {
 
     /// Returns whether the next requests may be sent. New ones wait for the replies to repeated ones, because ``attempt`` is about all in flight.
     func mayFollowRepeated() -> Bool {
-        guard returnedRequests.isEmpty else { return true }
+        guard !hasReturnedRequests else { return true }
         guard session.awaitedCount == 0 else { return false }
         attempt = .first
         return true

@@ -14,7 +14,7 @@ import Upstream
 /// Without a link, input is buffered, and reading stops once the buffer is full. After the hold time, each waiting command is
 /// answered with an error: it was not executed.
 final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaiter, FrontConnection {
-    let context: LoopContext
+    var context: LoopContext { pool.context }
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     var session: ClientSession
@@ -25,41 +25,27 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     /// The shared link in use. The session counts the requests in flight on it.
     var shared: SharedLink?
     var own: OwnLink?
-    /// Requests that have returned from a lost link. They come before everything that the client has sent since.
-    var returnedRequests: [ReturnedRequest] = []
+    /// Nil while all is well.
+    var setbacks: Setbacks?
     /// Input that is incomplete, or waits for earlier replies or for a link.
     var pendingInput = ByteBuffer()
     private var serviceNumber: UInt16
-    private var waiting = Waiting.no
-    /// Whether the server could not show the client's last name.
-    var isNameHidden = false
     /// Whether the client was told its number, which is its id from then on.
     var knowsNumber = false
-    /// Whether the client was killed, by itself or another one, so that nothing more runs for it.
-    var isKilled = false
     /// Whether it is known if Redis serves the client without a password. Matters if the proxy has none of its own.
     var isAccessKnown = false
     /// Whether Redis was known to serve such clients when this one connected: Redis decides when a client connects.
     var cameWhileServed = false
-    /// Whether reading is paused because there is no memory for the client's large input.
-    private var waitsForMemory = false
-    /// Whether shortcuts are tried, and what has happened to the requests in flight on one.
+    /// Whether shortcuts are tried.
     var takesShortcuts = true
-    var attempt = Shortcut.Attempt.first
     public private(set) var hasEnded = false
-    private(set) var isDraining = false
     /// Whether the client's service has ended. Pending output may still be sent.
     private var hasLeft = false
     var isAbandoned: Bool { hasEnded }
     var client: RequestLedger.Owner? { owner }
-    /// Since when the client has been waiting for a link, if it is.
-    private var heldSince: ShortStamp
     /// When something was last received from the client, or sent to it.
     private var lastActivity: ShortStamp
     private let connectedAt: ShortStamp
-
-    /// What the pool must notify the client of.
-    private enum Waiting { case no, forRoom, forLink }
 
     /// The identity that the client has logged in with, as the pool counts it; 0 for none.
     var heldIdentity: Int {
@@ -72,18 +58,17 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     /// - Parameter service: index into the loop's services.
     init(_ context: LoopContext, _ service: Int, _ accepted: AcceptedSocket, _ owner: RequestLedger.Owner) {
-        self.context = context
         serviceNumber = UInt16(clamping: service)
         pool = context.services[service].pool
         self.owner = owner
         session = Self.newSession(context.services[service])
         connectedAt = ShortStamp(context.loop.nowMilliseconds)
-        (heldSince, lastActivity) = (connectedAt, connectedAt)
+        lastActivity = connectedAt
         cameWhileServed = pool.servesWithoutPassword
         let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
-        socket.gathersInput = true
+        socket.gatherInput()
         connection = socket
     }
 
@@ -124,7 +109,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.counters.bytesFromClients &+= bytes.count
-        if pendingInput.isEmpty, returnedRequests.isEmpty {
+        if pendingInput.isEmpty, !hasReturnedRequests {
             let used = process(bytes)
             if used < bytes.count { pendingInput.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         } else {
@@ -158,14 +143,14 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         defer { balanceReading() }
         if session.needsRestoration, !isRefusing, !restoreOwnLink() { return }
         defer { if isWaiting, !isAwaitingLink { stopWaiting() } }
-        guard returnedRequests.isEmpty || processReturned(), !pendingInput.isEmpty else { return }
+        guard !hasReturnedRequests || processReturned(), !pendingInput.isEmpty else { return }
         let used = process(pendingInput.readable)
         pendingInput.consume(min(used, pendingInput.count))
     }
 
     /// Whether anything still needs a link.
     private var isAwaitingLink: Bool {
-        !pendingInput.isEmpty || !returnedRequests.isEmpty || session.needsRestoration || (session.isPinned && own?.link.isReady != true)
+        !pendingInput.isEmpty || hasReturnedRequests || session.needsRestoration || (session.isPinned && own?.link.isReady != true)
     }
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
@@ -275,7 +260,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     func waitForLink() {
         if waiting != .forLink {
-            (waiting, heldSince) = (.forLink, ShortStamp(context.loop.nowMilliseconds))
+            waiting = .forLink
+            setbacks?.heldSince = ShortStamp(context.loop.nowMilliseconds)
             if !pool.hasRoute { pool.counters.clientsHeld += 1 }
         }
         pool.addWaiter(self)
@@ -298,7 +284,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func giveUpWaiting(now: Int) {
-        guard waiting == .forLink, heldSince.milliseconds(until: now) >= pool.holdMilliseconds else { return }
+        guard let setbacks, setbacks.waiting == .forLink, setbacks.heldSince.milliseconds(until: now) >= pool.holdMilliseconds else { return }
         stopWaiting()
         dropOwnLink()
         let isCut = session.isMidRequest
@@ -317,16 +303,17 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func sweep(now: Int) {
         if !session.isAuthenticated, connectedMilliseconds(now: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
-        if idleLimit > 0, session.awaitedCount == 0, returnedRequests.isEmpty, session.isMatched, idleMilliseconds(now: now) > idleLimit { leave() }
+        if idleLimit > 0, session.awaitedCount == 0, !hasReturnedRequests, session.isMatched, idleMilliseconds(now: now) > idleLimit { leave() }
         if session.isBlocking, socket?.hasPeerLeftUnread == true { leave() }
         if isDraining { closeWhenSettled() }
         if waitsForMemory { sweepWaitForMemory(now: now) }
+        if setbacks?.areOver == true { setbacks = nil }
     }
 
     /// Reads on once there is memory again. Refuses the beginning of a request that has waited for it too long.
     private func sweepWaitForMemory(now: Int) {
         balanceReading()
-        guard waitsForMemory, session.awaitedCount == 0, returnedRequests.isEmpty, !isWaiting,
+        guard waitsForMemory, session.awaitedCount == 0, !hasReturnedRequests, !isWaiting,
             idleMilliseconds(now: now) > context.memory.waitMilliseconds
         else { return }
         context.counters.memoryRefusals += 1
@@ -346,8 +333,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             if session.isBlocking || !session.isMatched || (isWaiting && !pool.isServing) { return leave() }
             if isWaiting || context.searches[owner] != nil { return }
             // An incomplete request is never answered.
-            if session.awaitedCount <= (session.isMidRequest ? 1 : 0), returnedRequests.isEmpty { leave() }
-        } else if isDraining, session.awaitedCount == 0 || !session.isMatched, pendingInput.isEmpty, returnedRequests.isEmpty {
+            if session.awaitedCount <= (session.isMidRequest ? 1 : 0), !hasReturnedRequests { leave() }
+        } else if isDraining, session.awaitedCount == 0 || !session.isMatched, pendingInput.isEmpty, !hasReturnedRequests {
             leave()
         }
     }
@@ -380,7 +367,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     private func end() -> StreamSocket? {
         dropOwnLink()
         pendingInput.removeAll()
-        returnedRequests = []
+        setbacks?.returnedRequests = []
         if heldIdentity != 0 { heldIdentity = 0 }
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }

@@ -31,7 +31,7 @@ public final class UpstreamPool {
     private static let stalledLinksMax = 4
 
     let loop: EventLoop
-    let context: LoopContext
+    public let context: LoopContext
     /// Changes apply to links that are opened afterwards.
     public var settings: UpstreamSettings {
         didSet {

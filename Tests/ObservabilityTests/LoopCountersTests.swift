@@ -89,6 +89,7 @@ import Testing
         pool.cacheHits = 81
         pool.cacheMisses = 82
         pool.cacheOutdated = 83
+        pool.cacheDrops = [0: 85]
         pool.cacheBytes = 84
         pool.linkBufferBytes = 68
         pool.commandsByClass = [69, 70]
@@ -100,7 +101,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 133)
+        #expect(before.count == 135)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

@@ -86,6 +86,11 @@ public struct KeyCache {
     public private(set) var missCount = 0
     /// Replies that were no longer true when they were wanted, because of a write or their age.
     public private(set) var outdatedCount = 0
+    /// Number of replies that were dropped, for each ``Drop``. One that is outdated is dropped when it is wanted next.
+    public private(set) var dropped = Drop.allCases.map { _ in 0 }
+
+    /// Why a reply is dropped: its key has changed, its time is over, there is no room, or changes may have been missed.
+    public enum Drop: Int, CaseIterable { case changed, expired, memory, doubt }
 
     /// - Parameter share: the part of the memory that this loop may use, as a divisor.
     public init(_ keys: CachedKeys, share: Int, _ versions: KeyVersions) {
@@ -129,6 +134,8 @@ public struct KeyCache {
                 return .reply(reply, age: now - entry.askedAt)
             }
             outdatedCount += 1
+            dropped[entry.version == version(at: entry.place) ? Drop.expired.rawValue : Drop.changed.rawValue] += 1
+            recentBytes -= recent.removeValue(forKey: hash)?.byteCount ?? 0
         }
         missCount += 1
         if let number = latest[hash], let fetch = fetches[number], fetch.question.isSame(request, state), fetch.version == version(at: fetch.place) {
@@ -156,6 +163,7 @@ public struct KeyCache {
 
     private mutating func store(_ entry: Entry, _ hash: Int) {
         if recentBytes + entry.byteCount > bytesMax / 2 {
+            dropped[Drop.memory.rawValue] += older.count
             (older, olderBytes) = (recent, recentBytes)
             (recent, recentBytes) = ([:], 0)
         }
@@ -220,6 +228,7 @@ public struct KeyCache {
     /// Forgets everything, because changes may not have been reported.
     public mutating func forgetAll() {
         reportedAll &+= 1
+        dropped[Drop.doubt.rawValue] += recent.count + older.count
         (recent, older, recentBytes, olderBytes) = ([:], [:], 0, 0)
     }
 }

@@ -58,6 +58,9 @@ extension MetricsPage {
             [("hit", counters.cacheHits), ("miss", counters.cacheMisses - counters.cacheOutdated), ("outdated", counters.cacheOutdated)]
                 .map { ([("result", $0)], $1) }
         }
+        each("mastergate_cache_dropped_total", .counter, "Remembered replies that were dropped, by reason.") { counters in
+            KeyCache.Drop.allCases.map { ([("reason", "\($0)")], counters.cacheDrops[$0.rawValue] ?? 0) }
+        }
         one("mastergate_cache_bytes", .gauge, "Memory of the replies that are remembered.") { $0.cacheBytes }
         page.histogram(
             "mastergate_upstream_latency_seconds",

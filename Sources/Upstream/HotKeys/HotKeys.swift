@@ -136,5 +136,6 @@ public final class HotKeys {
     func count(in counters: inout PoolCounters) {
         (counters.cacheHits, counters.cacheMisses) = (cache.hitCount, cache.missCount)
         (counters.cacheOutdated, counters.cacheBytes) = (cache.outdatedCount, cache.byteCount)
+        for (reason, count) in cache.dropped.enumerated() { counters.cacheDrops[reason] = count }
     }
 }

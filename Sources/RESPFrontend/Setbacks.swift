@@ -1,0 +1,74 @@
+import Cluster
+import EventLoop
+import Forwarding
+
+/// What keeps a client from being served as usual. Few clients have any at a time, and all others pay one word for it.
+final class Setbacks {
+    /// What the pool must notify the client of.
+    enum Waiting { case no, forRoom, forLink }
+
+    /// Requests that have returned from a lost link. They come before everything that the client has sent since.
+    var returnedRequests: [ReturnedRequest] = []
+    var waiting = Waiting.no
+    /// Since when the client has been waiting for a link, if it is.
+    var heldSince = ShortStamp(0)
+    /// What has happened on a shortcut to the requests in flight.
+    var attempt = Shortcut.Attempt.first
+    /// Whether reading is paused because there is no memory for the client's large input.
+    var waitsForMemory = false
+    /// Whether the server could not show the client's last name.
+    var isNameHidden = false
+    /// Whether the client was killed, by itself or another one, so that nothing more runs for it.
+    var isKilled = false
+    var isDraining = false
+
+    var areOver: Bool {
+        returnedRequests.isEmpty && waiting == .no && attempt == .first && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+    }
+}
+
+extension RESPConnection {
+    private var begunSetbacks: Setbacks {
+        let begun = setbacks ?? Setbacks()
+        setbacks = begun
+        return begun
+    }
+
+    var hasReturnedRequests: Bool { setbacks?.returnedRequests.isEmpty == false }
+
+    var returnedRequests: [ReturnedRequest] {
+        get { setbacks?.returnedRequests ?? [] }
+        // In place: a setter would copy all requests to remove one.
+        _modify { yield &begunSetbacks.returnedRequests }
+    }
+
+    var waiting: Setbacks.Waiting {
+        get { setbacks?.waiting ?? .no }
+        set { if newValue != waiting { begunSetbacks.waiting = newValue } }
+    }
+
+    var attempt: Shortcut.Attempt {
+        get { setbacks?.attempt ?? .first }
+        set { if newValue != attempt { begunSetbacks.attempt = newValue } }
+    }
+
+    var waitsForMemory: Bool {
+        get { setbacks?.waitsForMemory ?? false }
+        set { if newValue != waitsForMemory { begunSetbacks.waitsForMemory = newValue } }
+    }
+
+    var isNameHidden: Bool {
+        get { setbacks?.isNameHidden ?? false }
+        set { if newValue != isNameHidden { begunSetbacks.isNameHidden = newValue } }
+    }
+
+    var isKilled: Bool {
+        get { setbacks?.isKilled ?? false }
+        set { if newValue != isKilled { begunSetbacks.isKilled = newValue } }
+    }
+
+    var isDraining: Bool {
+        get { setbacks?.isDraining ?? false }
+        set { if newValue != isDraining { begunSetbacks.isDraining = newValue } }
+    }
+}
