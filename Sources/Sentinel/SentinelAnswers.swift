@@ -21,7 +21,9 @@ package struct SentinelAnswers {
 
     private let id: String
     private var protocolVersion = 2
+    private let needsPassword: Bool
     private var isAuthenticated: Bool
+    private var clientName: [UInt8] = []
     private var channels: [[UInt8]] = []
     private var patterns: [[UInt8]] = []
 
@@ -30,6 +32,7 @@ package struct SentinelAnswers {
     ///   - needsPassword: whether clients must log in first.
     package init(id: String, needsPassword: Bool) {
         self.id = id
+        self.needsPassword = needsPassword
         isAuthenticated = !needsPassword
     }
 
@@ -53,6 +56,9 @@ package struct SentinelAnswers {
             // The reply is in the version that it agrees on.
             let reply = hello(arguments, isPassword)
             say(reply, &output)
+        // Libraries know these words of a sentinel, and go on.
+        case "AUTH" where !needsPassword && arguments.count == 2:
+            say(.error("ERR AUTH <password> called without any password configured for the default user. See listen.sentinel_password"), &output)
         case "AUTH":
             let reply = logIn(arguments.last, isPassword)
             say(reply, &output)
@@ -64,8 +70,10 @@ package struct SentinelAnswers {
         case "SENTINEL": say(sentinel(Array(words.dropFirst()), masters()), &output)
         case "ROLE": say(.array([Self.text("sentinel"), .array(masters().map { Self.text($0.name) })]), &output)
         case "INFO": say(Self.text(information(masters())), &output)
-        case "CLIENT" where words.count > 1 && words[1].uppercased() == "ID": say(.integer(1), &output)
-        case "CLIENT", "SELECT": say(.simpleString("OK"), &output)
+        case "CLIENT":
+            let reply = client(words.dropFirst().first ?? "", arguments)
+            say(reply, &output)
+        case "SELECT": say(.simpleString("OK"), &output)
         // redis-cli sends this before its first prompt.
         case "COMMAND": say(.array([]), &output)
         default: say(.error("ERR this port of Mastergate speaks Sentinel's protocol alone; Redis is at the address that it names"), &output)
@@ -79,8 +87,19 @@ package struct SentinelAnswers {
 
     // MARK: The connection
 
+    private mutating func client(_ action: String, _ arguments: [[UInt8]]) -> ReplyValue {
+        switch (action.uppercased(), arguments.count) {
+        case ("ID", 2): return .integer(1)
+        case ("GETNAME", 2): return clientName.isEmpty ? .null : .bulkString(clientName)
+        case ("SETNAME", 3): clientName = arguments[2]
+        case ("SETINFO", 4): break
+        default: return .error("ERR unknown subcommand: this port knows CLIENT ID, GETNAME, SETNAME and SETINFO")
+        }
+        return .simpleString("OK")
+    }
+
     private mutating func logIn(_ password: [UInt8]?, _ isPassword: (Span<UInt8>) -> Bool) -> ReplyValue {
-        guard let password, isPassword(password.span) else { return .error("WRONGPASS invalid username-password pair or user is disabled.") }
+        guard let password, !needsPassword || isPassword(password.span) else { return .error("WRONGPASS invalid username-password pair or user is disabled.") }
         isAuthenticated = true
         return .simpleString("OK")
     }

@@ -17,6 +17,7 @@ struct Mastergate: ParsableCommand {
             `mastergate --help-all` lists the rest.
 
               --sentinel HOST:PORT,...     the sentinels that know the master, or
+              --cluster HOST:PORT,...      some nodes of a Redis Cluster, or
               --upstream HOST:PORT         one Redis server without sentinels
               --master-name NAME           the master, by the sentinels' name: mymaster
               --redis-password SECRET      what is shown to Redis

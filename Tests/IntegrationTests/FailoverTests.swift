@@ -22,6 +22,10 @@ extension RealServers {
             #expect(try address() == own)
             #expect(try client.command("GET", "k") == .bulk("v"))
             #expect(try asked.command("SET", "k", "v") != .ok)
+            // Many libraries show the password of Redis to the sentinels as well.
+            #expect(try "\(asked.command("AUTH", "of Redis"))".contains("without any password configured"))
+            #expect(try asked.command("HELLO", "2", "AUTH", "default", "of Redis").fields?["mode"] == "sentinel")
+            #expect(try asked.command("CLIENT", "SETNAME", "me") == .ok && asked.command("CLIENT", "GETNAME") == .bulk("me"))
         }
 
         @Test("a killed master is replaced and writes continue") func aKilledMasterIsReplacedAndWritesContinue() throws {

@@ -270,7 +270,7 @@ def components(cluster):
     for name in ('kustomization.yaml', 'namespace.yaml'):
         with open(os.path.join(overlay, name)) as file:
             text = file.read().replace('mastergate-demo', 'components')
-        write(overlay, name, re.sub(r'# (- .*/(load-balancer|replicas|backup|hit-counter-outside|tls))$', r'\1', text, flags=re.M))
+        write(overlay, name, re.sub(r'# (- .*/(load-balancer|sentinel-port|replicas|backup|hit-counter-outside|tls))$', r'\1', text, flags=re.M))
     certificate, key = folder + '/tls.crt', folder + '/tls.key'
     run('openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=redis', '-keyout', key, '-out', certificate,
         '-addext', 'subjectAltName=DNS:redis,DNS:sentinel,DNS:mastergate,DNS:mastergate-replicas,DNS:localhost')
@@ -284,12 +284,14 @@ def components(cluster):
     assert client.command('SET', 'kept', 'yes') == 'OK'
     wait('a replica to answer', lambda: reader.command('GET', 'kept') == 'yes')
     assert 'NOPERM' in str(reader.command('SET', 'kept', 'no'))
+    sentinel = Redis(26379, space.address('mastergate-sentinel'), authority=certificate)
+    assert sentinel.command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.components', '6379']
     for job in ('backup', 'restore'):
         space.kubectl('create', 'job', '--from=cronjob/' + job, job)
         space.kubectl('wait', '--for=condition=complete', 'job/' + job, '--timeout=90s')
         assert client.command('GET', 'kept') == 'yes'
         client.command('FLUSHALL')
-    tell('TLS on every leg: reads from replicas, a backup and the way back')
+    tell('TLS on every leg: the Sentinel port, reads from replicas, a backup and the way back')
 
     writers = Writers(space)
     space.kubectl('patch', 'secret', 'redis-password', '-p', json.dumps({'stringData': {'redis': 'changed'}}))
@@ -318,11 +320,12 @@ def redis_cluster(cluster):
 
 
 def chart(cluster):
-    place, options = os.path.join(ROOT, 'k8s/helm/mastergate'), ['-n', 'chart', '--set', 'redis.enabled=true']
+    place, options = os.path.join(ROOT, 'k8s/helm/mastergate'), ['-n', 'chart', '--set', 'redis.enabled=true,sentinelPort.enabled=true']
     run('helm', 'install', 'mastergate', place, '--create-namespace', '--wait', '--timeout', '180s', *options)
     run('helm', '-n', 'chart', 'test', 'mastergate')
     password = run('kubectl', '-n', 'chart', 'get', 'secret', 'mastergate-passwords', '-o', 'go-template={{index .data "clients" | base64decode}}')
     space = Space('chart', password)
+    assert Redis(26379, space.address()).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.chart', '6379']
     writers = Writers(space)
     run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '180s', '--set', 'redis.resources.limits.memory=1Gi', *options)
     space.roll_out('statefulset/mastergate-redis')

@@ -8,6 +8,8 @@ kind: Kustomization
 namespace: redis
 resources:
   - ../base/alone
+# Where your nodes find the image of `make image`:
+# images: [{name: mastergate, newName: registry.example/mastergate}]
 # For Redis clients from outside the cluster:
 # components: [../components/load-balancer]
 configMapGenerator:

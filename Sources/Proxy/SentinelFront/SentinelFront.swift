@@ -4,7 +4,7 @@ import Logs
 import Sentinel
 import Settings
 
-/// The port for clients that know the protocol of Sentinel alone (`listen.sentinel`), on the control loop.
+/// The port for clients that know the protocol of Sentinel alone (`listen.sentinel`), on the control loop. It speaks TLS if Redis clients must.
 final class SentinelFront {
     private let control: ControlPlane
     /// Identifies the process as a sentinel.
@@ -40,6 +40,11 @@ final class SentinelFront {
                 return accepted.refuse(with: Array("-ERR max number of clients reached\r\n".utf8))
             }
             idle.leave()
+        }
+        var accepted = accepted
+        if settings.listen.effectiveAddresses.isEmpty, !settings.listen.effectiveTLSAddresses.isEmpty {
+            guard let tls = control.tls[.resp] else { return accepted.refuse(with: []) }
+            accepted.tls = tls
         }
         let connection = SentinelFrontConnection(self, control.loop, accepted)
         connections[ObjectIdentifier(connection)] = connection

@@ -80,7 +80,7 @@ extension LocalShards: DemoServers {
 
           Redis:    redis-cli -p \(proxy.respPort) MSET one 1 two 2 three 3
           HTTP:     curl http://127.0.0.1:\(proxy.httpPort)/MGET/one/two/three
-          Kill one: kill -9 \(nodes[1].process?.processID ?? 0)      then go on: only its keys wait, for about 3 seconds
+          Kill one: kill -9 \(nodes[1].process?.processID ?? 0)      then go on: only its keys wait, for about 4 seconds
         """
     }
 }

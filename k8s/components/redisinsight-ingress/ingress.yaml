@@ -9,6 +9,9 @@ metadata:
     nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
 spec:
   ingressClassName: nginx
+  # Your host, here and below. The login must not cross the network without TLS.
+  tls:
+    - {hosts: [redisinsight.example.internal], secretName: redisinsight-tls}
   rules:
     - host: redisinsight.example.internal
       http:

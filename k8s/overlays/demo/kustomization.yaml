@@ -12,6 +12,7 @@ resources:
 components:
   # Take the # away before what you want; README.md says what each is.
   # - ../../components/load-balancer
+  # - ../../components/sentinel-port
   # - ../../components/replicas
   # - ../../components/backup
   # - ../../components/redisinsight-ingress

@@ -44,3 +44,4 @@ affinity:
           matchLabels: {app.kubernetes.io/component: mastergate}
 priorityClassName: high
 imagePullSecrets: [{name: registry}]
+sentinelPort: {enabled: true}

@@ -13,6 +13,7 @@ data:
 {{- range $replicas := ternary (list false true) (list false) .Values.replicas.enabled }}
 {{- $own := ternary (printf "%s-replicas" $name) $name $replicas }}
 {{- $part := dict "root" $ "component" (ternary "replicas" "mastergate" $replicas) }}
+{{- $speaksSentinel := and $.Values.sentinelPort.enabled (not $replicas) }}
 {{- $service := ternary (dict "type" "ClusterIP" "annotations" dict "ports" $.Values.service.ports "nodePorts" dict) $.Values.service $replicas }}
 ---
 apiVersion: v1
@@ -44,6 +45,9 @@ spec:
       {{- with index $service.nodePorts $port }}
       nodePort: {{ . }}
       {{- end }}
+    {{- end }}
+    {{- if $speaksSentinel }}
+    - {name: sentinel, port: 26379, targetPort: sentinel}
     {{- end }}
 ---
 apiVersion: apps/v1
@@ -88,6 +92,10 @@ spec:
             - run
             - --config
             - /etc/mastergate/mastergate.yaml
+            {{- if $speaksSentinel }}
+            - --listen-sentinel=:26379
+            - --listen-announce={{ $.Values.sentinelPort.announce | default (printf "%s.%s:%v" $name $.Release.Namespace $service.ports.redis) }}
+            {{- end }}
             {{- with $.Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -107,6 +115,9 @@ spec:
             - {name: redis, containerPort: 6379}
             - {name: http, containerPort: 7379}
             - {name: admin, containerPort: 9379}
+            {{- if $speaksSentinel }}
+            - {name: sentinel, containerPort: 26379}
+            {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: admin}
             periodSeconds: 1

@@ -28,6 +28,9 @@ spec:
       ports:
         - {port: 6379}
         - {port: 7379}
+        {{- if $v.sentinelPort.enabled }}
+        - {port: 26379}
+        {{- end }}
     - from:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace }}}
@@ -50,6 +53,9 @@ spec:
       ports:
         - {port: 6379}
         - {port: 7379}
+        {{- if $v.sentinelPort.enabled }}
+        - {port: 26379}
+        {{- end }}
     {{- end }}
     {{- with $v.networkPolicy.extraIngress }}
     {{- toYaml . | nindent 4 }}
