@@ -77,6 +77,9 @@ extension ClusterSession {
         case .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .monitor, .clientReply, .clientTracking,
             .clientSetName, .clientGetName, .clientID, .namesClient:
             return abort(ClusterReply.connectionInMulti)
+        case .spending
+        where ASCII.equalsIgnoringCase(request.extracting(frame.name), "CLIENT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "LIST"):
+            return abort(ClusterReply.connectionInMulti)
         case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
         default: break
         }
@@ -158,9 +161,10 @@ extension ClusterSession {
 
     /// Lets one master say what it thinks of a command in a transaction, without running it.
     private func tryOut(_ request: Span<UInt8>, slot: Int) {
-        var requests = CommandWriter.encode("MULTI")
+        // Spelled as no library does, so that MONITOR can tell them from a client's.
+        var requests = CommandWriter.encode("Multi")
         requests.append(request)
-        requests += CommandWriter.encode("DISCARD")
+        requests += CommandWriter.encode("Discard")
         submit(SentTransaction(slot: slot, requests: requests, count: 3, answerIndex: 1, triedFor: transaction?.number))
     }
 

@@ -102,6 +102,8 @@ public final class ClusterSession {
     public var unansweredCount: Int { places.count }
     /// Whether nothing ties the client to its links.
     public var isIdle: Bool { places.isEmpty && watch == nil && lanes.allSatisfy(\.awaited.isEmpty) }
+    /// Whether a request could not be sent yet.
+    public var holdsRequests: Bool { !waiting.isEmpty }
     /// Bytes of requests that wait.
     public internal(set) var waitingBytes = 0
     /// Bytes of replies that are not complete, or wait for earlier ones.

@@ -1,3 +1,4 @@
+import Bytes
 import Forwarding
 
 /// A reply that is not passed on as it comes: made of several nodes' replies, or repeated after a redirection.
@@ -22,7 +23,8 @@ final class GatheredAnswer {
     private let merge: ReplyMerge
     private let keyPlaces: [[Int]]
     private let request: [UInt8]
-    private var replies: ReplyParts
+    private var replies: ReplyParts { didSet { held.change(to: replies.byteCount) } }
+    private var held = HeldBytes()
     private var missingCount: Int
     private var failures: Set<Failure> = []
     private let changesData: Bool

@@ -21,7 +21,8 @@ public struct SplitRead: ~Copyable {
     private let parts = UnsafeMutablePointer<Part>.allocate(capacity: keysMax)
     private let keys = UnsafeMutablePointer<(slot: Int16, part: Int16)>.allocate(capacity: keysMax)
     private var keyCount = 0
-    private var replyBytes = 0
+    /// Bytes of the replies so far.
+    public private(set) var replyBytes = 0
     /// Number of nodes that are asked.
     public private(set) var partCount = 0
     /// Number of replies that have not arrived.

@@ -101,8 +101,10 @@ public struct ClientSession: ~Copyable {
     public var isPinOver: Bool { (pinBox?.session.isOver ?? false) && largeCountdown == 0 }
     /// Whether the client has neither state nor requests in flight on its own link.
     public var isOwnLinkClean: Bool { pinBox.map { $0.session.isOver } ?? true }
-    /// Whether no other client may use the own link afterwards.
-    public var isLinkSpent: Bool { pinBox.map { $0.session.isSpent || !$0.session.isOver } ?? false }
+    /// Whether no other client may use the own link afterwards. A reply that a script has made up may hide that keys are watched.
+    public var isLinkSpent: Bool {
+        pinBox.map { $0.session.isSpent || !$0.session.isOver || $0.session.hasSent.watchAfterScript && linkMayOweReplies } ?? false
+    }
 
     /// Memory held for unanswered requests and subscriptions on the own link, in bytes.
     public var keptBytes: Int { pinBox.map { $0.sent.keptBytes + $0.subscriptions.keptBytes } ?? 0 }

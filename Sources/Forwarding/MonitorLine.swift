@@ -11,7 +11,7 @@ public enum MonitorLine {
     private static let preparations: [StaticString] = [
         "\"SELECT\"", "\"CLIENT\" \"SETNAME\"", "\"CLIENT\" \"SETINFO\"", "\"HELLO\"", "\"PING\"", "\"ROLE\"", "\"CLIENT\" \"ID\"",
         "\"INFO\" \"server\"", "\"INFO\" \"replication\"", "\"CLUSTER\" \"NODES\"", "\"CONFIG\" \"GET\"",
-        "\"SCRIPT\" \"LOAD\"", "\"MULTI\"", "\"DISCARD\"",
+        "\"SCRIPT\" \"LOAD\"", "\"Multi\"", "\"Discard\"",
     ]
     /// Bytes after the sender's address that suffice to recognize them.
     static let preparationBytesMax = 24

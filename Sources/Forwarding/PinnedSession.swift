@@ -40,7 +40,7 @@ struct PinnedSession: ~Copyable {
     /// Something was sent that may have changed the connection's state, so no other client may use the link after this one.
     private(set) var isSpent = false
     /// Whether a script was sent, and whether a transaction was begun, whose result would hide the script's error.
-    private(set) var hasSent = (script: false, transaction: false)
+    private(set) var hasSent = (script: false, transaction: false, watchAfterScript: false)
 
     var isInTransaction: Bool { transaction != .none }
     var isSilent: Bool { silence == .all }
@@ -136,6 +136,7 @@ struct PinnedSession: ~Copyable {
     /// - Parameter arguments: all arguments, if the kind needs them.
     mutating func sent(_ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]]) {
         if !kind.leavesLinkClean { isSpent = true }
+        if kind == .watch, hasSent.script { hasSent.watchAfterScript = true }
         if kind.mayForgeReplies { hasSent.script = true } else if kind == .multi { hasSent.transaction = true }
         if isEndless { return }
         // Subscribed clients may not call CLIENT REPLY in RESP2, and the refusal may be silent.

@@ -43,6 +43,8 @@ public final class ShortScripts {
     private var timings: [Timing] = []
     private var callCount = 0
     public var server = Server.unknown
+    /// The users who may not ask the server that; see ``SessionState/identity``.
+    public var usersWithoutEval: Set<Int> = []
     /// The longest short call, in microseconds; 0 if no script shares a link.
     public var limitMicroseconds: Int
 

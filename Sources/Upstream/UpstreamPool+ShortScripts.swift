@@ -9,7 +9,7 @@ extension UpstreamPool {
     /// Returns whether a call of `script` by a user may use a shared link now.
     public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
         guard shortScripts.isShort(script), !serverIsPaused else { return false }
-        if shortScripts.server == .unknown { checkScriptErrors(as: identity) }
+        if shortScripts.server == .unknown, !shortScripts.usersWithoutEval.contains(identity) { checkScriptErrors(as: identity) }
         return shortScripts.server == .safe
     }
 
@@ -22,7 +22,7 @@ extension UpstreamPool {
     func distrustServer() {
         transactions.forget()
         shortScripts.forget()
-        shortScripts.server = .unknown
+        (shortScripts.server, shortScripts.usersWithoutEval) = (.unknown, [])
     }
 
     /// Lets a script fail with a line end in its error. A safe server sends both halves as one reply.
@@ -32,6 +32,11 @@ extension UpstreamPool {
             answered?.link.discard()
             guard shortScripts.server == .asked else { return }
             guard case .error(let text)? = answered?.answer, !text.hasPrefix("BUSY"), !text.hasPrefix("LOADING") else { return distrustServer() }
+            if text.hasPrefix("NOPERM") || text.hasPrefix("NOAUTH"), shortScripts.usersWithoutEval.count < settings.identitiesMax {
+                shortScripts.usersWithoutEval.insert(identity)
+                shortScripts.server = .unknown
+                return
+            }
             shortScripts.server = text.split(separator: "+").dropFirst().contains { $0.hasPrefix("line ends") } ? .safe : .unsafe
             if shortScripts.server == .unsafe {
                 context.notice("scripts keep connections of their own: the server has not shown that it is free of CVE-2025-67733", [:])

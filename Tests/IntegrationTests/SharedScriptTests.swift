@@ -27,6 +27,11 @@ extension RealServers {
             }
             let byRESP = { _ = try client.command("EVALSHA", digest, "0", "0") }
             let byHTTP = { () throws in #expect(try http.request("GET", "/EVALSHA/\(digest)/0/0").text == #"{"EVALSHA":1}"#) }
+            // A user who may not run the proxy's check decides nothing for the others.
+            try redis.client().command("ACL", "SETUSER", "ann", "on", ">secret", "+@all", "-eval")
+            let (ann, other) = (try proxy.resp(), try #require(client.command("SCRIPT", "LOAD", "return 2").text))
+            try ann.command("AUTH", "ann", "secret")
+            for _ in 0..<30 { try ann.command("EVALSHA", other, "0") }
             try client.command("PING")
             for call in [byRESP, byHTTP] {
                 #expect(try !isShared(call))
@@ -46,6 +51,21 @@ extension RealServers {
             let client = try proxy.resp()
             try Patience.wait("the verdict") { try client.command("EVAL", "return 1", "0") == .ok && proxy.log.contains("CVE-2025-67733") }
             withExtendedLifetime((server, folder)) {}
+        }
+
+        @Test("a made-up refusal of WATCH leaves no watched key for the next client") func forgedRefusal() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.oneLink)
+            let (forger, direct) = (try proxy.resp(), try redis.client())
+            try direct.command("SET", "k", "1")
+            // The string of 12 bytes swallows both real replies.
+            let script = CommandWriter.encode("EVAL", "#!lua \"a\\r\\n-ERR no\\r\\n$12\"\nreturn 1", "0")
+            try forger.stream.write(script + CommandWriter.encode("WATCH", "k") + CommandWriter.encode("TYPE", "k"))
+            for _ in 0..<3 { _ = try forger.reply() }
+            try direct.command("SET", "k", "2")
+            let victims = try (0..<8).map { _ in try proxy.resp() }
+            for victim in victims { try victim.command("MULTI") }
+            for victim in victims { #expect(try victim.command("EXEC") == .array([])) }
         }
 
         @Test(

@@ -12,6 +12,8 @@ import RESP
 final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// How often requests that wait are tried again, in milliseconds.
     private static let retryMilliseconds = 10
+    /// How long a new link or a redirection may take for a client that has closed its side.
+    private static let usualWaitMilliseconds = 200
     /// Size from which on a request goes over a link of its own, which Redis's memory for it ends with; in bytes.
     private static let largeRequestBytes = 1 << 20
 
@@ -80,6 +82,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private(set) var lastPlace: Int?
     /// Whether the link has more than was taken.
     private var mustReportRoom = false
+    /// Since when requests wait, in monotonic milliseconds.
+    private var heldSince: Int?
     private var retryTimer: LoopTimer?
 
     init(_ server: ClusterServer, _ pool: UpstreamPool, _ context: LoopContext, number: Int) {
@@ -233,7 +237,9 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func proceed() {
         guard let socket else { return }
         // Nothing that was held back runs for a client that has left.
-        if session.isWaiting, link?.isAbandoned == true { return socket.carrierReachedEnd() }
+        if let heldSince, context.loop.nowMilliseconds - heldSince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
+            return socket.carrierReachedEnd()
+        }
         if unfinished != nil { finishConnectionRequest() }
         if mustTrackAnew { keepTracking() }
         session.pump(now: context.loop.nowMilliseconds)
@@ -246,6 +252,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func sent() {
         let session = session
         session.flush()
+        heldSince = session.holdsRequests ? heldSince ?? context.loop.nowMilliseconds : nil
         if mustReportRoom, !isFull {
             mustReportRoom = false
             context.loop.atTurnEnd { [self] in socket?.carrierHasRoom() }

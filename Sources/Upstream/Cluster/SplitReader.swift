@@ -94,12 +94,17 @@ final class SplitReader: FrontConnection {
     var service: Int { .max }
     var inFlightWhileHeld: Int { 0 }
     var bufferedBytes: Int { 0 }
-    var heldBytes: Int { 0 }
+    var heldBytes: Int { read.replyBytes }
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
-    func sweep(now: Int) {}
     func drain() {}
-    func evict() {}
+
+    func sweep(now: Int) { if let client, pool.context.clients[client.owner] == nil { fail(ReturnedRequest.resend) } }
+
+    func evict() {
+        client.flatMap { pool.context.clients[$0.owner] }?.evict()
+        fail(ReturnedRequest.resend)
+    }
 }
 
 extension ClusterServer {

@@ -46,9 +46,11 @@ await_successor() {
 
 offset() { ask "$1" INFO replication | sed -n 's/^master_repl_offset://p'; }
 
-# Whether the successor has everything, in a cluster that works. This node takes no writes since the successor has asked to take over.
+# Whether the successor has everything, in a cluster that works.
 lacks_only_votes() {
     is_master && ask "$successor" CLUSTER INFO | grep -q ^cluster_state:ok || return 1
+    # Its request may have been lost as well, so that this node still takes writes.
+    [ "$(ask "$POD_IP" CLIENT PAUSE 10000 WRITE)" = OK ] || return 1
     copied=$(offset "$successor")
     [ -n "$copied" ] && [ "$copied" = "$(offset "$POD_IP")" ]
 }
@@ -64,5 +66,8 @@ while is_master && [ "$(date +%s)" -lt "$end" ]; do
     if [ "$answer" = OK ] && lacks_only_votes; then
         ask "$successor" CLUSTER FAILOVER TAKEOVER >/dev/null || true
         await_successor
+        # Until it has heard of its successor, it must take no writes.
+        is_master && continue
     fi
+    ask "$POD_IP" CLIENT UNPAUSE >/dev/null || true
 done
