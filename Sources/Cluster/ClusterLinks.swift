@@ -13,6 +13,8 @@ public protocol ClusterLinks: AnyObject {
     func linkNumber(of node: ClusterMap.Node) -> Int
     /// Sends `count` whole requests.
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
+    /// Whether any client runs MONITOR.
+    var isMonitored: Bool { get }
     /// Hides `count` of the next commands to `node` from MONITOR: no client has sent them.
     func hideFromMonitors(_ count: Int, at node: ClusterMap.Node)
     /// Passes a part of a reply, or several, to the client.
@@ -38,6 +40,7 @@ public protocol ClusterLinks: AnyObject {
 }
 
 extension ClusterLinks {
+    public var isMonitored: Bool { false }
     public func hideFromMonitors(_ count: Int, at node: ClusterMap.Node) {}
     public func count(_ verdict: ReturnedRequest) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }

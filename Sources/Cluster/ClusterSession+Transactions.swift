@@ -173,7 +173,7 @@ extension ClusterSession {
         transaction = nil
         if sent.isAborted {
             endWatch()
-            return answer(ClusterReply.aborted)
+            return links.isMonitored ? showAborted(sent, exec) : answer(ClusterReply.aborted)
         }
         let former = watch
         watch = nil
@@ -190,6 +190,12 @@ extension ClusterSession {
             follower.runsAlone = true
             wait(follower)
         }
+    }
+
+    /// Lets a node abort the transaction, so that MONITOR shows its MULTI and EXEC. None of its commands is sent: a GET without a key is.
+    private func showAborted(_ aborted: ClusterTransaction, _ exec: Span<UInt8>) {
+        let multi = aborted.requests.prefix(CommandWriter.encode("MULTI").count)
+        submit(SentTransaction(slot: -1, requests: multi + CommandWriter.encode("GET") + [UInt8](exec), count: 3, answerIndex: 2))
     }
 
     @discardableResult

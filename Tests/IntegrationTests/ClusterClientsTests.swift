@@ -92,6 +92,9 @@ extension RealServers {
                 return shown.contains("\"exec\"")
             }
             #expect(commands.allSatisfy { shown.contains($0[0]) } && !["SCRIPT", "Multi", "Discard"].contains { shown.contains($0) }, "\(shown)")
+            for words in [["multi"], ["incr", "k"], ["incr"]] { try client.command(words.map { Array($0.utf8) }) }
+            #expect(try "\(client.command("exec"))".contains("EXECABORT") && client.command("GET", "k") == .bulk("1"))
+            try Patience.wait("the aborted transaction") { try monitor.reply().text?.contains("\"exec\"") == true }
         }
     }
 }

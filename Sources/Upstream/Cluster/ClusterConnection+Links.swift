@@ -103,6 +103,8 @@ extension ClusterConnection: ClusterLinks {
         link.submit(requests, count: count, for: owner)
     }
 
+    var isMonitored: Bool { pool.census.isMonitored }
+
     func hideFromMonitors(_ count: Int, at node: ClusterMap.Node) { place(of: node).flatMap { nodeLinks[$0].link.link }?.tellMonitors(count) }
 
     func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
