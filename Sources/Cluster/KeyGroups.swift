@@ -2,10 +2,11 @@
 struct KeyGroups: ~Copyable {
     /// A set of positions below 64, in rising order.
     struct Positions: Sequence, IteratorProtocol {
-        private var bits: UInt64 = 0
+        var bits: UInt64 = 0
 
         func contains(_ position: Int) -> Bool { bits &>> UInt64(truncatingIfNeeded: position) & 1 != 0 }
-        mutating func insert(_ position: Int) { bits |= 1 &<< UInt64(truncatingIfNeeded: position) }
+        func adding(_ position: Int) -> Positions { Positions(bits: bits | 1 &<< UInt64(truncatingIfNeeded: position)) }
+        mutating func insert(_ position: Int) { self = adding(position) }
 
         mutating func next() -> Int? {
             guard bits != 0 else { return nil }
@@ -56,17 +57,17 @@ struct KeyGroups: ~Copyable {
         precondition(keyCount < Self.keysMax, "Cannot group that many keys")
         (starts[keyCount], starts[keyCount &+ 1]) = (bytes.lowerBound, bytes.upperBound)
         defer { keyCount &+= 1 }
+        // Elements are replaced whole: with the thread sanitizer, Swift 6.3 cannot compile a change in place.
         if seenSlots[slot >> 6 & 63].contains(slot & 63) {
-            for index in 0..<partCount where parts[index].slot == slot { return parts[index].keys.insert(keyCount) }
+            for index in 0..<partCount where parts[index].slot == slot { return parts[index] = (slot, parts[index].keys.adding(keyCount)) }
         }
-        seenSlots[slot >> 6 & 63].insert(slot & 63)
-        parts[partCount] = (slot, Positions())
-        parts[partCount].keys.insert(keyCount)
+        seenSlots[slot >> 6 & 63] = seenSlots[slot >> 6 & 63].adding(slot & 63)
+        parts[partCount] = (slot, Positions().adding(keyCount))
         var place = node & 63
         while serverPlaces.contains(place), servers[place].node != node { place = (place &+ 1) & 63 }
         if !serverPlaces.contains(place) { servers[place] = (node, Positions()) }
         serverPlaces.insert(place)
-        servers[place].parts.insert(partCount)
+        servers[place] = (node, servers[place].parts.adding(partCount))
         partCount &+= 1
     }
 }
