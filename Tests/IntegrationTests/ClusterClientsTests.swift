@@ -1,3 +1,4 @@
+import EventLoop
 import LocalCluster
 import RESP
 import Testing
@@ -64,6 +65,20 @@ extension RealServers {
                 client.stream.shutdownWriting()
                 #expect(try (0..<3).map { _ in try client.reply() } == [.array([.null, .null]), .simpleString("PONG"), .integer(1)])
             }
+        }
+
+        @Test("a write that its node refuses again and again is dropped once its client has left") func leftWhileRefused() throws {
+            let (key, node, client) = (try cluster.key(of: 0), try cluster.client(0), try proxy.resp(timeoutMilliseconds: 3000))
+            guard case .integer(let slot) = try node.command("CLUSTER", "KEYSLOT", key) else {
+                throw IOError("CLUSTER KEYSLOT", detail: "a wrong reply")
+            }
+            // One key of two has moved, so the node answers TRYAGAIN.
+            try client.command("SET", key, "old")
+            #expect(try node.command("CLUSTER", "SETSLOT", "\(slot)", "MIGRATING", cluster.id(1)) == .ok)
+            try client.send("MSET", key, "late", key + "2", "late")
+            client.stream.shutdownWriting()
+            #expect(try client.stream.read().isEmpty)
+            #expect(try node.command("GET", key) == .bulk("old"))
         }
 
         @Test("a script that writes and then returns an error like a node's runs once") func errorsOfScripts() throws {

@@ -82,8 +82,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private(set) var lastPlace: Int?
     /// Whether the link has more than was taken.
     private var mustReportRoom = false
-    /// Since when requests wait, in monotonic milliseconds.
-    private var heldSince: Int?
+    /// Since when any request has been unanswered, in monotonic milliseconds.
+    private var busySince = 0
     private var retryTimer: LoopTimer?
 
     init(_ server: ClusterServer, _ pool: UpstreamPool, _ context: LoopContext, number: Int) {
@@ -109,6 +109,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             mustReportRoom = true
             return 0
         }
+        if session.unansweredCount == 0 { busySince = context.loop.nowMilliseconds }
         if server.map.hasReplicas, let client { session.reads = server.reads(of: client) }
         session.attempt = link?.client.flatMap { context.clients[$0]?.attempt } ?? .first
         if input.isEmpty, !isHeldUp {
@@ -237,7 +238,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func proceed() {
         guard let socket else { return }
         // Nothing that was held back runs for a client that has left.
-        if let heldSince, context.loop.nowMilliseconds - heldSince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
+        if session.holdsRequests, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
             return socket.carrierReachedEnd()
         }
         if unfinished != nil { finishConnectionRequest() }
@@ -252,7 +253,6 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func sent() {
         let session = session
         session.flush()
-        heldSince = session.holdsRequests ? heldSince ?? context.loop.nowMilliseconds : nil
         if mustReportRoom, !isFull {
             mustReportRoom = false
             context.loop.atTurnEnd { [self] in socket?.carrierHasRoom() }
