@@ -257,8 +257,10 @@ extension RESPConnection {
         }
         forgetOwnLink()
         let isFenced = if case .fenced = reason { true } else { false }
+        // A link that never settled has nothing of the client's, even if the client was to stay there.
+        let isUnused = if case .unreachable = reason { session.ownAwaitedCount == 0 } else { false }
         // If the client knows the link's id and the server closed the link, the client is disconnected as well.
-        guard session.isOwnLinkClean || session.needsRestoration, !session.keepsLink || isFenced else {
+        guard isUnused || session.isOwnLinkClean || session.needsRestoration, !session.keepsLink || isFenced else {
             pool.counters.unknownOutcomes += session.awaitedCount
             return leave()
         }

@@ -27,10 +27,14 @@ extension RealServers {
             #expect(try second.client().command("GET", "k") == .bulk("3"))
         }
 
-        @Test("clients in more databases than there are shared links for do not take them from each other") func manyDatabases() throws {
+        @Test("clients in more databases than there are shared links for do not take them from each other", arguments: [0, 700])
+        func manyDatabases(serverPauseMilliseconds: Int) throws {
             let redis = try RedisServer(["--databases", "200"])
-            let proxy = try redis.mastergate(["--threads", "1"])
+            let proxy = try redis.mastergate(["--threads", "1", "--redis-connect-timeout", "400ms"])
             let clients = try (0..<150).map { _ in try proxy.resp(timeoutMilliseconds: 8000) }
+            for client in clients { try client.command("PING") }
+            // The first links do not settle in time.
+            try redis.client().command("CLIENT", "PAUSE", "\(serverPauseMilliseconds)")
             for (database, client) in clients.enumerated() {
                 try client.send("SELECT", "\(database)")
                 try client.send("INCR", "n")

@@ -15,12 +15,12 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 # - how much memory large values and slow readers take: a sanitizer multiplies memory, and keeps what is freed for a while.
 skipped=(
     --skip aValueOf64MegabytesGoesBothWaysInLittleMemory
-    --skip aValueOf512Megabytes
-    --skip aClientThatDoesNotReadHoldsUpNobodyAndTakesLittleMemory
+    --skip aValueOf512MB
+    --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
 )
 
-run_seconds_max=1200
+run_seconds_max=2400
 
 # The leak sanitizer is off. It takes every side table of a weakly referenced Swift object for lost, with all that the
 # object holds, since Swift keeps the table's address shifted, where a scan for addresses does not see it; and XCTest
