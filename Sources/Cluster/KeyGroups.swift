@@ -59,7 +59,10 @@ struct KeyGroups: ~Copyable {
         defer { keyCount &+= 1 }
         // Elements are replaced whole: with the thread sanitizer, Swift 6.3 cannot compile a change in place.
         if seenSlots[slot >> 6 & 63].contains(slot & 63) {
-            for index in 0..<partCount where parts[index].slot == slot { return parts[index] = (slot, parts[index].keys.adding(keyCount)) }
+            for index in 0..<partCount where parts[index].slot == slot {
+                parts[index] = (slot, parts[index].keys.adding(keyCount))
+                return
+            }
         }
         seenSlots[slot >> 6 & 63] = seenSlots[slot >> 6 & 63].adding(slot & 63)
         parts[partCount] = (slot, Positions().adding(keyCount))

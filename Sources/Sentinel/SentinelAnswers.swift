@@ -99,7 +99,9 @@ package struct SentinelAnswers {
     }
 
     private mutating func logIn(_ password: [UInt8]?, _ isPassword: (Span<UInt8>) -> Bool) -> ReplyValue {
-        guard let password, !needsPassword || isPassword(password.span) else { return .error("WRONGPASS invalid username-password pair or user is disabled.") }
+        guard let password, !needsPassword || isPassword(password.span) else {
+            return .error("WRONGPASS invalid username-password pair or user is disabled.")
+        }
         isAuthenticated = true
         return .simpleString("OK")
     }
