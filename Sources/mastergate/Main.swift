@@ -17,7 +17,6 @@ struct Mastergate: ParsableCommand {
             `mastergate --help-all` lists the rest.
 
               --sentinel HOST:PORT,...     the sentinels that know the master, or
-              --cluster HOST:PORT,...      some nodes of a Redis Cluster, or
               --upstream HOST:PORT         one Redis server without sentinels
               --master-name NAME           the master, by the sentinels' name: mymaster
               --redis-password SECRET      what is shown to Redis
@@ -32,6 +31,7 @@ struct Mastergate: ParsableCommand {
 
             EXAMPLES:
               mastergate --sentinel a:26379,b:26379,c:26379
+              mastergate --cluster a:6379,b:6379,c:6379
               mastergate --upstream 127.0.0.1:6379 --http :8080 --listen off
               mastergate --webdis-config webdis.json --sentinel a:26379
               mastergate check-config --config mastergate.yaml
