@@ -84,6 +84,8 @@ extension RealServers {
                 try webSocket(proxy, login, saying: #"["SUBSCRIBE","c"]"#),
                 try connect(proxy, "/SUBSCRIBE/c", login),
             ]
+            // Both share one subscription at Redis, so only their confirmations show that both are there.
+            for subscriber in readers.dropFirst() { #expect(try subscriber.fill()) }
             try Patience.wait("everybody to wait") {
                 let count = takers.count + 1
                 let clients = try direct.command("INFO", "clients").text ?? ""
