@@ -6,6 +6,8 @@ public enum Hold: String, Hashable, Sendable {
     case promotion
     /// A sentinel's hello names another master, and the sentinels are being asked.
     case succession
+    /// An operator has asked for a failover.
+    case handover
     /// An operator has paused the service.
     case pause
 
@@ -13,7 +15,7 @@ public enum Hold: String, Hashable, Sendable {
     public var reason: String {
         switch self {
         case .unconfirmed: "the master is being confirmed"
-        case .promotion: "a replica is being promoted"
+        case .promotion, .handover: "a replica is being promoted"
         case .succession: "another master is being confirmed"
         case .pause: "the service is paused"
         }

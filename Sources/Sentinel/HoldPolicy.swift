@@ -10,6 +10,7 @@ import Bytes
 ///     promotion      none ──a sentinel announces it──▶ held ──aborted or timed out──▶ none
 ///     succession     none ──a hello names a newer master──▶ held ──the sentinels have answered, or timed out──▶ none
 ///     confirmation   none ──the master is doubted──▶ awaiting ROLE ◀──▶ awaiting the sentinels ──they back it──▶ none
+///     handover       none ──an operator asks for a failover──▶ held ──it fails, or timed out──▶ none
 ///     pause          none ◀──the operator──▶ held
 ///
 /// Adopting a master ends every hold except the pause. If a majority is required, the route is open only while a majority of the
@@ -23,6 +24,8 @@ package struct HoldPolicy: ~Copyable, Sendable {
         case promotion
         /// A server's hello channel names a newer master, and the sentinels are being asked.
         case succession
+        /// An operator has asked for a failover. The replicas must get the last writes before a sentinel is asked.
+        case handover
         /// An operator has paused the service.
         case pause
     }
@@ -85,6 +88,8 @@ package struct HoldPolicy: ~Copyable, Sendable {
     private var promotion = Promotion.none
     private var succession = Succession.none
     private var confirmation = Confirmation.none
+    /// Until when commands wait for an operator's failover.
+    private var handoverEnd: Int?
     /// The allowance of each sentinel that has announced a promotion in vain. An honest one is believed although another one lies.
     private var promotionAllowances: [Endpoint: HoldAllowance] = [:]
     /// The allowance for hellos. Anyone who may publish on a server can forge them, so they share one.
@@ -127,6 +132,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
         if isAdoption { return actions + adoptionEnds() }
         if isConfirmed { actions.append(.release(.unconfirmed, .answered)) }
         if case .announced(_, _, let end) = promotion, now >= end { actions += promotionEnds(.timedOut, now) }
+        if let handoverEnd, now >= handoverEnd { actions += handoverEnded(.timedOut) }
         if case .claimed(_, let end) = succession, now >= end || !backing.isHelloPending {
             actions += successionEnds(backing.isHelloPending ? .timedOut : .answered, now)
         }
@@ -157,10 +163,10 @@ package struct HoldPolicy: ~Copyable, Sendable {
         return [.leaseChanged(isValid: isValid)]
     }
 
-    /// Ends every hold except the operator's, even one that a former policy has left.
+    /// Ends every hold except the pause, even one that a former policy has left.
     private mutating func adoptionEnds() -> [Action] {
         (promotion, succession) = (.none, .none)
-        return [.release(.unconfirmed, .adopted), .release(.promotion, .adopted), .release(.succession, .adopted)]
+        return [.release(.unconfirmed, .adopted), .release(.promotion, .adopted), .release(.succession, .adopted)] + handoverEnded(.adopted)
     }
 
     // MARK: Announcements of another master
@@ -234,6 +240,15 @@ package struct HoldPolicy: ~Copyable, Sendable {
     private var isInDoubt: Bool { if case .none = confirmation { false } else { true } }
 
     // MARK: The operator
+
+    /// Records that a failover is about to be requested. Commands wait for it for at most `limitMilliseconds`.
+    package mutating func handoverBegan(limitMilliseconds: Int, now: Int) -> [Action] {
+        handoverEnd = now + limitMilliseconds
+        return [.hold(.handover)]
+    }
+
+    /// Records that commands need not wait for that failover any longer.
+    package mutating func handoverEnded(_ end: End) -> [Action] { handoverEnd.take() == nil ? [] : [.release(.handover, end)] }
 
     package mutating func paused() -> [Action] {
         isPaused = true

@@ -40,6 +40,8 @@ package struct ReplicaState: Sendable, Equatable {
     package var isLinkUp: Bool
     /// Offset in the replication stream that it has reached.
     package var offset: UInt64
+    /// False if its `replica-priority` is 0.
+    package var mayBePromoted = true
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
@@ -78,7 +80,7 @@ extension SentinelReport {
             self.replicas.append(
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
-                    offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0))
+                    offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0, mayBePromoted: fields["slave-priority"] != "0"))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }

@@ -22,6 +22,7 @@ extension MasterWatch {
         switch reason {
         case .promotion: failovers.note("commands wait: a replica is being promoted")
         case .succession: failovers.note("commands wait: the sentinels are asked whether that is so")
+        case .handover: failovers.note("commands wait: the replicas get the last writes")
         // These are reported together with their causes.
         case .unconfirmed, .pause: break
         }
@@ -29,8 +30,8 @@ extension MasterWatch {
 
     func noteRelease(_ reason: HoldPolicy.Reason, _ end: HoldPolicy.End) {
         switch (reason, end) {
-        case (.promotion, .aborted): failovers.note("the wait for the promotion is over: given up")
-        case (.promotion, .timedOut): failovers.note("the wait for the promotion is over: nothing came of it in time")
+        case (.promotion, .aborted), (.handover, .aborted): failovers.note("the wait for the promotion is over: given up")
+        case (.promotion, .timedOut), (.handover, .timedOut): failovers.note("the wait for the promotion is over: nothing came of it in time")
         case (.unconfirmed, .answered):
             failovers.note("the master is confirmed")
             context.log.info("master confirmed", metadata: ["master": "\(name)", "address": "\(topology.master.map { "\($0)" } ?? "none")"])
@@ -46,6 +47,7 @@ extension HoldPolicy.Reason {
         case .unconfirmed: .unconfirmed
         case .promotion: .promotion
         case .succession: .succession
+        case .handover: .handover
         case .pause: .pause
         }
     }

@@ -17,10 +17,22 @@ extension MasterWatch {
             )
         }
         failovers.noteTrouble("an operator asks for a failover", master: master.endpoint.description)
-        let planned = PlannedFailover(context.loop, from: master, done)
+        let planned = PlannedFailover(context.loop, from: master) { [weak self] outcome in
+            // After a switch the hold ends with the adoption, when the route leads to the new master.
+            if let self, case .failed = outcome { apply(policy.handoverEnded(.aborted)) }
+            done(outcome)
+        }
         self.planned = planned
-        sentinels.failOver(name) { planned.answered(refusal: $0) }
+        let limit = context.settings.failover.earlyHoldMilliseconds
+        guard limit > 0 else { return askSentinel(for: planned) }
+        apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
+        let candidates = replicas.filter { $0.mayBePromoted && !$0.flags.contains("s_down") }.map(\.endpoint)
+        planned.catchUp = CatchUp(context, master: master.endpoint, replicas: candidates) { [unowned self, unowned planned] late in
+            if let late { planned.found(late: late) } else { askSentinel(for: planned) }
+        }
     }
+
+    private func askSentinel(for planned: PlannedFailover) { sentinels.failOver(name) { planned.answered(refusal: $0) } }
 
     /// Pauses or resumes all commands for an operator.
     func pause(_ isPaused: Bool) {

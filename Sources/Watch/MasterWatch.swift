@@ -81,6 +81,7 @@ final class MasterWatch: PoolWatch {
     }
 
     func stop() {
+        planned?.watchEnded()
         tick = nil
         monitorTimer = nil
         closeProbes()

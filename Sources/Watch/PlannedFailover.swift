@@ -1,8 +1,11 @@
+import Bytes
 import EventLoop
 import Sentinel
 
-/// A failover requested by an operator, from the request to a sentinel until another master is adopted.
+/// A failover requested by an operator, until another master is adopted.
 ///
+///     catching up ──a replica stays behind──▶ failed
+///         ▼
 ///     requested ──the sentinel refuses──▶ failed
 ///         └──it begins──▶ awaiting ──another master is adopted──▶ switched
 ///                            └──aborted or timed out──▶ failed
@@ -19,6 +22,8 @@ package final class PlannedFailover {
     private let startedAt: Int
     private var done: ((Outcome) -> Void)?
     private var deadline: LoopTimer?
+    /// The wait for the replicas, which ends with the failover at the latest.
+    var catchUp: CatchUp?
 
     init(_ loop: EventLoop, from old: MasterClaim, _ done: @escaping (Outcome) -> Void) {
         self.loop = loop
@@ -38,6 +43,12 @@ package final class PlannedFailover {
         end(.failed("the sentinel refuses: \(refusal)\(isPassing ? "; after a failover, try again in some seconds" : "")"))
     }
 
+    func found(late replica: Endpoint) {
+        end(.failed("\(replica) lacks the latest writes, and could be promoted without them; try again, or set its replica-priority to 0"))
+    }
+
+    func watchEnded() { end(.failed("this master is no longer watched")) }
+
     func aborted() { end(.failed("the sentinel has aborted the failover")) }
 
     func adopted(_ claim: MasterClaim) {
@@ -46,6 +57,7 @@ package final class PlannedFailover {
 
     private func end(_ outcome: Outcome) {
         deadline = nil
+        catchUp?.cancel()
         let done = done
         self.done = nil
         done?(outcome)

@@ -48,7 +48,7 @@ package final class RoutePublisher {
     func release(_ reason: Hold) { perform(round.released(reason)) }
 
     /// Ends every hold but the operator's. Some may remain from a time when other servers or sentinels were watched.
-    func releaseAll() { for hold in [Hold.unconfirmed, .promotion, .succession] { release(hold) } }
+    func releaseAll() { for hold in [Hold.unconfirmed, .promotion, .succession, .handover] { release(hold) } }
 
     /// Notes that the next route leads to servers that have nothing to do with the current one.
     func otherServersFollow() { serversID += 1 }

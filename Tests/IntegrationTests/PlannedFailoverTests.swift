@@ -77,6 +77,26 @@ extension RealServers {
             }
         }
 
+        @Test("a planned failover does not begin while a replica lacks a write") func aPlannedFailoverDoesNotBeginWhileAReplicaLacksAWrite() throws {
+            let cluster = try LocalCluster.started()
+            let proxy = try cluster.mastergate()
+            try proxy.awaitReady()
+            // Such a replica answers the sentinels, but runs nothing of its master.
+            let replicas = try cluster.servers.dropFirst().map { try cluster.client($0) }
+            for replica in replicas { #expect(try replica.command("CLIENT", "PAUSE", "20000", "WRITE") == .ok) }
+            let client = try proxy.resp()
+            #expect(try client.command("INCR", "n") == .integer(1))
+            let failover = ["failover", "--admin", "127.0.0.1:\(proxy.adminPort)"]
+            let (code, output) = try Program.run(failover, in: cluster.folder)
+            #expect(code != 0 && output.contains("lacks the latest writes"), "\(output)")
+            #expect(try client.command("INCR", "n") == .integer(2))
+            #expect(try cluster.masterPort(by: cluster.sentinels[0]) == cluster.servers[0].port)
+
+            for replica in replicas { #expect(try replica.command("CLIENT", "UNPAUSE") == .ok) }
+            try Patience.wait("the failover") { try Program.run(failover, in: cluster.folder).0 == 0 }
+            #expect(try client.command("GET", "n") == .bulk("2"))
+        }
+
         @Test("a pause holds all commands until the resume") func aPauseHoldsAllCommandsUntilTheResume() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--failover-hold", "300ms", "--failover-pause-hold", "20s"])

@@ -42,6 +42,7 @@ private final class Driven {
         isHelloPending = true
         return policy.successorClaimed(limitMilliseconds: limit, now: now)
     }
+    func handedOver() -> [HoldPolicy.Action] { policy.handoverBegan(limitMilliseconds: Self.limit, now: now) }
     func doubted() -> [HoldPolicy.Action] { policy.masterDoubted("why") }
     func confirmedRole() { policy.masterConfirmedRole(now: now) }
     func withheldRole() { policy.masterWithheldRole() }
@@ -54,6 +55,16 @@ private final class Driven {
 private let adoption: [HoldPolicy.Action] = [.release(.unconfirmed, .adopted), .release(.promotion, .adopted), .release(.succession, .adopted)]
 
 @Suite("Holds: the route") struct RouteTests {
+    @Test("an operator's failover holds commands until the route leads to the new master, or its time is over")
+    func handover() {
+        let driven = Driven.serving()
+        #expect(driven.handedOver() == [.hold(.handover)])
+        #expect(driven.decided(.adopt(claim("b", 2))) == [.open] + adoption + [.release(.handover, .adopted)])
+        _ = driven.handedOver()
+        #expect(driven.passes(Driven.limit - 1) == [])
+        #expect(driven.passes(1) == [.release(.handover, .timedOut)])
+    }
+
     @Test("the route opens when a master is adopted, and only then do its holds end")
     func adopted() {
         let driven = Driven()

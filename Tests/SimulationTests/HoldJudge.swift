@@ -68,7 +68,7 @@ struct HoldJudge {
         switch reason {
         case .promotion: bound = sentinels * (2 * limitMilliseconds + now / 10)
         case .succession: bound = 2 * limitMilliseconds + now / 10
-        case .unconfirmed, .pause: return
+        case .unconfirmed, .handover, .pause: return
         }
         let total = groundless[reason, default: 0]
         if total > bound { violations.append("at \(now) held again (\(reason)) after \(total) ms in vain") }

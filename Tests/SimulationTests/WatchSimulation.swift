@@ -25,6 +25,8 @@ struct WatchSimulation: ~Copyable {
         /// The master gave a reply that only an unusable master gives.
         case doubt
         case pause(Bool)
+        /// An operator asks for a failover, and no sentinel ever answers that.
+        case handover
         // These do not.
         case question(Int, askedAt: Int)
         case roleQuestion(MasterClaim, probe: Int)
@@ -111,6 +113,7 @@ struct WatchSimulation: ~Copyable {
         for _ in 0..<random.number(0...3) { queue.put(.doubt, at: random.number(300...Self.healsAt)) }
         if random.chance(10) {
             queue.put(.pause(true), at: random.number(300...5000))
+            queue.put(.handover, at: Self.healsAt / 2)
             queue.put(.pause(false), at: random.number(5000...Self.healsAt))
         }
         if isForging || world.peers.contains(where: \.isLiar) { queue.put(.lying, at: random.number(0...5000)) }
@@ -203,6 +206,7 @@ struct WatchSimulation: ~Copyable {
             queue.put(.masterQuestion, at: now + 250)
         case .masterAnswer(let question, let askedAt, let isMaster): if question == masterQuestion { masterAnswered(isMaster, askedAt) }
         case .doubt: doubt()
+        case .handover: apply(policy.handoverBegan(limitMilliseconds: holds.limitMilliseconds, now: now))
         case .pause(let isPaused): apply(isPaused ? policy.paused() : policy.resumed())
         default: worldEvent(event)
         }
