@@ -20,9 +20,10 @@ RUN swift package resolve
 COPY Sources Sources
 # The manifest names the test targets as well, and the package manager wants to see them.
 COPY Tests Tests
-# Swift's own libraries go into the program, and its symbols out of it (-s).
-RUN swift build -c release --product mastergate --static-swift-stdlib --experimental-lto-mode full -Xswiftc -use-ld=lld \
-        -Xlinker --no-export-dynamic -Xlinker -s \
+# Swift's own libraries and the C++ library go into the program, and its symbols out of it (-s).
+RUN install -D -t .build/static "$(clang -print-file-name=libstdc++.a)" \
+    && swift build -c release --product mastergate --static-swift-stdlib --experimental-lto-mode full -Xswiftc -use-ld=lld \
+        -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc -Xlinker --no-export-dynamic -Xlinker -s \
     && install -D "$(swift build -c release --static-swift-stdlib --show-bin-path)/mastergate" /out/mastergate
 
 FROM ${RUN_IMAGE}
