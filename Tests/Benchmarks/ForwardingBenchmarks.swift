@@ -123,6 +123,7 @@ enum ForwardingBenchmarks {
             let keys = CachedKeys(patterns: ["hot"], commands: [], bytesMax: 1 << 20, valueBytesMax: 64, ageMax: 1000, isStrict: false)
             var cache = KeyCache(keys, share: 1, KeyVersions())
             stopwatch.measure {
+                if let again = cache.readAgain(request.hidden.span, SessionState(), now: 0) { keep(again.reply.count) }
                 switch cache.read(request.hidden.span, key: 17..<20, SessionState(), for: RequestLedger.Owner(slot: 1, generation: 1), now: 0) {
                 case .reply(let reply, _): keep(reply.count)
                 case .fetch(let number): _ = cache.fetched(number, Array("$1\r\nv\r\n".utf8), expiresIn: .never, now: 0)

@@ -47,6 +47,20 @@ extension RealServers {
             #expect(try #require(try proxy.metric("mastergate_cache_reads_total{result=\"hit\"}")) >= 50)
         }
 
+        @Test("many clients that read a changed key at once cause one read") func crowd() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.cache + ["--threads", "1"])
+            let (clients, direct) = (try (0..<200).map { _ in try proxy.resp() }, try redis.client())
+            try direct.command("SET", "c:a", "1")
+            try awaitMemory(proxy, clients[0], direct)
+            let before = try calls("get", direct)
+            // The reply to the first read must not be there before the others are.
+            try direct.command("CLIENT", "PAUSE", "30")
+            for client in clients { try client.send("GET", "c:a") }
+            for client in clients { #expect(try client.reply() == .bulk("1")) }
+            #expect(try calls("get", direct) == before + 1)
+        }
+
         @Test("whoever writes, in whatever way, reads its own write, and so do the clients of other threads") func ownWritesAreRead() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(Self.cache)

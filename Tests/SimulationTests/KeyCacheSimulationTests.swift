@@ -92,7 +92,8 @@ private struct CacheWorld {
         guard let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()), let place = keys.key(of: request.span, frame) else {
             return
         }
-        switch loops[loop].cache.read(request.span, key: place, SessionState(), for: client, now: now) {
+        let again = loops[loop].cache.readAgain(request.span, SessionState(), now: now).map { KeyCache.Answer.reply($0, age: $1) }
+        switch again ?? loops[loop].cache.read(request.span, key: place, SessionState(), for: client, now: now) {
         case .reply(let reply, _):
             hits += 1
             check(reply, key, oldest: oldest)

@@ -10,8 +10,8 @@ public struct CachedKeys: Sendable, Equatable {
     }
 
     private let patterns: [Pattern]
-    /// The commands, by their places in the table.
-    private let commands: Set<Int>
+    /// For each place in the table, whether its command is one of them.
+    private let commands: [Bool]
     /// Most memory for remembered replies, in bytes.
     public let bytesMax: Int
     /// Longer replies are not remembered.
@@ -29,7 +29,8 @@ public struct CachedKeys: Sendable, Equatable {
             let isPrefix = pattern.hasSuffix("*")
             return Pattern(name: Array(pattern.utf8.dropLast(isPrefix ? 1 : 0)), isPrefix: isPrefix)
         }
-        self.commands = Set(commands.compactMap { CommandTable.standard.place(of: Array($0.utf8).span, second: Span()) })
+        let places = Set(commands.compactMap { CommandTable.standard.place(of: Array($0.utf8).span, second: Span()) })
+        self.commands = (0..<CommandTable.standard.placeCount).map(places.contains)
         (self.bytesMax, self.valueBytesMax, self.ageMax, self.isStrict) = (bytesMax, valueBytesMax, ageMax, isStrict)
     }
 
@@ -62,7 +63,7 @@ public struct CachedKeys: Sendable, Equatable {
     public func key(of request: Span<UInt8>, _ frame: RequestFrame) -> Range<Int>? {
         guard frame.argumentCount > 1, covers(request.extracting(frame.second)) else { return nil }
         let place = CommandTable.standard.place(of: request.extracting(frame.name), second: Span())
-        return place.map(commands.contains) == true ? frame.second : nil
+        return place.map { commands[$0] } == true ? frame.second : nil
     }
 
     /// Returns the remembered keys that whole or partial `requests` may change.

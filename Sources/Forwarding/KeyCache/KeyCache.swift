@@ -33,13 +33,11 @@ public struct KeyCache {
         let state: SessionState
 
         func isSame(_ request: Span<UInt8>, _ state: SessionState) -> Bool {
-            guard self.state.agrees(with: state), self.request.count == request.count else { return false }
-            for index in 0..<request.count where self.request[index] != request[index] { return false }
-            return true
+            self.state.agrees(with: state) && self.request.span.isEqual(to: request)
         }
     }
 
-    private struct Entry {
+    private final class Entry {
         let question: Question
         /// Nil if clients must ask Redis themselves, because the reply is an error or too long.
         let reply: [UInt8]?
@@ -47,6 +45,11 @@ public struct KeyCache {
         let version: UInt64
         let askedAt: Int
         let validUntil: Int
+
+        init(_ fetch: Fetch, reply: [UInt8]?, validUntil: Int) {
+            (question, place, version, askedAt) = (fetch.question, fetch.place, fetch.version, fetch.sentAt)
+            (self.reply, self.validUntil) = (reply, validUntil)
+        }
 
         /// Memory in bytes, including that of the table.
         var byteCount: Int { question.request.count + (reply?.count ?? 0) + 200 }
@@ -63,6 +66,7 @@ public struct KeyCache {
 
     /// More reads are not under way at a time. Other clients ask Redis themselves.
     private static let fetchesMax = 1024
+    private static let seatCount = 256
 
     public let keys: CachedKeys
     private let bytesMax: Int
@@ -73,6 +77,8 @@ public struct KeyCache {
     /// Used since the other half was full. Then what was not used for long is in ``older``, and goes.
     private var recent: [Int: Entry] = [:]
     private var older: [Int: Entry] = [:]
+    /// Some entries of ``recent``, by ``seat(of:)``. Whoever makes requests collide here only loses this shortcut.
+    private var seats = [Entry?](repeating: nil, count: seatCount)
     private var recentBytes = 0
     private var olderBytes = 0
     private var fetches: [Int: Fetch] = [:]
@@ -112,7 +118,28 @@ public struct KeyCache {
         return hasher.finalize()
     }
 
+    /// Returns a cheap hash of a request's length and its last 16 bytes.
+    private static func seat(of request: Span<UInt8>) -> Int {
+        guard request.count >= 16 else { return 0 }
+        let last = request.bytes.unsafeLoadUnaligned(fromByteOffset: request.count &- 8, as: UInt64.self)
+        let before = request.bytes.unsafeLoadUnaligned(fromByteOffset: request.count &- 16, as: UInt64.self)
+        let mixed = (before &* 0x9E37_79B9_7F4A_7C15 &+ last &+ UInt64(request.count)) &* 0xFF51_AFD7_ED55_8CCD
+        return Int(mixed &>> 56) % seatCount
+    }
+
     // MARK: Reads
+
+    /// Returns the reply to a request that ``read(_:key:_:for:now:)`` has answered lately, if it is still true. Any request may be passed.
+    @inline(__always) public mutating func readAgain(_ request: Span<UInt8>, _ state: borrowing SessionState, now: Int) -> (reply: [UInt8], age: Int)?
+    {
+        guard handed == nil, let entry = seats[Self.seat(of: request)], entry.question.isSame(request, state), isTrue(entry, now: now),
+            let reply = entry.reply
+        else { return nil }
+        hitCount += 1
+        return (reply, now - entry.askedAt)
+    }
+
+    private func isTrue(_ entry: Entry, now: Int) -> Bool { entry.version == version(at: entry.place) && now < entry.validUntil }
 
     /// Returns how the read of `client` is answered.
     ///
@@ -128,14 +155,15 @@ public struct KeyCache {
             if handed.hash == hash { return handed.reply.map { .reply($0, age: nil) } ?? .ask }
         }
         if let entry = recent[hash] ?? olderEntry(hash), entry.question.isSame(request, state) {
-            if entry.version == version(at: entry.place), now < entry.validUntil {
+            if isTrue(entry, now: now) {
                 guard let reply = entry.reply else { return .ask }
                 hitCount += 1
+                seats[Self.seat(of: request)] = entry
                 return .reply(reply, age: now - entry.askedAt)
             }
             outdatedCount += 1
             dropped[entry.version == version(at: entry.place) ? Drop.expired.rawValue : Drop.changed.rawValue] += 1
-            recentBytes -= recent.removeValue(forKey: hash)?.byteCount ?? 0
+            if let former = recent.removeValue(forKey: hash) { noteRemoved(former) }
         }
         missCount += 1
         if let number = latest[hash], let fetch = fetches[number], fetch.question.isSame(request, state), fetch.version == version(at: fetch.place) {
@@ -165,10 +193,22 @@ public struct KeyCache {
         if recentBytes + entry.byteCount > bytesMax / 2 {
             dropped[Drop.memory.rawValue] += older.count
             (older, olderBytes) = (recent, recentBytes)
-            (recent, recentBytes) = ([:], 0)
+            emptyRecent()
         }
-        if let former = recent.updateValue(entry, forKey: hash) { recentBytes -= former.byteCount }
+        if let former = recent.updateValue(entry, forKey: hash) { noteRemoved(former) }
         recentBytes += entry.byteCount
+    }
+
+    private mutating func noteRemoved(_ entry: Entry) {
+        recentBytes -= entry.byteCount
+        let request = entry.question.request
+        let seat = Self.seat(of: request.span)
+        seats[seat] = nil
+    }
+
+    private mutating func emptyRecent() {
+        if !recent.isEmpty { for seat in seats.indices { seats[seat] = nil } }
+        (recent, recentBytes) = ([:], 0)
     }
 
     // MARK: Fetches
@@ -183,8 +223,7 @@ public struct KeyCache {
         let isTrue = fetch.version == version(at: fetch.place)
         let kept = expiry == .refused ? nil : reply
         if isTrue, let validUntil = validUntil(fetch.sentAt, expiry, kept) {
-            let entry = Entry(
-                question: fetch.question, reply: kept, place: fetch.place, version: fetch.version, askedAt: fetch.sentAt, validUntil: validUntil)
+            let entry = Entry(fetch, reply: kept, validUntil: validUntil)
             if entry.byteCount <= bytesMax / 2 { store(entry, fetch.hash) }
         }
         return Fetched(clients: fetch.waiting, hash: fetch.hash, reply: isTrue ? reply : nil)
@@ -229,6 +268,7 @@ public struct KeyCache {
     public mutating func forgetAll() {
         reportedAll &+= 1
         dropped[Drop.doubt.rawValue] += recent.count + older.count
-        (recent, older, recentBytes, olderBytes) = ([:], [:], 0, 0)
+        (older, olderBytes) = ([:], 0)
+        emptyRecent()
     }
 }

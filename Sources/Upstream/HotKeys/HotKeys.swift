@@ -45,6 +45,7 @@ public final class HotKeys {
 
     /// Returns how a read is answered. The client must be ready to send it to the master, and await nothing.
     public func answer(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer {
+        if isInformed, let (reply, age) = cache.readAgain(request, state, now: context.loop.nowMilliseconds) { return .reply(reply, age: age) }
         guard isInformed, let key = keys.key(of: request, frame) else { return .ask }
         switch cache.read(request, key: key, state, for: client, now: context.loop.nowMilliseconds) {
         case .reply(let reply, let age): return .reply(reply, age: age)
