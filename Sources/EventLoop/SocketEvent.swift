@@ -59,8 +59,8 @@ final class EventMemory {
         let owner: Unmanaged<EventMemory>
     }
 
-    private static let pageBytes = 4096
-    private static let pagesPerBlock = 16
+    private static let pageBytes = 16 << 10
+    private static let pagesPerBlock = 4
     private static let stride = MemoryLayout<event>.stride
     private static let firstOffset = max(stride, MemoryLayout<PageHead>.stride)
 

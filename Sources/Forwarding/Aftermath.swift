@@ -1,9 +1,9 @@
 /// The state that a client keeps after it lost a link or its master. Few clients have any at a time, so it is kept apart from the
 /// session.
-@usableFromInline final class Aftermath {
+final class Aftermath {
     var transaction = LostTransaction.none
     /// What must be restored on a new link before the client's next command.
-    @usableFromInline var restoration: LinkRestoration?
+    var restoration: LinkRestoration?
     /// Whether the client is still sending a request that can no longer run. The rest of it is skipped.
     var isSkipping = false
     /// The reply to that request, sent once all of it has arrived.

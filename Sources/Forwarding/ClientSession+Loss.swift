@@ -148,7 +148,7 @@ extension ClientSession {
     // MARK: Restoring the state on a new link
 
     /// Whether the client needs a link to restore its state, even if it sends nothing.
-    @inlinable public var needsRestoration: Bool { aftermath?.restoration != nil }
+    public var needsRestoration: Bool { aftermath?.restoration != nil }
 
     /// The requests that restore the state on the client's new link.
     public var restorationRequests: [UInt8] { aftermath?.restoration?.requests ?? [] }

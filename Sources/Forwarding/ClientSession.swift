@@ -17,31 +17,15 @@ public struct ClientSession: ~Copyable {
     static let streamedRequestBytes = 64 << 10
 
     let rules: SessionRules
-    /// The scan of an incomplete request.
-    var partial: PartialRequest?
-    var pinBox: PinnedBox?
-    @usableFromInline var aftermath: Aftermath?
+    var detour = Detour.none
     public internal(set) var library: ClientLibrary?
     public var state = SessionState()
     // Every idle client has these, so the small ones are declared together.
-    public private(set) var isAuthenticated: Bool
+    var flags = Flags<Flag>()
     /// Replies to wait for until the client may use the shared link again, because one was large.
     var largeCountdown: UInt8 = 0
-    /// Whether the client's own link was lost since it last began a scan there: unmarked cursors may be another server's.
-    var hasLostScans = false
-    /// Whether the request being sent has lost a link before.
-    public var isRerunning = false
-    /// Whether CLIENT PAUSE blocks writes, so that none may hold up others on a shared link.
-    public var serverIsPaused = false
-    /// Whether the client's requests are refused, because they have waited too long. Those of a transaction are then answered one by one.
-    public var isOverdue = false
-    /// Whether the client knows its own link's id (CLIENT ID), so that it must keep that link.
-    public private(set) var keepsLink = false
     /// The kind of the command that caused the last ``Step/needLink(end:afterWrites:)``.
     var unsharedKind = CommandKind.plain
-    /// Whether that command is a login, so that the link need not carry the client's state. Nothing is sent after it until it is
-    /// answered.
-    public private(set) var needsLinkForLogin = false
     private var inFlightNumber: Int32 = 0
     private var windowNumber: Int32
 
@@ -192,12 +176,14 @@ public struct ClientSession: ~Copyable {
     /// Returns what to do with the client's bytes from `start` on. Call it until it returns ``Step/needInput``, ``Step/wait`` or
     /// ``Step/close(_:)``, each time from the end of the last step.
     public mutating func next(_ bytes: Span<UInt8>, from start: Int) -> Step {
-        if aftermath?.isSkipping == true { return skipRequest(bytes, from: start) }
-        if pinBox != nil { return nextPinned(bytes, from: start) }
+        if !detour.isNone {
+            if aftermath?.isSkipping == true { return skipRequest(bytes, from: start) }
+            if pinBox != nil { return nextPinned(bytes, from: start) }
+        }
         var end = start
         var count = 0
         var unshareable: (frame: RequestFrame, kind: CommandKind)?
-        if isAuthenticated, partial == nil, largeCountdown == 0, aftermath == nil {
+        if isAuthenticated, detour.isNone, largeCountdown == 0 {
             // Read outside the loop, because each access to the rules costs reference counting.
             let kinds = rules.kinds
             let limits = rules.limits

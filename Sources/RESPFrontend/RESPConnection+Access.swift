@@ -29,8 +29,8 @@ extension RESPConnection {
 
     /// Discards the client's state, as if it had just connected.
     func forgetAll() {
+        pool.identityChanged(from: heldIdentity, to: 0)
         session.forgotAll()
-        heldIdentity = 0
         (isAccessKnown, cameWhileServed) = (false, false)
     }
 
@@ -62,8 +62,9 @@ extension RESPConnection {
             return session.pinForGood(isIrreplaceable: true)
         }
         pool.shown(identity, by: former)
+        let held = heldIdentity
         session.state.identity = identity
-        heldIdentity = identity
+        pool.identityChanged(from: held, to: heldIdentity)
         link.carried = session.state
     }
 

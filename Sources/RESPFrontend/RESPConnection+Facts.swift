@@ -26,7 +26,7 @@ extension RESPConnection {
         client.user = facts.user.isEmpty ? pool.ownUserName : facts.user
         (client.ageSeconds, client.idleSeconds) = (connectedMilliseconds(now: now) / 1000, idleMilliseconds(now: now) / 1000)
         (client.database, client.protocolVersion, client.isBlocked) = (session.state.database, session.state.protocolVersion, session.isBlocking)
-        (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingInput.count, bufferedBytes, heldBytes)
+        (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingBytes, bufferedBytes, heldBytes)
         return client
     }
 
@@ -34,7 +34,7 @@ extension RESPConnection {
 
     var inFlightWhileHeld: Int { pool.hasRoute || session.isBlocking || !session.isMatched ? 0 : session.awaitedCount }
 
-    var heldBytes: Int { bufferedBytes + pendingInput.capacity + session.keptBytes }
+    var heldBytes: Int { bufferedBytes + (setbacks?.input.capacity ?? 0) + session.keptBytes }
 
     func evict() { cutOff() }
 }

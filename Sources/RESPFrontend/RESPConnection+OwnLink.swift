@@ -209,7 +209,7 @@ extension RESPConnection {
             session.unpinned()
             // The client keeps a link whose id it knows, and one that shows its name, unless that is spent.
             if !session.keepsLink, own?.showsName != true || own?.link.isSpent == true { recycleOwnLink() }
-        } else if pendingInput.isEmpty, !hasReturnedRequests {
+        } else if pendingBytes == 0, !hasReturnedRequests {
             return
         }
         processPending()

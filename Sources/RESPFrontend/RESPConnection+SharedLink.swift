@@ -170,7 +170,7 @@ extension RESPConnection {
     }
 
     @inline(__always) func continueAfterReplies(_ count: Int) {
-        if count > 0, !pendingInput.isEmpty || hasReturnedRequests { processPending() }
+        if count > 0, pendingBytes > 0 || hasReturnedRequests { processPending() }
         if hasEnded || isDraining { closeWhenSettled() }
     }
 

@@ -17,30 +17,16 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     var context: LoopContext { pool.context }
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
-    var session: ClientSession
-    // The numbers and flags are placed so that an idle client takes no memory for gaps.
-    private var heldIdentityNumber: Int32 = 0
     /// The socket, until it is closed.
     private var connection: StreamSocket?
     /// The shared link in use. The session counts the requests in flight on it.
     var shared: SharedLink?
-    var own: OwnLink?
     /// Nil while all is well.
     var setbacks: Setbacks?
-    /// Input that is incomplete, or waits for earlier replies or for a link.
-    var pendingInput = ByteBuffer()
+    // From here on the order is such that an idle client takes no memory for gaps.
+    var session: ClientSession
     private var serviceNumber: UInt16
-    /// Whether the client was told its number, which is its id from then on.
-    var knowsNumber = false
-    /// Whether it is known if Redis serves the client without a password. Matters if the proxy has none of its own.
-    var isAccessKnown = false
-    /// Whether Redis was known to serve such clients when this one connected: Redis decides when a client connects.
-    var cameWhileServed = false
-    /// Whether shortcuts are tried.
-    var takesShortcuts = true
-    public private(set) var hasEnded = false
-    /// Whether the client's service has ended. Pending output may still be sent.
-    private var hasLeft = false
+    var flags = Flags<Flag>()
     var isAbandoned: Bool { hasEnded }
     var client: RequestLedger.Owner? { owner }
     /// When something was last received from the client, or sent to it.
@@ -48,13 +34,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     private let connectedAt: ShortStamp
 
     /// The identity that the client has logged in with, as the pool counts it; 0 for none.
-    var heldIdentity: Int {
-        get { Int(heldIdentityNumber) }
-        set {
-            pool.identityChanged(from: heldIdentity, to: newValue)
-            heldIdentityNumber = Int32(clamping: newValue)
-        }
-    }
+    var heldIdentity: Int { hasLeft ? 0 : max(0, session.state.identity) }
 
     /// - Parameter service: index into the loop's services.
     init(_ context: LoopContext, _ service: Int, _ accepted: AcceptedSocket, _ owner: RequestLedger.Owner) {
@@ -64,6 +44,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         session = Self.newSession(context.services[service])
         connectedAt = ShortStamp(context.loop.nowMilliseconds)
         lastActivity = connectedAt
+        takesShortcuts = true
         cameWhileServed = pool.servesWithoutPassword
         let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
@@ -109,11 +90,11 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.counters.bytesFromClients &+= bytes.count
-        if pendingInput.isEmpty, !hasReturnedRequests {
+        if pendingBytes == 0, !hasReturnedRequests {
             let used = process(bytes)
-            if used < bytes.count { pendingInput.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
+            if used < bytes.count { begunSetbacks.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         } else {
-            pendingInput.append(bytes)
+            begunSetbacks.input.append(bytes)
             return processPending()
         }
         balanceReading()
@@ -143,14 +124,14 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         defer { balanceReading() }
         if session.needsRestoration, !isRefusing, !restoreOwnLink() { return }
         defer { if isWaiting, !isAwaitingLink { stopWaiting() } }
-        guard !hasReturnedRequests || processReturned(), !pendingInput.isEmpty else { return }
-        let used = process(pendingInput.readable)
-        pendingInput.consume(min(used, pendingInput.count))
+        guard !hasReturnedRequests || processReturned(), let setbacks, !setbacks.input.isEmpty else { return }
+        let used = process(setbacks.input.readable)
+        setbacks.input.consume(min(used, setbacks.input.count))
     }
 
     /// Whether anything still needs a link.
     private var isAwaitingLink: Bool {
-        !pendingInput.isEmpty || hasReturnedRequests || session.needsRestoration || (session.isPinned && own?.link.isReady != true)
+        pendingBytes > 0 || hasReturnedRequests || session.needsRestoration || (session.isPinned && own?.link.isReady != true)
     }
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
@@ -235,7 +216,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func balanceReading() {
         guard let socket, !hasEnded else { return }
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
-        let waiting = pendingInput.count
+        let waiting = pendingBytes
         let isFull = waiting > pool.bufferBytes && waiting > session.inputBytesMin || (own?.link.unsentBytes ?? 0) > pool.bufferBytes
         waitsForMemory = context.memory.isShort && waiting > MemoryBounds.smallBytes
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
@@ -334,7 +315,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             if isWaiting || context.searches[owner] != nil { return }
             // An incomplete request is never answered.
             if session.awaitedCount <= (session.isMidRequest ? 1 : 0), !hasReturnedRequests { leave() }
-        } else if isDraining, session.awaitedCount == 0 || !session.isMatched, pendingInput.isEmpty, !hasReturnedRequests {
+        } else if isDraining, session.awaitedCount == 0 || !session.isMatched, pendingBytes == 0, !hasReturnedRequests {
             leave()
         }
     }
@@ -366,13 +347,13 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     private func end() -> StreamSocket? {
         dropOwnLink()
-        pendingInput.removeAll()
+        setbacks?.input.removeAll()
         setbacks?.returnedRequests = []
-        if heldIdentity != 0 { heldIdentity = 0 }
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
         shared?.clientLeft(owner, awaiting: session.inFlight)
         shared = nil
+        pool.identityChanged(from: heldIdentity, to: 0)
         defer { hasLeft = true }
         return socket
     }

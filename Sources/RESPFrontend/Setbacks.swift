@@ -1,12 +1,17 @@
+import Bytes
 import Cluster
 import EventLoop
 import Forwarding
+import Upstream
 
-/// What keeps a client from being served as usual. Few clients have any at a time, and all others pay one word for it.
+/// What keeps a client from being served at once on a shared link. Few clients have any at a time, and all others pay one word for it.
 final class Setbacks {
     /// What the pool must notify the client of.
     enum Waiting { case no, forRoom, forLink }
 
+    /// Input that is incomplete, or waits for earlier replies or for a link.
+    var input = ByteBuffer()
+    var own: OwnLink?
     /// Requests that have returned from a lost link. They come before everything that the client has sent since.
     var returnedRequests: [ReturnedRequest] = []
     var waiting = Waiting.no
@@ -23,15 +28,24 @@ final class Setbacks {
     var isDraining = false
 
     var areOver: Bool {
-        returnedRequests.isEmpty && waiting == .no && attempt == .first && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+        input.isEmpty && own == nil && returnedRequests.isEmpty && waiting == .no && attempt == .first
+            && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }
 
 extension RESPConnection {
-    private var begunSetbacks: Setbacks {
+    var begunSetbacks: Setbacks {
         let begun = setbacks ?? Setbacks()
         setbacks = begun
         return begun
+    }
+
+    /// Bytes of input that have not been handled yet.
+    var pendingBytes: Int { setbacks?.input.count ?? 0 }
+
+    var own: OwnLink? {
+        get { setbacks?.own }
+        set { if newValue !== own { begunSetbacks.own = newValue } }
     }
 
     var hasReturnedRequests: Bool { setbacks?.returnedRequests.isEmpty == false }

@@ -51,13 +51,10 @@ extension FrontConnection {
 
 /// The connections of a loop by slot. Each slot has a generation, so that a late reply never reaches another client.
 public final class ConnectionTable {
-    private struct Slot {
-        var connection: (any FrontConnection)?
-        var generation: UInt32 = 0
-        var isClient = true
-    }
-
-    private var slots: [Slot] = []
+    // By slot. One array of structs would have gaps.
+    private var slots: [(any FrontConnection)?] = []
+    private var generations: [UInt32] = []
+    private var areClients: [Bool] = []
     private var free: [UInt32] = []
     /// Number of clients' connections.
     private(set) var count = 0
@@ -75,7 +72,7 @@ public final class ConnectionTable {
     public var slotCount: Int { slots.count }
 
     /// The connection in `slot`.
-    package subscript(slot slot: Int) -> (any FrontConnection)? { slots[slot].connection }
+    package subscript(slot slot: Int) -> (any FrontConnection)? { slots[slot] }
 
     /// Reserves a slot for a new connection.
     ///
@@ -83,38 +80,42 @@ public final class ConnectionTable {
     public func reserve(countsAsClient: Bool = true) -> RequestLedger.Owner {
         if countsAsClient { count += 1 }
         let slot = free.popLast() ?? UInt32(truncatingIfNeeded: slots.count)
-        if Int(slot) == slots.count { slots.append(Slot()) }
-        slots[Int(slot)].generation &+= 1
-        if slots[Int(slot)].generation == 0 { slots[Int(slot)].generation = 1 }
-        slots[Int(slot)].isClient = countsAsClient
-        return RequestLedger.Owner(slot: slot, generation: slots[Int(slot)].generation)
+        if Int(slot) == slots.count {
+            slots.append(nil)
+            generations.append(0)
+            areClients.append(true)
+        }
+        generations[Int(slot)] &+= 1
+        if generations[Int(slot)] == 0 { generations[Int(slot)] = 1 }
+        areClients[Int(slot)] = countsAsClient
+        return RequestLedger.Owner(slot: slot, generation: generations[Int(slot)])
     }
 
-    package func fill(_ owner: RequestLedger.Owner, _ connection: any FrontConnection) { slots[Int(owner.slot)].connection = connection }
+    package func fill(_ owner: RequestLedger.Owner, _ connection: any FrontConnection) { slots[Int(owner.slot)] = connection }
 
     /// The connection of `owner`; nil once it has left.
     package subscript(owner: RequestLedger.Owner) -> (any FrontConnection)? {
         let slot = Int(owner.slot)
-        guard slot < slots.count, slots[slot].generation == owner.generation else { return nil }
-        return slots[slot].connection
+        guard slot < slots.count, generations[slot] == owner.generation else { return nil }
+        return slots[slot]
     }
 
     /// The connection of the client with `number` on this loop.
     subscript(number: ClientNumber) -> (any FrontConnection)? {
-        guard slots.indices.contains(number.slot), number.isMeant(generation: slots[number.slot].generation) else { return nil }
-        return slots[number.slot].connection
+        guard slots.indices.contains(number.slot), number.isMeant(generation: generations[number.slot]) else { return nil }
+        return slots[number.slot]
     }
 
     /// Empties the slot. Returns false if it no longer belongs to `owner`.
     func remove(_ owner: RequestLedger.Owner) -> Bool {
         let slot = Int(owner.slot)
-        guard slots.indices.contains(slot), slots[slot].generation == owner.generation, slots[slot].connection != nil else {
+        guard slots.indices.contains(slot), generations[slot] == owner.generation, slots[slot] != nil else {
             return false
         }
-        slots[slot].connection = nil
-        slots[slot].generation &+= 1
+        slots[slot] = nil
+        generations[slot] &+= 1
         free.append(owner.slot)
-        if slots[slot].isClient { count -= 1 }
+        if areClients[slot] { count -= 1 }
         return true
     }
 }
