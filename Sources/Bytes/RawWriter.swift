@@ -54,9 +54,15 @@ public struct RawWriter {
     }
 
     /// Writes `value`, which must not be negative, in ``Decimal/digitCount(_:)`` decimal digits.
-    public mutating func write(decimal value: Int) {
-        // Most lengths have one digit.
-        if value < 10 { return write(UInt8(truncatingIfNeeded: 0x30 &+ value)) }
+    @inline(__always) public mutating func write(decimal value: Int) {
+        // Most lengths have one digit or two.
+        guard value < 100 else { return write(longDecimal: value) }
+        let small = UInt8(truncatingIfNeeded: value)
+        if small >= 10 { write(0x30 &+ small / 10) }
+        write(0x30 &+ small % 10)
+    }
+
+    private mutating func write(longDecimal value: Int) {
         var rest = UInt(bitPattern: value)
         let count = Decimal.digitCount(value)
         var place = count

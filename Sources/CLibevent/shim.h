@@ -79,14 +79,24 @@ static inline int mg_getpeername(int fd, struct sockaddr_storage *address, sockl
     return getpeername(fd, (struct sockaddr *)address, length);
 }
 
-// The C library's send and recv are cancellation points, which costs two atomic operations each. No thread is ever cancelled.
-static inline ssize_t mg_send(int fd, const void *bytes, size_t count) {
-    return syscall(SYS_sendto, (long)fd, bytes, count, (long)MSG_NOSIGNAL, NULL, 0L);
+// sendto or recvfrom without an address. The C library's functions are cancellation points, which costs two atomic operations each,
+// and no thread is ever cancelled. Besides, the processor mispredicts every return from a function that was called before a system call.
+static inline __attribute__((always_inline)) ssize_t mg_transfer(long call, long fd, const void *bytes, size_t count, long flags) {
+#ifdef __x86_64__
+    register long fourth __asm__("r10") = flags, fifth __asm__("r8") = 0, sixth __asm__("r9") = 0;
+    long result;
+    __asm__ volatile("syscall" : "=a"(result) : "0"(call), "D"(fd), "S"(bytes), "d"(count), "r"(fourth), "r"(fifth), "r"(sixth) : "rcx", "r11", "memory");
+    if (result >= 0) return result;
+    errno = (int)-result;
+    return -1;
+#else
+    return syscall(call, fd, bytes, count, flags, 0L, 0L);
+#endif
 }
 
-static inline ssize_t mg_receive(int fd, void *bytes, size_t count) {
-    return syscall(SYS_recvfrom, (long)fd, bytes, count, 0L, NULL, NULL);
-}
+static inline ssize_t mg_send(int fd, const void *bytes, size_t count) { return mg_transfer(SYS_sendto, fd, bytes, count, MSG_NOSIGNAL); }
+
+static inline ssize_t mg_receive(int fd, void *bytes, size_t count) { return mg_transfer(SYS_recvfrom, fd, bytes, count, 0); }
 
 // By default the kernel lets a thread sleep 50 microseconds longer than it has asked for.
 static inline void mg_sleep_exactly(void) { prctl(PR_SET_TIMERSLACK, 1000UL); }

@@ -144,7 +144,7 @@ public final class EventLoop {
     private func runWorkers() {
         swap(&turnEndWorkers, &runningWorkers)
         for worker in runningWorkers { worker.turnEnds() }
-        runningWorkers.removeAll(keepingCapacity: true)
+        runningWorkers.popAll()
     }
 
     private func flushSockets() {
@@ -152,6 +152,6 @@ public final class EventLoop {
         // The process may have been stopped since the callback began. Whoever must not send any longer learns it now.
         if sleepLimitMilliseconds < .max { noticeSleep() }
         for socket in flushing { socket.flush() }
-        flushing.removeAll(keepingCapacity: true)
+        flushing.popAll()
     }
 }

@@ -1,10 +1,13 @@
+import Bytes
+
 /// Reads from many sockets first, and then delivers all that was read.
 ///
 /// A system call drives the program out of the processor's caches. So the work for a small request costs several times as much between two
 /// such calls as it does right after the same work for another request.
 struct GatheredInput {
     /// What was read is delivered once it is this much, or of this many sockets, so that it is still in the cache.
-    private static let (bytesMax, socketsMax) = (32 << 10, 64)
+    private static let bytesMax = 32 << 10
+    private static let socketsMax = 64
 
     /// The sockets that are readable in this turn, and how many bytes each has had.
     private var sockets: [(socket: StreamSocket, count: Int)] = []
@@ -35,7 +38,7 @@ struct GatheredInput {
                 used &+= count
             }
         }
-        sockets.removeAll(keepingCapacity: true)
+        sockets.popAll()
     }
 }
 

@@ -10,7 +10,7 @@ extension StreamSocket {
     }
 
     /// Reads into the loop's buffer. Returns the number of bytes, 0 at the end of the stream, and nil if nothing is available.
-    func readOnce() -> Int? {
+    @inline(__always) func readOnce() -> Int? {
         let buffer = loop.receiveBuffer
         if let tls {
             switch tls.read(into: buffer) {

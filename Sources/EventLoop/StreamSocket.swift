@@ -161,7 +161,7 @@ public final class StreamSocket: SocketEventHandler {
     }
 
     /// Sends the buffered output. Called by the loop at the end of its turn.
-    func flush() {
+    @inline(__always) func flush() {
         isListedUnsent = false
         guard phase == .open || phase == .finishing, !isWritingHeld else { return }
         // The kernel's buffer is full; the write event will report room.
@@ -186,7 +186,8 @@ public final class StreamSocket: SocketEventHandler {
         loop.hasUnsent(self)
     }
 
-    func writeOutput() {
+    // Inlined, so that no return lies between the system calls for two sockets; see `mg_transfer`.
+    @inline(__always) func writeOutput() {
         guard !isWritingHeld else { return }
         while !output.isEmpty {
             switch writeOnce(output.readable) {
@@ -215,7 +216,7 @@ public final class StreamSocket: SocketEventHandler {
         case failed(IOError)
     }
 
-    private func writeOnce(_ bytes: UnsafeRawBufferPointer) -> WriteOutcome {
+    @inline(__always) private func writeOnce(_ bytes: UnsafeRawBufferPointer) -> WriteOutcome {
         if let carrier = extras?.carrier {
             let count = carrier.carry(bytes)
             return count > 0 ? .wrote(count) : .wouldBlock
@@ -258,8 +259,11 @@ public final class StreamSocket: SocketEventHandler {
         case .handshaking: return handshake()
         case .lingering: return discard()
         case .open where input == .gathered && tls == nil: return loop.gatheredInput.add(self)
-        case .open, .finishing: break
+        case .open, .finishing: readAndDeliver()
         }
+    }
+
+    @inline(never) private func readAndDeliver() {
         repeat {
             guard let count = readOnce() else { return }
             guard count > 0 else { return reachedEnd() }

@@ -170,6 +170,9 @@ public final class CommandKinds: Sendable {
         self.repeatable = repeatable
     }
 
+    /// Creates a copy for one thread. Threads that share an object contend for its reference count.
+    public init(copying other: CommandKinds) { (table, kinds, repeatable) = (other.table, other.kinds, other.repeatable) }
+
     /// Returns the kind of the command `name` with `second` as its second argument.
     @inline(__always) public func kind(of name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         kind(at: table.place(of: name, second: second), name, second: second)

@@ -119,6 +119,9 @@ public struct RequestLedger: ~Copyable {
     /// The key of the next reply's owner, 0 if none is awaited: cheap to compare for every reply.
     public var nextKey: UInt64 { used > 0 ? ring[head].owner.key : 0 }
 
+    /// How many replies after the next one are known to have the same owner. None of them belongs to a transaction.
+    var followingCount: Int { used > 0 ? Int(ring[head].left) &- 1 : 0 }
+
     /// Number of replies to the next request if it is a transaction of which none was passed on; otherwise 0.
     var nextTransactionReplies: Int { used > 0 && !ring[head].awaitsResult ? Int(ring[head].transactionReplies) : 0 }
 

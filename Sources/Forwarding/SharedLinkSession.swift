@@ -250,9 +250,19 @@ public struct SharedLinkSession: ~Copyable {
         return .replies(count: 0, end: offset, next: bytes.count)
     }
 
+    /// Whether the next byte begins a reply that its owner is to get.
+    private var isAtReply: Bool { disowned == nil && partialBytes == 0 && beginning.isEmpty && framer.isBetweenReplies }
+
+    /// Returns how many replies from `offset` of a chunk on the next owner may read by itself; see ``tookWhole(_:)``. Its last one is never
+    /// among them.
+    public mutating func leadingCount(from offset: Int) -> Int {
+        if offset == 0 { hasSurplus = false }
+        return ledger.followingCount > 0 && !hasSurplus && isAtReply ? ledger.followingCount : 0
+    }
+
     /// Notes `count` whole replies, none of them an error or a push, without reading them. Returns false if they must be read after all.
     public mutating func tookWhole(_ count: Int) -> Bool {
-        guard disowned == nil, partialBytes == 0, beginning.isEmpty, framer.isBetweenReplies, ledger.count >= count else { return false }
+        guard isAtReply, ledger.count >= count else { return false }
         for _ in 0..<count { _ = ledger.completeFirst() }
         return true
     }

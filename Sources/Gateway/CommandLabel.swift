@@ -11,12 +11,19 @@ public struct CommandLabel: Sendable, Equatable {
 
     public init() {}
 
-    public init(_ name: Span<UInt8>) {
+    @inline(__always) public init(_ name: Span<UInt8>) {
         guard name.count <= Self.bytesMax else {
             byteCount = .max
             return
         }
         byteCount = UInt8(truncatingIfNeeded: name.count)
+        // The processor stalls when it loads a word that was just stored in pieces.
+        if name.count <= 8 {
+            var word: UInt64 = 0
+            for index in 0..<name.count { word |= UInt64(name[index]) &<< UInt64(8 &* index) }
+            words.0 = word.littleEndian
+            return
+        }
         withUnsafeMutableBytes(of: &words) { target in name.withUnsafeBytes { target.copyMemory(from: $0) } }
     }
 

@@ -26,10 +26,10 @@ enum CommandPath {
         }
         guard nameEnd > start else { return GatewayAnswer(status: 403, message: "the request names no command") }
 
-        let marks = Marks(path.extracting(start..<path.count))
-        let lastStart = start &+ marks.lastStart
+        let marks = Marks(path, from: start)
+        let lastStart = marks.lastStart
         var end = path.count
-        if let dot = marks.lastDot.map({ start &+ $0 }), dot > lastStart || lastStart > start,
+        if let dot = marks.lastDot, dot > lastStart || lastStart > start,
             let format = RenderFormat(extension: path.extracting((dot + 1)..<end))
         {
             command.presentation.format = format
@@ -39,14 +39,15 @@ enum CommandPath {
 
         let count = marks.slashes &+ (body == nil ? 1 : 2)
         guard count <= argumentCountMax else { return GatewayAnswer(status: 413, message: "the command has too many arguments") }
-        encode(path, name: start..<nameEnd, end: end, body: body, plusIsSpace: plusIsSpace, count: count, into: &command)
+        encode(path, name: start..<nameEnd, end: end, body: body, plusIsSpace: plusIsSpace, marks, count: count, into: &command)
         return nil
     }
 
     private static let slash = UInt8(ascii: "/")
 
     private static func encode(
-        _ path: Span<UInt8>, name: Range<Int>, end: Int, body: Span<UInt8>?, plusIsSpace: Bool, count: Int, into command: inout GatewayCommand
+        _ path: Span<UInt8>, name: Range<Int>, end: Int, body: Span<UInt8>?, plusIsSpace: Bool, _ marks: Marks, count: Int,
+        into command: inout GatewayCommand
     ) {
         // Reuse the command's memory.
         var output: [UInt8] = []
@@ -66,8 +67,10 @@ enum CommandPath {
                 command.name = writeBulk(path.extracting(name), from: start, by: &writer)
                 var index = name.upperBound
                 while index < end {
-                    let segment = path.extracting((index + 1)..<segmentEnd(in: path, from: index + 1, limit: end))
-                    let place = writeSegment(segment, plusIsSpace, from: start, by: &writer)
+                    let first = index &+ 1
+                    let segment = path.extracting(first..<(first == marks.lastStart ? end : segmentEnd(in: path, from: first, limit: end)))
+                    let place =
+                        marks.hasEscapes ? writeSegment(segment, plusIsSpace, from: start, by: &writer) : writeBulk(segment, from: start, by: &writer)
                     if firstArgument == nil { firstArgument = place }
                     index += 1 + segment.count
                 }
@@ -80,7 +83,7 @@ enum CommandPath {
         }
         command.presentation.setName(path.extracting(name))
         command.firstArgument = firstArgument
-        command.arguments = output
+        swap(&output, &command.arguments)
         command.argumentCount = count
     }
 
@@ -88,7 +91,9 @@ enum CommandPath {
     private static let lengthBytesMax = 25
 
     /// Writes `bytes` as a bulk string. Returns their range, relative to `start`.
-    private static func writeBulk(_ bytes: Span<UInt8>, from start: UnsafeMutableRawPointer, by writer: inout RawWriter) -> Range<Int> {
+    @inline(__always) private static func writeBulk(_ bytes: Span<UInt8>, from start: UnsafeMutableRawPointer, by writer: inout RawWriter) -> Range<
+        Int
+    > {
         let place = beginBulk(bytes.count, from: start, by: &writer)
         writer.write(bytes)
         writer.writeLineEnd()
@@ -96,7 +101,9 @@ enum CommandPath {
     }
 
     /// Does the same for a path segment, which is decoded.
-    private static func writeSegment(_ segment: Span<UInt8>, _ plusIsSpace: Bool, from start: UnsafeMutableRawPointer, by writer: inout RawWriter)
+    @inline(never) private static func writeSegment(
+        _ segment: Span<UInt8>, _ plusIsSpace: Bool, from start: UnsafeMutableRawPointer, by writer: inout RawWriter
+    )
         -> Range<Int>
     {
         guard PercentDecoding.changes(segment) else { return writeBulk(segment, from: start, by: &writer) }
@@ -124,12 +131,15 @@ enum CommandPath {
     private struct Marks {
         var slashes = 0
         /// Start of the last segment.
-        var lastStart = 0
+        var lastStart: Int
         /// The last dot in the last segment.
         var lastDot: Int?
+        /// Whether anything may have to be decoded.
+        var hasEscapes = false
 
-        init(_ path: Span<UInt8>) {
-            for index in 0..<path.count {
+        init(_ path: Span<UInt8>, from start: Int) {
+            lastStart = start
+            for index in start..<path.count {
                 let byte = path[unchecked: index]
                 guard byte < 0x30 else { continue }
                 if byte == CommandPath.slash {
@@ -138,6 +148,8 @@ enum CommandPath {
                     lastDot = nil
                 } else if byte == UInt8(ascii: ".") {
                     lastDot = index
+                } else if byte == UInt8(ascii: "%") || byte == UInt8(ascii: "+") {
+                    hasEscapes = true
                 }
             }
         }

@@ -15,9 +15,8 @@ enum CommandWords {
     static func areReadable(_ request: Span<UInt8>, name: Range<Int>, firstArgument: Range<Int>?, _ rules: GatewayRules) -> Bool {
         let word = request.extracting(name)
         guard VisibleASCII.isAll(word) || (rules.isWebdis && isForeignName(word)) else { return false }
-        let access = rules.access
         if let firstArgument, !VisibleASCII.isAll(request.extracting(firstArgument)),
-            CommandTable.standard.isContainer(word) || (!access.isOpen && access.namesSubcommands(of: word))
+            CommandTable.standard.isContainer(word) || (!rules.access.isOpen && rules.access.namesSubcommands(of: word))
         {
             return false
         }

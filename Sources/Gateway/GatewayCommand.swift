@@ -65,10 +65,11 @@ public struct GatewayCommand: Equatable {
         database = 0
         presentation = ReplyPresentation()
         kind = .single
-        sender = nil
         acceptsEvents = false
-        lastEventID = nil
-        held = nil
+        // Each assignment would call the runtime to release nothing.
+        if sender != nil { sender = nil }
+        if lastEventID != nil { lastEventID = nil }
+        if held !== nil { held = nil }
         isRerun = false
     }
 
@@ -80,7 +81,7 @@ public struct GatewayCommand: Equatable {
 
     /// Whether the client may wait long for the reply, or the response is endless.
     public var mayLast: Bool {
-        if kind != .single { return true }
+        guard case .single = kind else { return true }
         let name = arguments.span.extracting(name)
         // All blocking commands begin with these letters, except WAIT, which hands out nothing.
         guard name.count > 4, name[0] | 0x20 == UInt8(ascii: "b") || name[0] | 0x20 == UInt8(ascii: "x") else { return false }

@@ -17,7 +17,7 @@ public enum GatewayResponse {
 
     /// Does the same for the most common responses, writing directly to the memory returned by `place`. Returns the number of
     /// bytes written; nil if ``append(_:reply:_:to:)`` must write the response instead.
-    public static func write(
+    @inline(__always) public static func write(
         _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, at place: (_ room: Int) -> UnsafeMutableRawPointer?
     ) -> Int? {
         guard shown.options == nil, shown.framing.isUsual else { return nil }

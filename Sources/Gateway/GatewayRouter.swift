@@ -67,7 +67,7 @@ public struct GatewayRouter {
         return .run
     }
 
-    private func read(
+    @inline(__always) private func read(
         _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
     ) -> GatewayAnswer? {
         switch head.method {
@@ -103,7 +103,7 @@ public struct GatewayRouter {
         return nil
     }
 
-    private func readPath(
+    @inline(__always) private func readPath(
         _ path: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
     ) -> GatewayAnswer? {
         let answer =
@@ -143,10 +143,14 @@ public struct GatewayRouter {
     }
 
     /// Returns why the command may not run for this client; nil if it may. In that case its Redis user is set.
-    private func refusal(of command: inout GatewayCommand, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer? {
+    @inline(__always) private func refusal(of command: inout GatewayCommand, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer? {
         guard !rules.isOpen else {
             return CommandGate.refusalOfAnybody(command.arguments.span, name: command.name, firstArgument: command.firstArgument, rules)
         }
+        return refusalByRules(of: &command, head, in: bytes)
+    }
+
+    @inline(never) private func refusalByRules(of command: inout GatewayCommand, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer? {
         let gate = CommandGate(GatewayClient(head, in: bytes, peer: peer, rules), rules)
         let answer = gate.refusal(command.arguments.span, name: command.name, firstArgument: command.firstArgument, database: command.database)
         if let answer { return answer }
@@ -160,7 +164,7 @@ public struct GatewayRouter {
         return refusal(of: &command, head, in: bytes) == nil
     }
 
-    private func show(
+    @inline(never) private func show(
         _ parameters: QueryParameters, in target: Span<UInt8>, allowsJSONP: Bool, into command: inout GatewayCommand
     ) -> GatewayAnswer? {
         if let type = parameters.type {

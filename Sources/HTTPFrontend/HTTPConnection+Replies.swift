@@ -4,6 +4,7 @@ import Forwarding
 import Gateway
 import HTTP1
 import Observability
+import RESP
 import Rendering
 import Upstream
 
@@ -31,6 +32,25 @@ extension HTTPConnection {
             var whole = unfinished.reply.takeAll()
             render(&whole)
         }
+    }
+
+    /// Writes the most common responses to a pipeline in one go.
+    func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) {
+        guard link === self.link, hasRepliesOfUsualSize, unfinished?.long == nil, webSocket == nil, !pool.shortScripts.isTiming, let socket else {
+            return (0, 0)
+        }
+        let (rules, countMax, room) = (rules, min(countMax, inFlight.count - 1), context.comfortableOutputBytes - socket.unsentBytes)
+        var (taken, start, total) = (0, 0, 0)
+        while taken < countMax, total < room, start < bytes.count, let end = ReplyFramer.wholeReply(bytes, from: start),
+            let written = GatewayResponse.write(inFlight[taken], reply: bytes.extracting(start..<end), rules, at: { socket.place(for: $0) })
+        {
+            socket.noteWritten(written)
+            count(200, .json)
+            (taken, start, total) = (taken &+ 1, end, total &+ written)
+        }
+        inFlight.dropFirst(taken)
+        context.counters.bytesToClients += total
+        return (taken, start)
     }
 
     /// Renders a reply that arrived in parts, here or on another thread.

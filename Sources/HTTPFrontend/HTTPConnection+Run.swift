@@ -49,6 +49,30 @@ extension HTTPConnection {
     private func send(_ command: borrowing GatewayCommand) -> Bool {
         let request = command.arguments.span
         let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
+        if kind == .read && pool.hotKeys == nil || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
+            noteSending(command, kind)
+            submit(command.arguments, count: 1, link)
+            return true
+        }
+        return place(command, kind)
+    }
+
+    /// Returns whether a command that may share a link can follow the last one on `link`, without the questions of `takeLink`.
+    @inline(__always) private func isUsual(_ command: borrowing GatewayCommand, for link: SharedLink) -> Bool {
+        guard command.presentation.options == nil, !command.isLarge, !command.isRerun, command.database == linkDatabase else { return false }
+        return isServedWithoutPassword && hasRepliesOfUsualSize && !isLinkExclusive && !awaitsSharedTransaction && heldSince == nil
+            && link.state.identity == 0 && !link.isForNewcomers && link.takesMore
+    }
+
+    @inline(__always) private func noteSending(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
+        context.counters.countHTTPCommands(1)
+        pool.tally.count(kind)
+        inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
+    }
+
+    /// Finds the link for a command, and sends it there. Returns false if it must wait.
+    @inline(never) private func place(_ command: borrowing GatewayCommand, _ kind: CommandKind) -> Bool {
+        let request = command.arguments.span
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let isTimed = kind.callsScript && translation == nil && !command.isLarge
         let script = isTimed ? ShortScripts.Name(request.extracting(command.firstArgument ?? 0..<0)) : nil
@@ -66,11 +90,9 @@ extension HTTPConnection {
             {
                 return isAnswered
             }
-            context.counters.countHTTPCommands(1)
             heedSyncToken(command.presentation)
-            pool.tally.count(kind)
             if let script { pool.shortScripts.called(script, by: owner, after: inFlight.count, now: context.loop.turnStamp) }
-            inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
+            noteSending(command, kind)
             if isExclusive {
                 begunWork.sentAt = context.loop.nowMilliseconds
                 begunWork.blocked = linkMayBlock && command.mayLast ? copy command : nil

@@ -30,9 +30,9 @@ public struct CommandTable: Sendable {
 
     /// Returns the place of a command's row, for tables that run parallel to this one; nil for an unknown command. For a
     /// container command it is the row of the subcommand `second`, or the container's own if that is unknown.
-    public func place(of name: Span<UInt8>, second: Span<UInt8>) -> Int? {
+    @inline(__always) public func place(of name: Span<UInt8>, second: Span<UInt8>) -> Int? {
         // The table's spelling `config|set` is not the name of a Redis command.
-        guard let slot = find(name, second: nil), !slots[slot].isSubcommand else { return nil }
+        guard let slot = name.count < 8 ? find(FoldedName(name)) : find(name, second: nil), !slots[slot].isSubcommand else { return nil }
         guard slots[slot].hasSubcommands, second.count > 0, let inner = find(name, second: second) else { return slot }
         return inner
     }
@@ -89,8 +89,10 @@ public struct CommandTable: Sendable {
         }
     }
 
-    private func find(_ name: Span<UInt8>, second: Span<UInt8>?) -> Int? {
-        guard let folded = FoldedName(name, second: second) else { return nil }
+    private func find(_ name: Span<UInt8>, second: Span<UInt8>?) -> Int? { find(FoldedName(name, second: second)) }
+
+    @inline(__always) private func find(_ folded: FoldedName?) -> Int? {
+        guard let folded else { return nil }
         var index = folded.hash & mask
         while let other = slots[index].name {
             if other == folded { return index }

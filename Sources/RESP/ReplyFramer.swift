@@ -52,8 +52,13 @@ public struct ReplyFramer: Sendable {
     public var isBetweenReplies: Bool { phase == .marker && outer.isEmpty && left == 1 && first == 0 && !isInStreamedString }
 
     /// Continues at offset `start` of `bytes` up to the end of the next reply.
-    public mutating func advance(_ bytes: Span<UInt8>, from start: Int) -> Outcome {
-        if isBetweenReplies, start < bytes.count, let end = Self.wholeReply(bytes, from: start) ?? Self.wholeShortArray(bytes, from: start) {
+    @inline(__always) public mutating func advance(_ bytes: Span<UInt8>, from start: Int) -> Outcome {
+        if isBetweenReplies, start < bytes.count, let end = Self.wholeReply(bytes, from: start) { return .reply(marker: bytes[start], end: end) }
+        return advanceByPhases(bytes, from: start)
+    }
+
+    @inline(never) private mutating func advanceByPhases(_ bytes: Span<UInt8>, from start: Int) -> Outcome {
+        if isBetweenReplies, start < bytes.count, let end = Self.wholeShortArray(bytes, from: start) {
             return .reply(marker: bytes[start], end: end)
         }
         var index = start
@@ -116,7 +121,7 @@ public struct ReplyFramer: Sendable {
 
     /// Returns the end of the reply at `start` if it is a complete line or string, as most are; otherwise nil.
     @inline(__always)
-    private static func wholeReply(_ bytes: Span<UInt8>, from start: Int) -> Int? {
+    public static func wholeReply(_ bytes: Span<UInt8>, from start: Int) -> Int? {
         var index = start &+ 1
         switch bytes[start] {
         case UInt8(ascii: "$"):

@@ -66,7 +66,7 @@ public struct RequestScanner: Sendable {
 
     /// Returns the request at the start of `bytes` if it is a complete and valid array of bulk strings. Otherwise returns nil,
     /// and ``scan(_:limits:isAuthenticated:)`` finds out why. Keeps no state.
-    public static func wholeRequest(_ bytes: Span<UInt8>, limits: RESPLimits) -> RequestFrame? {
+    @inline(__always) public static func wholeRequest(_ bytes: Span<UInt8>, limits: RESPLimits) -> RequestFrame? {
         guard bytes.count >= 4, bytes[0] == UInt8(ascii: "*") else { return nil }
         var position = 1
         guard let count = shortLength(bytes, &position), count > 0, count <= limits.argumentCountMax else { return nil }
@@ -99,6 +99,20 @@ public struct RequestScanner: Sendable {
     /// Reads a length of up to six digits with its line end, and moves `position` past both.
     @inline(__always)
     private static func shortLength(_ bytes: Span<UInt8>, _ position: inout Int) -> Int? {
+        // Nearly all lengths have one digit or two.
+        if position >= 0, bytes.count &- position >= 4 {
+            let word = UInt32(littleEndian: bytes.bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: UInt32.self))
+            let only = (word & 0xFF_FFFF) &- 0x0A_0D30
+            if only <= 9 {
+                position &+= 3
+                return Int(only)
+            }
+            let (tens, ones) = ((word & 0xFF) &- 0x30, (word &>> 8) &- 0x0A_0D30)
+            if tens &- 1 <= 8, ones <= 9 {
+                position &+= 4
+                return Int(tens &* 10 &+ ones)
+            }
+        }
         guard position < bytes.count else { return nil }
         var value = Int(bytes[position] &- ASCII.zero)
         guard value <= 9 else { return nil }

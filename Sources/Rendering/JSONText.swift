@@ -50,7 +50,15 @@ public enum JSONText {
     }
 
     /// Returns whether `text` needs no escaping.
-    public static func isClean(_ text: Span<UInt8>) -> Bool { cleanEnd(text, from: 0) == text.count }
+    public static func isClean(_ text: Span<UInt8>) -> Bool {
+        guard text.count >= 8 else { return cleanEnd(text, from: 0) == text.count }
+        return text.withUnsafeBytes { source in
+            // Without an early exit the loop takes several words at a time. The last word may overlap the one before.
+            var found = suspects(source.loadUnaligned(fromByteOffset: source.count &- 8, as: UInt64.self))
+            for word in 0..<(source.count / 8) { found |= suspects(source.loadUnaligned(fromByteOffset: word &* 8, as: UInt64.self)) }
+            return found == 0
+        }
+    }
 
     private static func cleanEnd(_ source: UnsafeRawBufferPointer, from start: Int) -> Int {
         var index = start

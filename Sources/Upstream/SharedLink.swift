@@ -10,6 +10,9 @@ public protocol SharedLinkUser: AnyObject {
     /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete. The bytes are valid
     /// during the call only.
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink)
+    /// Lets a user that takes replies singly take up to `countMax` whole ones from the start of `bytes`, none of them an error or a push. It
+    /// may only buffer output meanwhile: another reply always follows by ``received(_:completing:from:)``.
+    func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int)
     /// The current reply, of which ``received(_:completing:from:)`` has delivered a part, is a large one.
     func receivesLargeReply(from link: SharedLink)
     /// The link answers no more requests. `requests` are the verdicts on all of the user's requests in flight, in the order sent.
@@ -34,6 +37,7 @@ public protocol SharedLinkUser: AnyObject {
 
 extension SharedLinkUser {
     public var attempt: Shortcut.Attempt { .first }
+    public func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) { (0, 0) }
     public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
     public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
 }
@@ -217,7 +221,12 @@ public final class SharedLink: UpstreamLinkOwner {
         var start = 0
         while start < bytes.count {
             let user = session.ledger.next.flatMap { clients[$0] }
-            switch session.read(span, from: start, user?.replyTaking ?? .together, trust: trust(for: user)) {
+            let taking = user?.replyTaking ?? .together
+            if case .singly = taking, let user {
+                start &+= offerLeading(span, from: start, to: user)
+                if start == bytes.count { break }
+            }
+            switch session.read(span, from: start, taking, trust: trust(for: user)) {
             case .replies(let count, let end, let next):
                 if count > 0 { noteAnswered(count) }
                 if end > start { user?.received(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), completing: count, from: self) }
@@ -247,6 +256,15 @@ public final class SharedLink: UpstreamLinkOwner {
         if session.isDisowned { return endIfAnswered() }
         newcomers.noteQueue(session.ledger.count)
         if isRetired { recycleWhenIdle() }
+    }
+
+    /// Returns how many bytes `user` has taken of the replies to its pipeline.
+    private func offerLeading(_ bytes: Span<UInt8>, from start: Int, to user: any FrontConnection) -> Int {
+        let countMax = session.leadingCount(from: start)
+        guard countMax > 0 else { return 0 }
+        let (count, byteCount) = user.takeLeading(bytes.extracting(start..<bytes.count), countMax: countMax, from: self)
+        if count > 0, session.tookWhole(count) { noteAnswered(count) }
+        return byteCount
     }
 
     public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {

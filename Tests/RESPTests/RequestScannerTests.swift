@@ -3,6 +3,20 @@ import RESP
 import Testing
 
 @Suite("Request scanner") struct RequestScannerTests {
+    @Test("the short way agrees with the scanner, whichever byte of a request is wrong", arguments: [0, 9, 10, 99, 100])
+    func shortWay(length: Int) {
+        let valid = Array("*1\r\n$\(length)\r\n\(String(repeating: "v", count: length))\r\n".utf8)
+        for place in 1..<10 {
+            for byte in UInt8.min...UInt8.max {
+                var (request, scanner) = (valid, RequestScanner())
+                request[place] = byte
+                let found: RequestFrame? = if case .complete(let frame) = scanner.scan(request.span, limits: RESPLimits()) { frame } else { nil }
+                let short = RequestScanner.wholeRequest(request.span, limits: RESPLimits())
+                #expect(short == found, "\(byte) at \(place)")
+            }
+        }
+    }
+
     @Test(
         "requests are found wherever they are split",
         arguments: [

@@ -4,6 +4,17 @@ import Testing
 @testable import Rendering
 
 @Suite("JSON text") struct JSONTextTests {
+    @Test("a byte that needs escaping is found at every place", arguments: [0, 0x1F, 0x22, 0x5C, 0x80] as [UInt8])
+    func uncleanByte(byte: UInt8) {
+        for count in 1...40 {
+            for place in 0...count {
+                let text = (0..<count).map { $0 == place ? byte : UInt8(ascii: "a") }
+                let isClean = JSONText.isClean(text.span)
+                #expect(isClean == (place == count))
+            }
+        }
+    }
+
     private func escaped(_ bytes: [UInt8]) -> (bytes: [UInt8], replaced: Bool) {
         var output: [UInt8] = [0x7E]
         let replaced = JSONText.append(bytes.span, to: &output)

@@ -49,7 +49,7 @@ public final class LoopContext {
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
 
-    public let kinds = CommandKinds.standard
+    public let kinds = CommandKinds(copying: .standard)
     package var counters = LoopCounters()
     package internal(set) var samples = CommandSamples()
     /// The limits for new clients while the size of their replies is unknown.
