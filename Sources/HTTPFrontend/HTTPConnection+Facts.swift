@@ -14,5 +14,5 @@ extension HTTPConnection {
 
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
 
-    var inFlightWhileHeld: Int { pool.hasRoute || isLinkExclusive ? 0 : inFlight.count }
+    var inFlightWhileHeld: Int { pool.hasRoute || isBlocked && unfinished?.blocked != nil ? 0 : inFlight.count }
 }

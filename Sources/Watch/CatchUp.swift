@@ -5,9 +5,9 @@ import Sentinel
 /// Waits until the replicas have all that their master has run, while commands are held back. A sentinel does not look at that before it
 /// promotes one.
 ///
-///     commands in flight ──answered──▶ the master tells its offset ──▶ each replica reaches it
+///     commands in flight ──answered, or cut off──▶ the master tells its offset ──▶ each replica reaches it
 ///
-/// A master that tells no offset is not waited for: it may be the reason for the failover.
+/// If the master stays silent, its last known offset counts: the silence may be the reason for the failover.
 final class CatchUp {
     /// The longest wait. Replicas that cannot be asked tell the master their offset once a second.
     static let limitMilliseconds = 2000
@@ -15,23 +15,30 @@ final class CatchUp {
     private static let inFlightLimitMilliseconds = 500
     private static let intervalMilliseconds = 10
 
+    private unowned let watch: MasterWatch
     private let context: WatchContext
     private let beganAt: Int
     private var done: ((_ late: Endpoint?) -> Void)?
     private var timer: LoopTimer?
-    private var isQuiet = false
-    private var master: ServerConnection<RoleQuestions>?
-    /// The master's offset after the last command. Its other clients may write on, so it is taken once.
+    private var hasCutLinks = false
+    /// Since when the master can acknowledge no more commands of this process.
+    private var quietSince: Int?
+    /// The master's offset after that. Its other clients may write on, so it is taken once.
     private var goal: UInt64?
-    private var behind: [Endpoint: ServerConnection<ReplicationQuestions>] = [:]
+    /// The offsets of the replicas that could be promoted.
+    private var offsets: [Endpoint: UInt64] = [:]
+    private var connections: [ServerConnection<ReplicationQuestions>] = []
 
     /// - Parameter done: receives a replica that has stayed behind, or nil. Never called before this has returned.
-    init(_ context: WatchContext, master: Endpoint, replicas: [Endpoint], _ done: @escaping (_ late: Endpoint?) -> Void) {
-        (self.context, self.done, beganAt) = (context, done, context.loop.nowMilliseconds)
-        self.master = ServerConnection(context, master, RoleQuestions()) { [weak self] in self?.masterAnswered($0) }
-        for replica in Set(replicas) {
-            behind[replica] = ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self] answer in
-                if case .found(let report, _, _) = answer, !report.isMaster, report.isConnected { self?.reached([replica: report.offset]) }
+    init(_ watch: MasterWatch, _ done: @escaping (_ late: Endpoint?) -> Void) {
+        (self.watch, context, self.done, beganAt) = (watch, watch.context, done, watch.context.loop.nowMilliseconds)
+        let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
+        // Sentinels do not list a replica with `replica-announced no`, but they promote it.
+        let unlisted = Set(watch.offsets.replicas.keys).subtracting(watch.replicas.map(\.endpoint)).filter { $0.port != 0 }
+        for replica in candidates + unlisted { offsets[replica] = watch.offsets.replicas[replica] ?? 0 }
+        connections = candidates.map { replica in
+            ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self] answer in
+                if case .found(let report, _, _) = answer, !report.isMaster, report.hasFollowed { self?.reached([replica: report.offset]) }
             }
         }
         timer = LoopTimer(context.loop, milliseconds: Self.intervalMilliseconds, repeating: true) { [weak self] in self?.ask() }
@@ -40,33 +47,52 @@ final class CatchUp {
     /// Ends the wait without a result.
     func cancel() {
         (done, timer) = (nil, nil)
-        master?.close()
-        for replica in behind.values { replica.close() }
+        for connection in connections { connection.close() }
+    }
+
+    /// Notes what the master has answered to a question from `askedAt`, in monotonic milliseconds.
+    func masterAnswered(_ role: ServerRole, askedAt: Int) {
+        guard let quietSince, askedAt > quietSince else { return }
+        switch role {
+        case .master(0, _), .undisclosed: endUnchecked()
+        case .master(let offset, let replicas):
+            goal = goal ?? offset
+            reached(replicas)
+        case .replica, .sentinel, .refused: break
+        }
     }
 
     private func ask() {
         let waited = context.loop.nowMilliseconds - beganAt
-        if waited > Self.limitMilliseconds { return end(late: goal == nil ? nil : behind.keys.first) }
-        guard isQuiet || waited > Self.inFlightLimitMilliseconds else {
-            return context.events.collectCounters(ofPool: context.pool) { [weak self] in self?.isQuiet = $0.inFlightWhileHeld == 0 }
+        if waited > Self.limitMilliseconds {
+            guard let late = late(for: goal ?? watch.offsets.master) else { return endUnchecked() }
+            return end(late: late)
         }
-        master?.ask()
-        if goal != nil { for replica in behind.values { replica.ask() } }
+        guard quietSince != nil else { return awaitQuiet(isOverdue: waited > Self.inFlightLimitMilliseconds) }
+        watch.askMaster()
+        for connection in connections where offsets[connection.endpoint, default: 0] < goal ?? .max { connection.ask() }
     }
 
-    private func masterAnswered(_ answer: ServerConnection<RoleQuestions>.Answer) {
-        if case .found(.master(let offset, let replicas), _, _) = answer, offset > 0 {
-            goal = goal ?? offset
-            reached(replicas)
-        } else if goal == nil {
-            end(late: nil)
+    private func awaitQuiet(isOverdue: Bool) {
+        // A write that is answered later would count as done, and no replica might have it.
+        if isOverdue, !hasCutLinks { watch.cutLinks() }
+        hasCutLinks = isOverdue
+        context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
+            if let self, quietSince == nil, isOverdue || counters.inFlightWhileHeld == 0 { quietSince = context.loop.nowMilliseconds }
         }
     }
 
-    private func reached(_ offsets: [Endpoint: UInt64]) {
-        guard let goal else { return }
-        for (replica, offset) in offsets where offset >= goal { behind.removeValue(forKey: replica)?.close() }
-        if behind.isEmpty { end(late: nil) }
+    private func reached(_ told: [Endpoint: UInt64]) {
+        for (replica, offset) in told { offsets[replica] = offsets[replica].map { max($0, offset) } }
+        if let goal, late(for: goal) == nil { end(late: nil) }
+    }
+
+    private func late(for goal: UInt64) -> Endpoint? { offsets.first { $0.value < goal }?.key }
+
+    private func endUnchecked() {
+        guard done != nil else { return }
+        context.log.warning("the master tells no offset, so the replicas may lack its last writes", metadata: ["master": "\(watch.name)"])
+        end(late: nil)
     }
 
     private func end(late: Endpoint?) {

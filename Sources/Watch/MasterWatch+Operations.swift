@@ -5,9 +5,10 @@ extension MasterWatch {
     /// Makes a sentinel move the master to a replica, and passes the outcome to `done`.
     func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) {
         guard !topology.isPaused else { return done(.failed("Mastergate is paused: resume first")) }
-        guard let master = topology.master, context.routes.isOpen else { return done(.failed("there is no master in use at the moment")) }
         guard planned?.isOver ?? true else { return done(.failed("a failover is already in progress")) }
-        guard !hasFormerReplicas else {
+        guard let master = topology.master, context.routes.isOpen else { return done(.failed("there is no master in use at the moment")) }
+        // For a second, the leader of a failover names the new master and still lists it as a replica.
+        guard !hasFormerReplicas, !replicas.contains(where: { $0.endpoint == master.endpoint }) else {
             return done(.failed("the sentinels have not told yet who follows the new master; try again in some seconds"))
         }
         // A sentinel would promote a former master with its old data, unless that is known to be down.
@@ -26,8 +27,7 @@ extension MasterWatch {
         let limit = context.settings.failover.earlyHoldMilliseconds
         guard limit > 0 else { return askSentinel(for: planned) }
         apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
-        let candidates = replicas.filter { $0.mayBePromoted && !$0.flags.contains("s_down") }.map(\.endpoint)
-        planned.catchUp = CatchUp(context, master: master.endpoint, replicas: candidates) { [unowned self, unowned planned] late in
+        planned.catchUp = CatchUp(self) { [unowned self, unowned planned] late in
             if let late { planned.found(late: late) } else { askSentinel(for: planned) }
         }
     }

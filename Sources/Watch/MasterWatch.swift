@@ -50,7 +50,7 @@ final class MasterWatch: PoolWatch {
     var planned: PlannedFailover?
     var noticing = NoticingTime()
     var holdTime = HoldTime()
-    private var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
+    private(set) var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
 
     init(_ context: WatchContext, _ sentinels: SentinelWatcher, masterName: String, poolName: String) {
         self.context = context
@@ -213,6 +213,7 @@ final class MasterWatch: PoolWatch {
                 context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(text)"])
             }
         }
+        if case .found(let role, _, let askedAt) = answer { planned?.catchUp?.masterAnswered(role, askedAt: askedAt) }
         if answeredBefore, !isAnswering { sentinels.askAll() }
         publishIfChanged()
     }
@@ -228,6 +229,8 @@ final class MasterWatch: PoolWatch {
         policy.masterConfirmedRole(now: now)
         follow(agreement.masterAnswered(isMaster: true, now: now))
     }
+
+    func askMaster() { monitor?.ask() }
 
     func linkFailed() { sentinels.askAll() }
 
@@ -328,6 +331,13 @@ final class MasterWatch: PoolWatch {
         topology.availability = .serving
         topology.generation = context.routes.open(address, serverName: master.endpoint.host)
         publishIfChanged()
+    }
+
+    /// Makes every loop cut its links to the master, which stays the same.
+    func cutLinks() {
+        guard topology.availability == .serving else { return }
+        context.routes.close()
+        openRoute()
     }
 
     func closeRoute(_ refusal: HoldPolicy.Refusal) {

@@ -97,6 +97,25 @@ extension RealServers {
             #expect(try client.command("GET", "n") == .bulk("2"))
         }
 
+        @Test("a write that the master delays during a planned failover is not acknowledged and lost") func delayedWrite() throws {
+            let cluster = try LocalCluster.started()
+            let proxy = try cluster.mastergate()
+            try proxy.awaitReady()
+            let client = try proxy.resp()
+            #expect(try client.command("SET", "n", "0") == .ok)
+            try cluster.client(cluster.servers[0]).command("CLIENT", "PAUSE", "1100", "WRITE")
+            try client.send("INCR", "n")
+            #expect(try put(proxy, "/failover").status == 200)
+            if case .error(let text) = try client.reply() {
+                #expect(text.hasPrefix("UNKNOWN"))
+            } else {
+                #expect(try client.command("GET", "n") == .bulk("1"))
+            }
+            try proxy.awaitReady()
+            let again = try put(proxy, "/failover").text
+            #expect(again.contains("try again in some seconds"), "\(again)")
+        }
+
         @Test("a pause holds all commands until the resume") func aPauseHoldsAllCommandsUntilTheResume() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--failover-hold", "300ms", "--failover-pause-hold", "20s"])
