@@ -62,6 +62,8 @@ extension UpstreamPool {
 
     /// Notes that the server was reconfigured, so that what is known of it may be outdated.
     func serverReconfigured() {
+        // A user may have lost the right to a key.
+        hotKeys?.forgetAll()
         distrustServer()
         access.forget(now: loop.nowMilliseconds)
         reconfiguredAt = loop.nowMilliseconds

@@ -105,6 +105,19 @@ extension RealServers {
             #expect(words.hasPrefix("NOPERM"))
         }
 
+        @Test("a user that loses the right to a key no longer gets it from memory") func lostRight() throws {
+            let redis = try RedisServer()
+            let direct = try redis.client()
+            try direct.command("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all")
+            let proxy = try redis.mastergate(Self.cache + ["--threads", "2"])
+            let (owner, reader) = (try proxy.resp(), try proxy.resp())
+            #expect(try reader.command("AUTH", "reader", "pw") == .ok)
+            try awaitMemory(proxy, reader, direct, key: "c:a")
+            #expect(try owner.command("ACL", "SETUSER", "reader", "resetkeys") == .ok)
+            let reply = try reader.command("GET", "c:a")
+            #expect("\(reply)".contains("NOPERM"))
+        }
+
         @Test("without reports of changes, nothing is answered from memory") func refusedTracking() throws {
             let redis = try RedisServer()
             let direct = try redis.client()
