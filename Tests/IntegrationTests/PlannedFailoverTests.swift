@@ -81,7 +81,10 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            // Such a replica answers the sentinels, but runs nothing of its master.
+            // A paused replica runs nothing of its master. It blocks the sentinels' hellos too, and must not count as down for that.
+            for sentinel in cluster.sentinels {
+                #expect(try cluster.sentinelClient(sentinel).command("SENTINEL", "SET", "mymaster", "down-after-milliseconds", "30000") == .ok)
+            }
             let replicas = try cluster.servers.dropFirst().map { try cluster.client($0) }
             for replica in replicas { #expect(try replica.command("CLIENT", "PAUSE", "20000", "WRITE") == .ok) }
             let client = try proxy.resp()
