@@ -49,7 +49,7 @@ extension HTTPConnection {
     private func send(_ command: borrowing GatewayCommand) -> Bool {
         let request = command.arguments.span
         let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
-        if kind == .read && pool.hotKeys == nil || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
+        if kind == .read && pool.hotKeys(of: service) == nil || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
             noteSending(command, kind)
             submit(command.arguments, count: 1, link)
             return true
@@ -85,7 +85,7 @@ extension HTTPConnection {
         case .waits: return false
         case .done: return true
         case .ready(let link):
-            if kind == .read, !isExclusive, inFlight.isEmpty, let hotKeys = pool.hotKeys,
+            if kind == .read, !isExclusive, inFlight.isEmpty, let hotKeys = pool.hotKeys(of: service),
                 let isAnswered = answerFromMemory(command, hotKeys, link)
             {
                 return isAnswered

@@ -11,7 +11,7 @@ extension RESPConnection {
     func share(_ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int) -> (next: Int, StepResult) {
         let requests = UnsafeRawBufferPointer(rebasing: input[range])
         if let cluster = pool.cluster, takeShortcut(requests, count: count, reads: reads, cluster) { return (range.upperBound, .done) }
-        if reads > 0, session.inFlight == 0, let hotKeys = pool.hotKeys,
+        if reads > 0, session.inFlight == 0, let hotKeys = pool.hotKeys(of: service),
             let (answered, result) = answerFromMemory(requests.bindMemory(to: UInt8.self).span, hotKeys)
         {
             return (range.lowerBound + answered, result)

@@ -17,7 +17,7 @@ extension RESPConnection {
         guard takesShortcuts, attempt == .first, !hasReturnedRequests, session.inFlight == 0 || shared?.pool !== pool,
             session.state.identity == 0,
             isAccessKnown,
-            !session.isRerunning, pool.hasRoute, pool.hotKeys == nil
+            !session.isRerunning, pool.hasRoute, pool.hotKeys(of: service) == nil
         else { return false }
         let map = cluster.map
         guard let shortcut = Shortcut(requests.bindMemory(to: UInt8.self).span, count: count, map),

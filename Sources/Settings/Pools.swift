@@ -46,6 +46,8 @@ extension Settings {
         package var credentials: Credentials?
         /// Other names by which listeners can mean it.
         package var hosts: [String] = []
+        /// The reads of its clients that are answered from memory; nil for none.
+        package var cache: Cache?
 
         package var names: [String] { [name] + hosts }
     }

@@ -24,6 +24,7 @@ package struct SettingScope: Hashable, Sendable {
         private static let serviceKeys: [(path: String, base: SettingKey)] =
             [("routes", .routes), ("faults", .faults), ("read_policy", .redisReadPolicy), ("hosts", .hosts)]
             + [SettingKey.clientUser, .clientPassword, .clientPasswords].map { ($0.path, $0) }
+            + SettingKey.cacheKeyList.map { ($0.path, $0) }
     }
 
     let kind: Kind

@@ -133,8 +133,6 @@ package struct Settings: Sendable, Equatable {
         /// Whether to check that links are clean before another client gets them.
         package var checksLinks: Bool
         package var reading: Reading
-        /// Nil if nothing is answered from memory.
-        package var cache: Cache?
     }
 
     /// The front end for Redis clients.

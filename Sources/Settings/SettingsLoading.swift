@@ -139,100 +139,14 @@ extension Settings.Pool {
     }
 }
 
-extension Settings.Service {
-    /// Returns the service of `routes`, then `services`, followed by one service for each remaining pool, with the pool's name.
-    ///
-    /// - Parameter pools: gets another pool for each service whose keys are in several.
-    fileprivate static func all(_ values: ResolvedSettings, _ pools: inout [Settings.Pool]) -> [Self] {
-        let (named, given) = (pools.map(\.name), values[.routes].routes)
-        var services: [Self] = []
-        let faults = values[.faults].faults.filter { $0.frequency > 0 }
-        // Without routes, the faults are those of the only pool.
-        let routes = given.isEmpty && !faults.isEmpty ? named.prefix(1).map { Settings.Route(prefix: "", removesPrefix: false, pool: $0) } : given
-        if let first = routes.first(where: \.prefix.isEmpty) ?? routes.first {
-            services.append(Self(name: first.pool, pool: place(of: routes, faults, service: nil, &pools), credentials: nil))
-        }
-        for name in values.names(.services) {
-            let own = values.ofService(name)
-            let credentials = own.credentials(.clientUser, .clientPassword, more: .clientPasswords)
-            var faults = own[.faults].faults.filter { $0.frequency > 0 }
-            var routes = own[.routes].routes
-            // A service without routes is about the only pool.
-            if routes.isEmpty, let only = named.first { routes = [Settings.Route(prefix: "", removesPrefix: false, pool: only)] }
-            if let policy = own.readPolicy(ofService: name) {
-                for index in routes.indices {
-                    let former = routes[index].pool
-                    routes[index] = routes[index].reading(policy, service: name, &pools)
-                    for fault in faults.indices where faults[fault].pool == former { faults[fault].pool = routes[index].pool }
-                }
-            }
-            let isDocumented = values.documentedServices.contains(name)
-            services.append(
-                Self(
-                    name: name, pool: place(of: routes, faults, service: name, isDocumented: isDocumented, &pools),
-                    credentials: isDocumented ? credentials?.asDocumented : credentials, hosts: own[.hosts].texts))
-        }
-        // A pool that stands for a host is reached by the service of that host alone, which may ask for a password.
-        let described = Set(services.flatMap { [$0.name] + $0.hosts })
-        for name in named where !described.contains(name) {
-            let route = Settings.Route(prefix: "", removesPrefix: false, pool: name)
-            services.append(Self(name: name, pool: place(of: [route], [], service: name, &pools), credentials: nil))
-        }
-        return services
-    }
-
-    /// Returns the index of the pool that `routes` lead to: the only one of them, or a new one that stands for all.
-    ///
-    /// - Parameters:
-    ///   - service: nil for the routes at the top of the file. Their pool keeps its name, and so its clients, wherever they lead.
-    ///   - isDocumented: whether there must be a new one in any case, because clients stay while documents change.
-    private static func place(
-        of routes: [Settings.Route], _ faults: [Settings.Fault], service: String?, isDocumented: Bool = false, _ pools: inout [Settings.Pool]
-    ) -> Int {
-        var routes = routes
-        for index in routes.indices {
-            routes[index].asksReplicas = pools.first { $0.name == routes[index].pool }?.isReadThroughSession == true
-        }
-        guard let first = routes.first,
-            routes.count > 1 || !first.prefix.isEmpty || !first.mirrors.isEmpty || !faults.isEmpty || first.asksReplicas || isDocumented
-        else {
-            return routes.first.flatMap { route in pools.firstIndex { $0.name == route.pool } } ?? 0
-        }
-        let main = routes.first(where: \.prefix.isEmpty) ?? first
-        guard var pool = pools.first(where: { $0.name == main.pool }) ?? pools.first else { return 0 }
-        (pool.name, pool.source, pool.isDescribed) = (service.map { "\($0).routes" } ?? "routes.default", .routes(routes, faults: faults), true)
-        pools.append(pool)
-        return pools.count - 1
-    }
-}
-
-extension Settings.Route {
-    /// Returns the same route to a copy of its pool with another read policy.
-    fileprivate func reading(_ policy: Settings.Reading.Policy, service: String, _ pools: inout [Settings.Pool]) -> Self {
-        guard var copy = pools.first(where: { $0.name == pool }), copy.redis.reading.policy != policy else { return self }
-        copy.sentinel.masterNames = [copy.masterName]
-        (copy.name, copy.isDescribed, copy.redis.reading.policy) = ("\(service).\(pool)", true, policy)
-        if !pools.contains(where: { $0.name == copy.name }) { pools.append(copy) }
-        var route = self
-        route.pool = copy.name
-        return route
-    }
-}
-
 extension ResolvedSettings {
-    /// Returns the read policy that the service `name` sets; nil if it leaves that to its pools.
-    fileprivate func readPolicy(ofService name: String) -> Settings.Reading.Policy? {
-        guard keys(.services, name).contains(where: { $0.scope?.base == SettingKey.redisReadPolicy.path }) else { return nil }
-        return Settings.Reading.Policy(rawValue: self[.redisReadPolicy].text)
-    }
-
     /// Returns the user and password in two settings; nil without a password.
     fileprivate func credentials(_ user: SettingKey, _ password: SettingKey) -> Credentials? {
         credentials(user, secret(password).map { [$0] } ?? [])
     }
 
     /// Does the same with further valid passwords.
-    fileprivate func credentials(_ user: SettingKey, _ password: SettingKey, more: SettingKey) -> Credentials? {
+    func credentials(_ user: SettingKey, _ password: SettingKey, more: SettingKey) -> Credentials? {
         credentials(user, (secret(password).map { [$0] } ?? []) + secrets(more))
     }
 
@@ -291,8 +205,7 @@ extension Settings.Redis {
             reading: Settings.Reading(
                 policy: Settings.Reading.Policy(rawValue: values[.redisReadPolicy].text) ?? .master,
                 findsOwnWrites: values[.redisReadOwnWrites].boolean, lagMax: Settings.Lag(values[.redisReadMaxLag].text) ?? .any,
-                zone: values.text(.redisReadZone) ?? ""),
-            cache: Settings.Cache(values))
+                zone: values.text(.redisReadZone) ?? ""))
     }
 }
 

@@ -132,6 +132,9 @@ struct SettingsValidation {
                 errors.append(SettingsError(place, key: "services.\(name).routes", "needs a route, such as [{pool: \(example)}]"))
             }
             checkRoutes(own, pools)
+            if resolved.keys(.services, name).contains(where: { $0.scope?.base.hasPrefix("cache.") == true }) {
+                checkCache(resolved.ofMainPool(of: own[.routes].routes).ofService(name))
+            }
         }
         checkRoutes(resolved, pools)
         let first = resolved[.routes].routes

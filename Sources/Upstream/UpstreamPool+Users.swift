@@ -63,7 +63,7 @@ extension UpstreamPool {
     /// Notes that the server was reconfigured, so that what is known of it may be outdated.
     func serverReconfigured() {
         // A user may have lost the right to a key.
-        hotKeys?.forgetAll()
+        for cache in caches { cache.forgetAll() }
         distrustServer()
         access.forget(now: loop.nowMilliseconds)
         reconfiguredAt = loop.nowMilliseconds

@@ -98,8 +98,8 @@ public final class UpstreamPool {
     let scripts: MasterScripts
     /// The subscriptions of HTTP and WebSocket clients.
     public private(set) lazy var channels = ChannelHubs(self, context, countMax: settings.subscriptionLinks)
-    /// Answers reads of some keys from memory; nil if that is off.
-    public internal(set) var hotKeys: HotKeys?
+    /// They answer reads of some keys from memory, each for the services that have its settings.
+    var caches: [HotKeys] = []
     private var waiters = [ObjectIdentifier: any MasterWaiter](minimumCapacity: 8)
 
     public init(_ context: LoopContext, index: Int, name: String, settings: UpstreamSettings, tls: TLSClientContext?, _ census: ServerCensus) {
@@ -196,7 +196,7 @@ public final class UpstreamPool {
         counters.errorsByClass = tally.errorsByClass
         counters.latencies = latencies.counts
         counters.keysByRoute = cluster?.routeTally.byPrefix ?? [:]
-        hotKeys?.count(in: &counters)
+        for cache in caches { cache.count(in: &counters) }
         return counters
     }
 
@@ -207,7 +207,7 @@ public final class UpstreamPool {
     /// - Parameter isEnd: whether the process is ending, so that no blocking command continues elsewhere.
     public func fence(isEnd: Bool = false) {
         countHeldClients()
-        hotKeys?.mastersChanged()
+        for cache in caches { cache.mastersChanged() }
         gate.closed()
         settledCount = 0
         facts = [:]
@@ -245,7 +245,7 @@ public final class UpstreamPool {
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.
     public func suspend(_ reason: Hold) {
         countHeldClients()
-        hotKeys?.mastersChanged()
+        for cache in caches { cache.mastersChanged() }
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
         for link in Array(links.values) {
             // The role reported to an unsettled link may be from before the stall.
@@ -388,7 +388,7 @@ public final class UpstreamPool {
         idle.sweep(now: now)
         maintainLinksAndAccess(now: now)
         loadScripts()
-        if hotKeys != nil || settings.cachedKeys != nil { maintainHotKeys(now: now) }
+        for cache in caches { cache.sweep(now: now) }
         warmUp()
         guard !waiters.isEmpty else { return }
         for waiter in Array(waiters.values) { waiter.giveUpWaiting(now: now) }

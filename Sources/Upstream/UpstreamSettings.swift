@@ -49,8 +49,6 @@ public struct UpstreamSettings: Sendable {
     var countsClients: Bool
     /// Whether links are checked before the next client gets them. Always in debug builds, which the tests use.
     var checksLinks: Bool
-    /// The reads that are answered from memory; nil for none.
-    public internal(set) var cachedKeys: CachedKeys?
     /// Whether the server is a node of a cluster, which runs commands of its own slots only.
     public var isClusterNode = false
     /// Who answers reads before anything is known of the replicas; nil for the master.
@@ -103,11 +101,6 @@ public struct UpstreamSettings: Sendable {
         #else
             checksLinks = settings.redis.checksLinks
         #endif
-        cachedKeys = settings.redis.cache.map { cache in
-            CachedKeys(
-                patterns: cache.keys, commands: cache.commands, bytesMax: cache.bytesMax, valueBytesMax: cache.valueBytesMax,
-                ageMax: cache.ageMaxMilliseconds, isStrict: cache.isStrict)
-        }
         tellsOfRefusedPassword = settings.http.gateway.isWebdis
     }
 }

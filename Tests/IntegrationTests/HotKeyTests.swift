@@ -48,9 +48,10 @@ extension RealServers {
         }
 
         @Test("many clients that read a changed key at once cause one read") func crowd() throws {
+            _ = SystemLimits.raiseFileLimit()
             let redis = try RedisServer()
             let proxy = try redis.mastergate(Self.cache + ["--threads", "1"])
-            let (clients, direct) = (try (0..<200).map { _ in try proxy.resp() }, try redis.client())
+            let (clients, direct) = (try (0..<1000).map { _ in try proxy.resp() }, try redis.client())
             try direct.command("SET", "c:a", "1")
             try awaitMemory(proxy, clients[0], direct)
             let before = try calls("get", direct)
@@ -77,6 +78,42 @@ extension RealServers {
                 for command in writes[number % writes.count](number) { try writer.command(command.map { Array($0.utf8) }) }
                 for client in clients { #expect(try client.command("GET", "c:a") == .bulk("\(number)"), "write \(number % writes.count)") }
             }
+        }
+
+        @Test("services of one pool have their own caches, and see each other's writes") func perService() throws {
+            let redis = try RedisServer()
+            func write(_ web: String) throws {
+                try redis.folder.write(
+                    """
+                    pools: {main: {servers: ["127.0.0.1:\(redis.port)"], cache: {keys: ["c:*"]}}}
+                    services: {exact: {cache: {keys: []}}, web: {cache: {keys: [\(web)]}}, usual: {hosts: [usual.example]}}
+                    """, to: "m.yaml")
+            }
+            try write("'w:*'")
+            let proxy = try MastergateProcess(
+                executable: Program.path, ["--config", "\(redis.folder.path)/m.yaml", "--threads", "2"], in: redis.folder)
+            try proxy.awaitReady()
+            let (writer, http) = (try proxy.resp(), try proxy.http())
+            func read(_ key: String, at service: String) throws -> HTTPClient.Response {
+                try http.send("GET /GET/\(key).txt HTTP/1.1\r\nHost: \(service)\r\n\r\n")
+                return try http.response()
+            }
+            func isRemembered(_ key: String, at service: String) throws -> Bool {
+                try (0..<2).map { _ in try read(key, at: service) }.last?.fields["x-mastergate-cache"] == "hit"
+            }
+            try writer.command("MSET", "c:a", "1", "w:a", "1")
+            try Patience.wait("reads from memory") { try isRemembered("w:a", at: "web") && isRemembered("c:a", at: "usual") }
+            for (key, service) in [("c:a", "web"), ("w:a", "usual"), ("c:a", "exact"), ("w:a", "exact")] {
+                #expect(try !isRemembered(key, at: service), "\(key) at \(service)")
+            }
+            for number in 0..<200 {
+                try writer.command("MSET", "c:a", "\(number)", "w:a", "\(number)")
+                #expect(try [read("w:a", at: "web").text, read("c:a", at: "usual").text] == ["\(number)", "\(number)"])
+            }
+            try write("")
+            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder).output == "reloaded\n")
+            #expect(try !isRemembered("w:a", at: "web"))
+            try Patience.wait("the other cache to answer") { try isRemembered("c:a", at: "usual") }
         }
 
         @Test("a pipeline keeps its order, and every user has answers of its own") func orderAndUsers() throws {

@@ -113,6 +113,7 @@ final class ControlPlane {
     var plan: LoopPlan {
         // Before the start, the pools are in the order of the settings.
         let names = pools.all.isEmpty ? settings.pools.map(\.name) : pools.all.map(\.name)
+        let servicesByPool = Dictionary(grouping: settings.services) { settings.pools[$0.pool].name }
         let known = names.indices.map { index in
             let cluster = pools.all.isEmpty ? nil : pools.all[index].cluster
             let name = names[cluster ?? index]
@@ -124,11 +125,14 @@ final class ControlPlane {
             return LoopPlan.Pool(
                 kind: kind, name: names[index],
                 settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: tls[pool: name].redis,
-                census: censuses[index], isGone: isGone)
+                census: censuses[index], isGone: isGone,
+                caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init))
         }
         func planned(_ service: Settings.Service?) -> LoopPlan.Service {
             let wanted = service.map { settings.pools[$0.pool].name }
-            return LoopPlan.Service(pool: known.firstIndex { $0.name == wanted && !$0.isGone } ?? 0, credentials: service?.credentials)
+            return LoopPlan.Service(
+                pool: known.firstIndex { $0.name == wanted && !$0.isGone } ?? 0, credentials: service?.credentials,
+                cache: service?.cache.map(CachedKeys.init))
         }
         let services = listenerNames.all.map { name in planned(settings.service(named: name).map { settings.services[$0] }) }
         return LoopPlan(pools: known, services: services, named: LoopPlan.NamedServices(settings, former: serviceNames, planned), rates: rates)

@@ -1,5 +1,6 @@
 import Access
 import EventLoop
+import Forwarding
 import Gateway
 import Settings
 import Upstream
@@ -21,6 +22,8 @@ struct LoopPlan: Sendable {
         let census: ServerCensus
         /// Whether it is no longer in the configuration.
         let isGone: Bool
+        /// Of all its services, also those that no client of a loop has chosen: every loop must note writes to these keys.
+        let caches: [CachedKeys]
     }
 
     struct Service: Sendable {
@@ -28,6 +31,7 @@ struct LoopPlan: Sendable {
         let pool: Int
         /// The credentials that clients of this service need; nil for those that apply to all services.
         let credentials: Credentials?
+        let cache: CachedKeys?
     }
 
     /// The services that clients can choose by name at ports that have none of their own.

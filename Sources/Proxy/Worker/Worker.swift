@@ -89,6 +89,7 @@ final class Worker {
                 doubtCounts.append(0)
             }
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
+            context.pools[index].keepCaches(of: pool.caches)
         }
         let former = context.services
         context.services = plan.services.enumerated().map { index, service in
@@ -122,7 +123,7 @@ final class Worker {
             gatewayRules: GatewayRules(
                 context.settings.http, credentials: service.credentials, names: names, service: number,
                 notesSender: context.settings.client.limitsRates),
-            chosenName: chosenName)
+            cache: service.cache, chosenName: chosenName)
     }
 
     /// Adds the pools of new nodes.

@@ -81,7 +81,7 @@ public final class ClusterServer {
         }
         self.map = map
         routeTally.routesChanged(map.routes)
-        pool.hotKeys?.mastersChanged()
+        for cache in pool.caches { cache.mastersChanged() }
         for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].adoptScripts(of: pool) }
         for connection in Array(connections.values) { connection.mapChanged(map) }
     }

@@ -132,11 +132,14 @@ public final class HotKeys {
         for listener in listeners.values { listener.stop() }
         for fetcher in fetchers.values { fetcher.stop() }
         (listeners, fetchers) = ([:], [:])
+        mastersChanged()
     }
 
     func count(in counters: inout PoolCounters) {
-        (counters.cacheHits, counters.cacheMisses) = (cache.hitCount, cache.missCount)
-        (counters.cacheOutdated, counters.cacheBytes) = (cache.outdatedCount, cache.byteCount)
-        for (reason, count) in cache.dropped.enumerated() { counters.cacheDrops[reason] = count }
+        counters.cacheHits += cache.hitCount
+        counters.cacheMisses += cache.missCount
+        counters.cacheOutdated += cache.outdatedCount
+        counters.cacheBytes += cache.byteCount
+        for (reason, count) in cache.dropped.enumerated() { counters.cacheDrops[reason, default: 0] += count }
     }
 }

@@ -1,15 +1,27 @@
 import Forwarding
+import Settings
+
+extension CachedKeys {
+    package init(_ cache: Settings.Cache) {
+        self.init(
+            patterns: cache.keys, commands: cache.commands, bytesMax: cache.bytesMax, valueBytesMax: cache.valueBytesMax,
+            ageMax: cache.ageMaxMilliseconds, isStrict: cache.isStrict)
+    }
+}
 
 extension UpstreamPool {
-    /// Answers reads from memory as the settings say now. A node of a cluster leaves that to the cluster.
-    func maintainHotKeys(now: Int) {
-        let wanted = settings.isClusterNode ? nil : settings.cachedKeys
-        if hotKeys?.keys != wanted {
-            hotKeys?.stop()
-            hotKeys = wanted.map { HotKeys($0, self, context) }
-            context.cachedKeysChanged()
-        }
-        hotKeys?.sweep(now: now)
+    /// Keeps one cache for each kind that the pool's services ask for. Those that stay the same keep their content.
+    package func keepCaches(of wanted: [CachedKeys]) {
+        let former = caches.map(\.keys)
+        for cache in caches where !wanted.contains(cache.keys) { cache.stop() }
+        caches.removeAll { !wanted.contains($0.keys) }
+        for keys in wanted where !caches.contains(where: { $0.keys == keys }) { caches.append(HotKeys(keys, self, context)) }
+        if caches.map(\.keys) != former { context.cachedKeysChanged() }
+    }
+
+    /// Returns the cache for clients of the loop's service with this index; nil if it has none, or leads to another pool by now.
+    @inline(__always) public func hotKeys(of service: Int) -> HotKeys? {
+        !caches.isEmpty && context.services[service].pool === self ? context.services[service].hotKeys : nil
     }
 }
 
@@ -17,7 +29,7 @@ extension UpstreamPool {
 extension LoopContext {
     fileprivate func cachedKeysChanged() {
         cachedKeys = []
-        for case let keys? in pools.map(\.hotKeys?.keys) where !cachedKeys.contains(keys) { cachedKeys.append(keys) }
+        for keys in pools.flatMap(\.caches).map(\.keys) where !cachedKeys.contains(keys) { cachedKeys.append(keys) }
         // What was sent before may write to them.
         for slot in 0..<clients.slotCount { clients[slot: slot]?.writesWereOverlooked() }
     }

@@ -6,13 +6,15 @@ public struct LoopService {
     public let pool: UpstreamPool
     public let sessionRules: SessionRules
     public let gatewayRules: GatewayRules
+    let hotKeys: HotKeys?
     /// The name by which clients have chosen it; nil for the service of a port.
     package let chosenName: String?
 
-    package init(pool: UpstreamPool, sessionRules: SessionRules, gatewayRules: GatewayRules, chosenName: String? = nil) {
+    package init(pool: UpstreamPool, sessionRules: SessionRules, gatewayRules: GatewayRules, cache: CachedKeys?, chosenName: String? = nil) {
         self.pool = pool
         self.sessionRules = sessionRules
         self.gatewayRules = gatewayRules
+        hotKeys = pool.caches.first { $0.keys == cache }
         self.chosenName = chosenName
     }
 }
