@@ -35,7 +35,9 @@ PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-de
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
 # Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
-LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld -Xlinker --no-export-dynamic
+LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld -Xlinker --no-export-dynamic $(PACKED)
+# Packed relocations save a megabyte and a fifteenth of the start. They need glibc 2.36.
+PACKED = $(shell grep -qs GLIBC_ABI_DT_RELR "$$(clang -print-file-name=libc.so.6)" && echo -Xlinker -zpack-relative-relocs)
 # Loading the C++ library, which Swift's runtime needs, would be a sixth of the start. The linker finds its archive first in .build/static.
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
     && swift build -c release --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)

@@ -96,6 +96,9 @@ public struct FirstInFirstOut<Element> {
     public struct Reserve {
         @usableFromInline static var countMax: Int { 64 }
         @usableFromInline static var capacityMax: Int { 256 }
+        /// Memory for a few elements is kept for this many queues.
+        @usableFromInline static var smallCountMax: Int { 1024 }
+        @usableFromInline static var smallCapacityMax: Int { 4 }
         @usableFromInline var spares: [[Element]] = []
 
         @inlinable public init() {}
@@ -103,7 +106,8 @@ public struct FirstInFirstOut<Element> {
         @inlinable mutating func give(to items: inout [Element]) { if let spare = spares.popLast() { items = spare } }
 
         @inlinable mutating func take(from items: inout [Element]) {
-            if items.capacity > 0, items.capacity <= Self.capacityMax, spares.count < Self.countMax { spares.append(items) }
+            let countMax = items.capacity <= Self.smallCapacityMax ? Self.smallCountMax : Self.countMax
+            if items.capacity > 0, items.capacity <= Self.capacityMax, spares.count < countMax { spares.append(items) }
             items = []
         }
     }

@@ -63,6 +63,9 @@ public struct HTTPIntake {
     /// Whether part of a request was read.
     public var isMidRequest: Bool { partial != nil }
 
+    /// Whether the next byte begins a request, so that a new intake would read it the same way.
+    public var isBetweenRequests: Bool { partial == nil && !isOver }
+
     /// Whether a head was read and its body is awaited.
     public var isInBody: Bool { partial?.reading != nil }
 

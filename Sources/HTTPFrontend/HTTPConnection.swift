@@ -17,15 +17,15 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     let http: HTTPLoopState
     var pool: UpstreamPool
     let owner: RequestLedger.Owner
-    /// The socket, until it is closed.
+    /// The socket, until it is closed; nil as well while it visits another loop.
     var connection: StreamSocket?
     var link: SharedLink?
-    private(set) var unfinished: UnfinishedWork?
+    var unfinished: UnfinishedWork?
     // The rest is ordered by size, so that an idle client takes no memory for gaps.
     /// How to present the awaited replies on `link`, oldest first.
     var inFlight = FirstInFirstOut<ReplyPresentation>()
     private var linkDatabaseNumber: Int32 = 0
-    private var intake = HTTPIntake()
+    private(set) var intake = HTTPIntake()
     /// How requests arrive.
     var wire: Wire
     var isLinkExclusive = false
@@ -44,7 +44,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     private var isPumping = false
     var serviceNumber: UInt16
     /// When something was last sent or received.
-    private var lastActivity: ShortStamp
+    var lastActivity: ShortStamp
 
     /// The client's socket; nil once its service has ended.
     var socket: StreamSocket? { hasLeft ? nil : connection }
@@ -85,6 +85,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     enum Transport {
         case accepted(AcceptedSocket)
         case stream(any StreamCarrier, peer: SocketAddress?)
+        case guest
     }
 
     /// - Parameter service: index into the loop's services.
@@ -94,13 +95,19 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         serviceNumber = UInt16(clamping: service)
         pool = context.services[service].pool
         self.owner = owner
-        wire = if case .stream = transport { .stream } else { context.settings.http.speaksHTTP2 ? .unknown : .http1 }
         lastActivity = ShortStamp(context.loop.nowMilliseconds)
-        let socket =
-            switch transport {
-            case .accepted(let accepted): accepted.socket(on: context.loop, delegate: self)
-            case .stream(let carrier, let peer): StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self)
-            }
+        switch transport {
+        case .accepted(let accepted):
+            wire = context.settings.http.speaksHTTP2 ? .unknown : .http1
+            attach(accepted.socket(on: context.loop, delegate: self))
+        case .stream(let carrier, let peer):
+            wire = .stream
+            attach(StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self))
+        case .guest: wire = .guest
+        }
+    }
+
+    func attach(_ socket: StreamSocket) {
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
         socket.gatherInput()
@@ -121,6 +128,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
             unfinished.input.append(bytes)
             return pump()
         }
+        if context.visits.departuresLeft > 0, departs(with: bytes) { return }
         // Input that can be handled at once is not copied.
         arriving = bytes
         pump()
@@ -180,13 +188,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         let isSettled = inFlight.isEmpty && isBacklogEmpty && stream == nil
         // Requests that were sent before the client closed its side wait for room like all others.
         if isSettled, hasEnded && (hasRoom || inputCount == 0) || (isDraining && !intake.isMidRequest && inputCount == 0) { return leave() }
+        if isSettled, isReturning { returnHome() }
         // While something is waiting, some more input is read, so that the client's end is noticed.
         let readsOn = (stream != nil || isBlocked || heldSince != nil ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 
     var hasRoom: Bool {
-        isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies
+        isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies && !isReturning
     }
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
@@ -327,37 +336,11 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         return result.event
     }
 
-    // MARK: Time
-
-    /// Ends heads, bodies and connections that take too long.
-    func sweep(now: Int) {
-        guard let socket else { return }
-        if let memorySince = unfinished?.memorySince { sweepWaitForMemory(since: memorySince, now: now) }
-        if let webSocket {
-            if inFlight.isEmpty { inFlight.releaseMemory() }
-            return sweepWebSocket(webSocket, now: now)
-        }
-        if let stream {
-            if socket.hasPeerLeftUnread { return leave() }
-            return sweepStream(stream, now: now)
-        }
-        // A blocking command would take an element for nobody.
-        if isBlocked, socket.hasPeerLeftUnread { return leave() }
-        let commandTimeout = pool.settings.commandTimeoutMilliseconds
-        if isLinkExclusive, !linkMayBlock, commandTimeout > 0 { link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
-        let settings = context.settings.http
-        if inFlight.isEmpty { inFlight.releaseMemory() }
-        if unfinished?.isEmpty == true, !isLinkExclusive { unfinished = nil }
-        // Responses are sent in order, so the timeout is reported once all earlier requests are answered.
-        if isQuiet, let headStartedAt = unfinished?.headStartedAt, now - headStartedAt > settings.headerTimeoutMilliseconds {
-            return respond(.requestTimeout, ResponseFraming())
-        }
-        guard settings.idleTimeoutMilliseconds > 0, isQuiet, idleMilliseconds(now: now) > settings.idleTimeoutMilliseconds else { return }
-        if intake.isInBody { respond(.requestTimeout, awaitedFraming.closing) } else { leave() }
-    }
+    // MARK: The end
 
     func drain() {
         isDraining = true
+        context.recall(owner)
         pump()
     }
 

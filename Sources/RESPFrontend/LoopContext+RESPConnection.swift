@@ -7,6 +7,15 @@ extension LoopContext {
     ///
     /// - Parameter service: index into the loop's services.
     package func respConnection(_ accepted: AcceptedSocket, service: Int, _ owner: RequestLedger.Owner) -> any FrontConnection {
-        RESPConnection(self, service, accepted, owner)
+        let connection = RESPConnection(self, service, owner)
+        connection.attach(accepted.socket(on: loop, delegate: connection))
+        return connection
+    }
+
+    /// Creates the connection for a RESP client of another loop.
+    package func respGuest(service: Int, _ owner: RequestLedger.Owner) -> any Visitor {
+        let guest = RESPConnection(self, service, owner)
+        (guest.isGuest, guest.isAccessKnown) = (true, true)
+        return guest
     }
 }

@@ -17,8 +17,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     var context: LoopContext { pool.context }
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
-    /// The socket, until it is closed.
-    private var connection: StreamSocket?
+    /// The socket, until it is closed; nil as well while it visits another loop.
+    var connection: StreamSocket?
     /// The shared link in use. The session counts the requests in flight on it.
     var shared: SharedLink?
     /// Nil while all is well.
@@ -30,14 +30,14 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     var isAbandoned: Bool { hasEnded }
     var client: RequestLedger.Owner? { owner }
     /// When something was last received from the client, or sent to it.
-    private var lastActivity: ShortStamp
+    var lastActivity: ShortStamp
     private let connectedAt: ShortStamp
 
     /// The identity that the client has logged in with, as the pool counts it; 0 for none.
     var heldIdentity: Int { hasLeft ? 0 : max(0, session.state.identity) }
 
     /// - Parameter service: index into the loop's services.
-    init(_ context: LoopContext, _ service: Int, _ accepted: AcceptedSocket, _ owner: RequestLedger.Owner) {
+    init(_ context: LoopContext, _ service: Int, _ owner: RequestLedger.Owner) {
         serviceNumber = UInt16(clamping: service)
         pool = context.services[service].pool
         self.owner = owner
@@ -46,7 +46,10 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         lastActivity = connectedAt
         takesShortcuts = true
         cameWhileServed = pool.servesWithoutPassword
-        let socket = accepted.socket(on: context.loop, delegate: self)
+    }
+
+    /// Begins to serve the client on `socket`.
+    func attach(_ socket: StreamSocket) {
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
         socket.gatherInput()
@@ -90,6 +93,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.counters.bytesFromClients &+= bytes.count
+        if context.visits.departuresLeft > 0, departs(with: bytes) { return }
         if pendingBytes == 0, !hasReturnedRequests {
             let used = process(bytes)
             if used < bytes.count { begunSetbacks.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
@@ -101,6 +105,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
+        // With TLS, the end can come in the same turn as input that was kept for a departure.
+        if pendingBytes > 0, session.isPortable, !isWaiting { processPending() }
         hasEnded = true
         closeWhenSettled()
     }
@@ -122,6 +128,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func processPending() {
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
+        if isGuest, isDraining { return }
         if session.needsRestoration, !isRefusing, !restoreOwnLink() { return }
         defer { if isWaiting, !isAwaitingLink { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let setbacks, !setbacks.input.isEmpty else { return }
@@ -149,7 +156,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             if session.isPinned, own?.link.isReady != true || own?.replies.restoration != nil { return offset }
             var next = offset
             let progress: StepResult
-            switch context.rates == nil ? session.next(span, from: offset) : nextLimited(span, from: offset) {
+            switch nextStep(span, from: offset) {
             case .needInput, .wait: return offset
             case .skip(let end): (next, progress) = (end, .done)
             case .share(let end, let count, let reads):
@@ -203,6 +210,11 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             }
         }
         return bytes.count
+    }
+
+    @inline(__always) private func nextStep(_ bytes: Span<UInt8>, from start: Int) -> ClientSession.Step {
+        if isGuest { return nextAsGuest(bytes, from: start) }
+        return context.rates == nil ? session.next(bytes, from: start) : nextLimited(bytes, from: start)
     }
 
     func answer(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
@@ -282,6 +294,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     /// Disconnects silent clients, and drained ones.
     func sweep(now: Int) {
+        if isAway { return }
+        if isGuest, !pool.isServing || idleMilliseconds(now: now) > Visits.idleMilliseconds { goHome() }
         if !session.isAuthenticated, connectedMilliseconds(now: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
         if idleLimit > 0, session.awaitedCount == 0, !hasReturnedRequests, session.isMatched, idleMilliseconds(now: now) > idleLimit { leave() }
@@ -309,6 +323,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func closeWhenSettled() {
+        if isGuest { return returnWhenSettled() }
+        if isAway { return context.recall(owner) }
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
             if session.isBlocking || !session.isMatched || (isWaiting && !pool.isServing) { return leave() }
@@ -345,7 +361,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         socket.abort()
     }
 
-    private func end() -> StreamSocket? {
+    func end() -> StreamSocket? {
         dropOwnLink()
         setbacks?.input.removeAll()
         setbacks?.returnedRequests = []

@@ -4,6 +4,9 @@ extension SettingKey {
     package static let logFormat = SettingKey("log.format", .choice(["text", "json"]), default: "text", "The format of log lines")
     package static let threads = SettingKey(
         "threads", .integer(0...256), default: "0", "Worker threads; 0 for one per core")
+    package static let threadFill = SettingKey(
+        "thread_fill", .integer(0...100), default: "50",
+        "Busy clients gather on fewer threads until these work so many percent of the time, which saves CPU; 0 leaves each on its thread")
     package static let batchPause = SettingKey(
         "batch_pause_us", .integer(0...1000), default: "100",
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
@@ -40,7 +43,8 @@ extension SettingKey {
 
     static let processKeys: [SettingKey] =
         failoverKeys + memoryKeys + [
-            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, batchPause, drainTimeout, upgradeTimeout, readiness, reloadOnChange,
+            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, drainTimeout, upgradeTimeout, readiness,
+            reloadOnChange,
             daemonize,
             pidFile,
             user, group,

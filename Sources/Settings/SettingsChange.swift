@@ -77,7 +77,8 @@ extension SettingKey {
             .httpACL, .httpACLDefault, .httpToken, .httpReadOnlyToken, .httpHeartbeat,
             .httpTrustedProxies, .httpForwardedHeader, .adminAllow, .adminCommandsAllow, .adminToken, .adminHosts, .listenProxyProtocolFrom,
             .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
-            .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .scriptsSharedBelow, .redisReadPolicy, .redisReadOwnWrites,
+            .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
+            .redisReadOwnWrites,
             .redisReadMaxLag, .redisReadZone, .rules,
             .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
         ] as [SettingKey]).map(\.path))

@@ -90,6 +90,7 @@ extension Settings {
             level: Log.Level(rawValue: values[.logLevel].text) ?? .info,
             format: Log.Format(rawValue: values[.logFormat].text) ?? .text, requestsMax: values[.logAccess].number,
             file: values.text(.logFile) ?? "", syncsEachLine: values[.logFsync].text == "all", queueBytes: values[.logQueue].number)
+        threadFillPercent = values[.threadFill].number
         batchPauseMicroseconds = values[.batchPause].number
         mirrorBufferBytes = values[.mirrorBuffer].number
         threads = values[.threads].number

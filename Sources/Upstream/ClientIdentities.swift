@@ -40,7 +40,7 @@ struct ClientIdentities {
     /// - Parameter isConfigured: whether the pair is from the configuration.
     mutating func number(user: [UInt8]?, password: [UInt8], isConfigured: Bool) -> (number: Int, forgotten: Int?)? {
         if isOwn(user: user, password: password) { return (0, nil) }
-        for index in identities.indices where Self.isSame(user, identities[index].user) && identities[index].password.matches(password.span) {
+        if let index = index(user, password) {
             if isConfigured { identities[index].isConfigured = true }
             return (identities[index].number, nil)
         }
@@ -52,6 +52,13 @@ struct ClientIdentities {
         lastNumber += 1
         identities.append(Identity(number: lastNumber, user: user, password: Secret(password), isConfigured: isConfigured))
         return (lastNumber, forgotten)
+    }
+
+    /// Returns the number of a pair; nil if it has none.
+    func known(user: [UInt8]?, password: [UInt8]) -> Int? { index(user, password).map { identities[$0].number } }
+
+    private func index(_ user: [UInt8]?, _ password: [UInt8]) -> Int? {
+        identities.firstIndex { Self.isSame(user, $0.user) && $0.password.matches(password.span) }
     }
 
     /// Returns whether these are the proxy's own user and password.

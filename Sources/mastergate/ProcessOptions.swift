@@ -15,6 +15,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.memoryMax) var memoryMax: String?
     @Option(.memoryUnfinished) var memoryUnfinished: String?
     @Option(.memoryWait) var memoryWait: String?
+    @Option(.threadFill) var threadFill: String?
     @Option(.batchPause) var batchPause: String?
     @Option(.mirrorBuffer) var mirrorBuffer: String?
     @Option(.cacheKeys) var cacheKeys: [String]
@@ -54,6 +55,7 @@ struct ProcessOptions: ParsableArguments {
         flags.add(.memoryMax, memoryMax)
         flags.add(.memoryUnfinished, memoryUnfinished)
         flags.add(.memoryWait, memoryWait)
+        flags.add(.threadFill, threadFill)
         flags.add(.batchPause, batchPause)
         flags.add(.mirrorBuffer, mirrorBuffer)
         flags.add(.cacheKeys, cacheKeys)

@@ -32,6 +32,8 @@ final class Worker {
     let peers: Peers
     /// Accepts connections for all loops. Only the first loop has one.
     var acceptor: Acceptor?
+    /// Nil if this is the only loop.
+    let loadWatch: LoadWatch?
     private var sweepTimer: LoopTimer?
     private var sweepCount = 0
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
@@ -59,6 +61,7 @@ final class Worker {
             if peers.mailboxes.indices.contains(other) { peers.mailboxes[other].post { message($0.context) } }
         }
         http = HTTPLoopState(context)
+        loadWatch = loopCount > 1 ? LoadWatch(context, peers, loopCount: loopCount) : nil
         context.events = self
         loop.sleepLimitMilliseconds = Self.sleepLimitMilliseconds
         loop.slept = { [unowned self] milliseconds in slept(milliseconds) }
@@ -283,6 +286,8 @@ final class Worker {
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
+        loadWatch?.sweep()
+        context.sweepVisits(now: now)
         sweepCount &+= 1
         for slot in stride(from: sweepCount % Self.connectionSweepParts, to: context.clients.slotCount, by: Self.connectionSweepParts) {
             context.clients[slot: slot]?.sweep(now: now)
@@ -318,6 +323,13 @@ extension Worker: LoopEvents {
         loop.atTurnEnd { [self] in
             withExtendedLifetime(connection) {}
             checkDrained()
+        }
+    }
+
+    func guest(for client: Visit.Client, service: Int, _ owner: RequestLedger.Owner) -> any Visitor {
+        switch client {
+        case .resp: context.respGuest(service: service, owner)
+        case .http: http.guest(service: service, owner)
         }
     }
 
