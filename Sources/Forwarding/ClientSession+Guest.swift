@@ -17,6 +17,9 @@ extension ClientSession {
             && state.identity != SessionState.unauthenticated
     }
 
+    /// Returns whether a session with `other` rules would accept the same requests. A session keeps its rules through a reload.
+    public func hasLimits(of other: SessionRules) -> Bool { rules === other || rules.limits == other.limits }
+
     /// Continues for a client whose own session is portable.
     public mutating func standIn(_ state: SessionState) { (self.state, isAuthenticated) = (state, true) }
 }

@@ -16,7 +16,7 @@ public struct RequestLedger: ~Copyable {
         public var generation: UInt32
 
         /// No connection: its replies are discarded.
-        static let nobody = Owner(slot: .max, generation: .max)
+        public static let nobody = Owner(slot: .max, generation: .max)
 
         /// Both numbers in one word. Never 0, because no generation is.
         public var key: UInt64 { UInt64(generation) << 32 | UInt64(slot) }

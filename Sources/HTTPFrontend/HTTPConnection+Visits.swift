@@ -13,9 +13,10 @@ extension HTTPConnection: Visitor {
         else { return false }
         begunWork.input.append(bytes)
         context.loop.atTurnEnd { [self, service] in
+            let used = link
             // The client may have been served further in this turn.
             guard self.service == service, !isDraining, let visit = pack() else { return pump() }
-            context.depart(visit, of: self, owner)
+            context.depart(visit, of: self, owner, leaving: used)
         }
         return true
     }

@@ -193,7 +193,7 @@ private final class ServerLife {
             if case .loopbackOnly(let reason) = exposure { log.warning("\(reason)") }
         }
         if let openness = settings.http.openness { log.warning("\(openness)") }
-        for warning in settings.unnamedAddressWarnings { log.warning("\(warning)") }
+        for warning in settings.serviceWarnings { log.warning("\(warning)") }
         if let warning = UnknownRuleCommands.warning(settings) { log.warning("\(warning)") }
     }
 

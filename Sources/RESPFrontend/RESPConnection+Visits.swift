@@ -11,7 +11,7 @@ extension RESPConnection: Visitor {
     /// Returns whether `bytes` are kept, to leave with the socket at the end of the turn.
     @inline(never) func departs(with bytes: UnsafeRawBufferPointer) -> Bool {
         guard session.isPortable, isAccessKnown, !isGuest, setbacks?.areOver != false, bufferedBytes == 0,
-            context.grantsDeparture(to: owner, of: pool, service: service)
+            session.hasLimits(of: context.services[service].sessionRules), context.grantsDeparture(to: owner, of: pool, service: service)
         else { return false }
         begunSetbacks.input.append(bytes)
         context.loop.atTurnEnd { [self] in depart() }
@@ -22,8 +22,8 @@ extension RESPConnection: Visitor {
         // The client may have been served further in this turn.
         guard session.isPortable, isAccessKnown, setbacks?.areOverButForInput == true, let visit = pack() else { return masterMayBeReachable() }
         shared?.clientDrained(owner)
-        (shared, setbacks) = (nil, nil)
-        context.depart(visit, of: self, owner)
+        setbacks = nil
+        context.depart(visit, of: self, owner, leaving: shared.take())
     }
 
     private func pack() -> Visit? {

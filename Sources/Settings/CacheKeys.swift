@@ -30,6 +30,17 @@ extension Settings {
             isStrict = values[.cacheStrict].boolean
         }
     }
+
+    /// Names the services whose cache cannot answer anything.
+    var unusedCacheWarnings: [String] {
+        services.filter { $0.cache != nil }.compactMap { service in
+            let pool = pools[service.pool]
+            let asksReplicas = pool.redis.reading.policy != .master || pool.routes.contains(where: \.asksReplicas)
+            guard asksReplicas || pool.routes.contains(where: \.removesPrefix) else { return nil }
+            let reason = asksReplicas ? "it reads from replicas" : "a route has remove_prefix"
+            return "the service \(service.name) answers nothing from memory, because \(reason); its cache.keys can be empty"
+        }
+    }
 }
 
 extension SettingKey {

@@ -77,6 +77,9 @@ extension Settings {
             "\($0) leads to the service \(service.name), not to \(other.name), because it has no name; write \(service.name)=\($0) or \(other.name)=\($0)"
         }
     }
+
+    /// What is valid about the services, but probably not meant.
+    package var serviceWarnings: [String] { unnamedAddressWarnings + unusedCacheWarnings }
 }
 
 extension ResolvedSettings {

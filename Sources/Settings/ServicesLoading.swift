@@ -83,7 +83,7 @@ extension Settings.Route {
 
 extension ResolvedSettings {
     /// Returns the settings of the pool for keys without a prefix, or else of the first one.
-    func ofMainPool(of routes: [Settings.Route]) -> ResolvedSettings {
+    fileprivate func ofMainPool(of routes: [Settings.Route]) -> ResolvedSettings {
         let main = (routes.first(where: \.prefix.isEmpty) ?? routes.first)?.pool ?? names(.pools).first
         guard let main, names(.pools).contains(main) else { return self }
         return ofPool(main)

@@ -132,9 +132,7 @@ struct SettingsValidation {
                 errors.append(SettingsError(place, key: "services.\(name).routes", "needs a route, such as [{pool: \(example)}]"))
             }
             checkRoutes(own, pools)
-            if resolved.keys(.services, name).contains(where: { $0.scope?.base.hasPrefix("cache.") == true }) {
-                checkCache(resolved.ofMainPool(of: own[.routes].routes).ofService(name))
-            }
+            checkCacheNames(own)
         }
         checkRoutes(resolved, pools)
         let first = resolved[.routes].routes
@@ -215,7 +213,7 @@ struct SettingsValidation {
         }
     }
 
-    private mutating func checkCache(_ resolved: ResolvedSettings) {
+    private mutating func checkCacheNames(_ resolved: ResolvedSettings) {
         for key in resolved[.cacheKeys].texts where key.dropLast().contains("*") {
             let message = "\(QuotedText.message(key)) has a * before its end; only a beginning such as config:* can stand for several keys"
             add(.cacheKeys, message, in: resolved)
@@ -223,6 +221,10 @@ struct SettingsValidation {
         for command in resolved[.cacheCommands].texts where !Settings.Cache.allCommands.contains(command.lowercased()) {
             add(.cacheCommands, "\(QuotedText.message(command)) is none of \(Settings.Cache.allCommands.joined(separator: ", "))", in: resolved)
         }
+    }
+
+    private mutating func checkCache(_ resolved: ResolvedSettings) {
+        checkCacheNames(resolved)
         if !resolved[.cacheKeys].texts.isEmpty, resolved[.redisReadPolicy].text != SettingKey.redisReadPolicy.defaultText {
             add(.cacheKeys, "works only with redis.read_policy master, because replicas can be behind", in: resolved)
         }

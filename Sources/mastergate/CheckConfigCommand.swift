@@ -25,7 +25,7 @@ struct CheckConfigCommand: ParsableCommand {
             StandardStreams.writeError(problems.map { "\($0)\n" }.joined())
             throw ExitCode.configuration
         }
-        for warning in [UnknownRuleCommands.warning(loaded.settings)].compactMap(\.self) + loaded.settings.unnamedAddressWarnings {
+        for warning in [UnknownRuleCommands.warning(loaded.settings)].compactMap(\.self) + loaded.settings.serviceWarnings {
             StandardStreams.writeError("warning: \(warning)\n")
         }
         StandardStreams.writeOutput("ok\n")

@@ -155,6 +155,19 @@ extension RealServers {
             #expect("\(reply)".contains("NOPERM"))
         }
 
+        @Test("a right that is taken away through one pool is gone in the cache of another") func lostRightElsewhere() throws {
+            let redis = try RedisServer()
+            let (direct, port) = (try redis.client(), try FreePort.next())
+            try direct.command("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all")
+            try redis.folder.write("pools: {twin: {servers: ['127.0.0.1:\(redis.port)']}}", to: "m.yaml")
+            let proxy = try redis.mastergate(Self.cache + ["--config", "\(redis.folder.path)/m.yaml", "--listen", "twin=127.0.0.1:\(port)"])
+            let reader = try RESPClient(port: port)
+            #expect(try reader.command("AUTH", "reader", "pw") == .ok)
+            try awaitMemory(proxy, reader, direct, key: "c:a")
+            #expect(try proxy.resp().command("ACL", "SETUSER", "reader", "resetkeys") == .ok)
+            #expect("\(try reader.command("GET", "c:a"))".contains("NOPERM"))
+        }
+
         @Test("without reports of changes, nothing is answered from memory") func refusedTracking() throws {
             let redis = try RedisServer()
             let direct = try redis.client()

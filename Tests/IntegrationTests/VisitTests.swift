@@ -56,6 +56,26 @@ extension RealServers {
             #expect(try proxy.metric("mastergate_loop_guests") == 1)
         }
 
+        @Test("a client is still logged in at home after Redis's idle timeout and a change of its password") func homeLinkIsKept() throws {
+            let redis = try RedisServer()
+            let direct = try redis.client()
+            try direct.command("ACL", "SETUSER", "a", "on", ">pw", "~*", "+get")
+            let proxy = try redis.mastergate(Self.eager)
+            let clients = try (0..<2).map { _ in try proxy.resp() }
+            for client in clients { try client.command("AUTH", "a", "pw") }
+            try gather(clients, proxy)
+            try direct.command("ACL", "SETUSER", "a", "resetpass", ">other")
+            try direct.command("CONFIG", "SET", "timeout", "1")
+            try Patience.wait("Redis to close idle connections") {
+                try gather(clients, proxy)
+                return !BlockingStream.readable([direct.stream], waitMilliseconds: 0).isEmpty
+            }
+            // An empty line is handled at home.
+            try clients[1].stream.write(Array("\r\n".utf8))
+            #expect(try clients[1].command("GET", "k") == .null)
+            #expect(try proxy.metric("mastergate_loop_guests") == 0)
+        }
+
         @Test("a pipeline that needs the client's home in its midst keeps its order, also with TLS and a closed side", arguments: [false, true])
         func pipeline(isSecure: Bool) throws {
             let front = try SecureFront(Self.eager)

@@ -14,7 +14,7 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 # Not run here, and why:
 # - how much memory large values and slow readers take: a sanitizer multiplies memory, and keeps what is freed for a while.
 skipped=(
-    --skip aValueOf64MegabytesGoesBothWaysInLittleMemory
+    --skip aValueOf64MBCanBeWrittenAndReadWithLittleMemory
     --skip aValueOf512MB
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo

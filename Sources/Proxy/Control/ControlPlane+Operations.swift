@@ -63,7 +63,7 @@ extension ControlPlane {
         case .unchanged: log.notice("configuration read again: nothing has changed")
         case .changed(let keys):
             log.notice("configuration read again", metadata: ["changed": "\(keys.joined(separator: ","))"])
-            for warning in settings.unnamedAddressWarnings { log.warning("\(warning)") }
+            for warning in settings.serviceWarnings { log.warning("\(warning)") }
         case .refused(let errors):
             for error in errors { log.error("the new configuration is refused whole; the one in force stays", metadata: ["error": "\(error)"]) }
             problems = errors

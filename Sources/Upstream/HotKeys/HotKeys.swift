@@ -129,10 +129,14 @@ public final class HotKeys {
     }
 
     func stop() {
+        // First, because the clients that wait for a read ask again.
+        mastersChanged()
         for listener in listeners.values { listener.stop() }
         for fetcher in fetchers.values { fetcher.stop() }
         (listeners, fetchers) = ([:], [:])
-        mastersChanged()
+        // The pool's counters never go down.
+        count(in: &pool.counters)
+        pool.counters.cacheBytes = 0
     }
 
     func count(in counters: inout PoolCounters) {

@@ -1,5 +1,6 @@
 import EventLoop
 import Forwarding
+import RESP
 
 /// Which of a loop's clients are on a ``Visit``, and who its guests are.
 package struct Visits {
@@ -9,6 +10,8 @@ package struct Visits {
     fileprivate static let awayMax = 1024
     /// A client that came back by itself stays for up to this long.
     fileprivate static let restMilliseconds = 10_000
+    /// Well below the shortest `timeout` of Redis, a second.
+    fileprivate static let keepAliveMilliseconds = 300
     /// A guest that is idle for this long goes home, where it takes less memory.
     package static let idleMilliseconds = 5000
 
@@ -19,8 +22,8 @@ package struct Visits {
 
     package fileprivate(set) var departuresLeft = 0
     fileprivate var groupSize = 1
-    /// The host of each client that is away.
-    fileprivate var away: [RequestLedger.Owner: Int] = [:]
+    /// The host of each client that is away, and the link that it has used here.
+    fileprivate var away: [RequestLedger.Owner: (host: Int, link: SharedLink?)] = [:]
     fileprivate var guests: [RequestLedger.Owner: Home] = [:]
     fileprivate var resting: Set<RequestLedger.Owner> = []
     fileprivate var restEnd = 0
@@ -36,10 +39,19 @@ extension LoopContext {
         sweepVisits(now: loop.nowMilliseconds)
     }
 
-    /// Lets further clients leave.
+    /// Lets further clients leave, and keeps the links of those that have left.
     package func sweepVisits(now: Int) {
         visits.departuresLeft = host(of: index) == index ? 0 : min(Visits.departuresMax, Visits.awayMax - visits.away.count)
         if now >= visits.restEnd { (visits.resting, visits.restEnd) = ([], now + Visits.restMilliseconds) }
+        for case (let owner, (_, let link?)) in visits.away where link.isUnused(since: now - Visits.keepAliveMilliseconds) && link.isAccepting {
+            // MONITOR must show nothing that no client has sent.
+            if link.pool.census.isMonitored { recall(owner) } else { keepAlive(link) }
+        }
+    }
+
+    /// Keeps Redis from closing a link as idle: the password for a new one may no longer be valid. Unlike PING, every user may send HELLO.
+    private func keepAlive(_ link: SharedLink) {
+        CommandWriter.encode("HELLO", "\(link.state.protocolVersion)").withUnsafeBytes { link.submit($0, count: 1, for: .nobody) }
     }
 
     private func visitor(_ owner: RequestLedger.Owner) -> (any Visitor)? { clients[owner] as? any Visitor }
@@ -56,9 +68,9 @@ extension LoopContext {
     }
 
     /// Sends the socket of a client to this loop's host.
-    package func depart(_ visit: Visit, of client: some Visitor, _ owner: RequestLedger.Owner) {
+    package func depart(_ visit: Visit, of client: some Visitor, _ owner: RequestLedger.Owner, leaving link: SharedLink?) {
         let (home, host) = (Visits.Home(loop: index, owner: owner), host(of: index))
-        visits.away[owner] = host
+        visits.away[owner] = (host, link)
         _ = tell(host) { [visit = Handoff(visit), service = client.service, pool = client.pool.index] context in
             if let visit = visit.take() { context.receive(visit, from: home, service: service, pool: pool) }
         }
@@ -66,7 +78,7 @@ extension LoopContext {
 
     /// Calls a client back if it is away. Its host starts nothing that arrives after this call.
     package func recall(_ owner: RequestLedger.Owner) {
-        guard let host = visits.away[owner] else { return }
+        guard let host = visits.away[owner]?.host else { return }
         _ = tell(host) { [home = Visits.Home(loop: index, owner: owner)] context in
             if let guest = context.visits.guests.first(where: { $0.value == home })?.key { context.visitor(guest)?.goHome() }
         }
@@ -76,7 +88,7 @@ extension LoopContext {
         let former = visits.away.removeValue(forKey: owner)
         guard let client = visitor(owner) else { return }
         guard let visit else { return client.closedElsewhere() }
-        if former == host(of: index) { visits.resting.insert(owner) }
+        if former?.host == host(of: index) { visits.resting.insert(owner) }
         client.take(visit)
     }
 
