@@ -27,6 +27,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/timerfd.h>
 #include <sys/uio.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -149,6 +150,16 @@ static inline int mg_set_only_group(gid_t group) { return setgroups(1, &group); 
 
 static inline int mg_eventfd(void) {
     return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+}
+
+// Returns a descriptor that becomes readable at this interval; -1 if the system grants none.
+static inline int mg_ticking_fd(long milliseconds) {
+    struct timespec interval = {milliseconds / 1000, milliseconds % 1000 * 1000000};
+    struct itimerspec ticks = {interval, interval};
+    int fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (fd < 0 || timerfd_settime(fd, 0, &ticks, NULL) == 0) return fd;
+    close(fd);
+    return -1;
 }
 
 // Raises the soft limit of open files to the hard one, and returns what holds then.

@@ -130,6 +130,9 @@ public final class LoopTimer {
     /// Stops the timer.
     public func cancel() { event_del(storage) }
 
+    /// Calls the action in this turn, after the callbacks of the sockets that are ready.
+    func fireAfterReadyEvents() { event_active(storage, EV_TIMEOUT, 0) }
+
     private func fire() {
         loop.beginCallback()
         loop.retire(self)

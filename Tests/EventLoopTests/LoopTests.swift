@@ -34,6 +34,19 @@ import Testing
         _ = timer
     }
 
+    @Test("a ticker ticks at its interval until it is released") func ticker() throws {
+        let loop = try EventLoop()
+        let start = MonotonicClock.nowMicroseconds()
+        var (ticks, end, ticker): ([Int], LoopTimer?, LoopTicker?) = ([], nil, nil)
+        ticker = LoopTicker(loop, milliseconds: 2) {
+            ticks.append(MonotonicClock.nowMicroseconds() - start)
+            if ticks.count == 5 { (ticker, end) = (nil, LoopTimer(loop, milliseconds: 20) { loop.stop() }) }
+        }
+        loop.run()
+        #expect(ticks.count == 5 && ticks[4] >= 10_000)
+        _ = (ticker, end)
+    }
+
     @Test("deferred actions run in order after the callbacks") func deferredActionsRunInOrderAfterTheCallbacks() throws {
         let loop = try EventLoop()
         var order: [Int] = []

@@ -34,7 +34,7 @@ final class Worker {
     var acceptor: Acceptor?
     /// Nil if this is the only loop.
     let loadWatch: LoadWatch?
-    private var sweepTimer: LoopTimer?
+    private var sweepTimer: LoopTicker?
     private var sweepCount = 0
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
     private var doubtCounts: [Int] = []
@@ -70,7 +70,7 @@ final class Worker {
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
         loop.turnEnded = { [turns] in turns.record($0) }
-        sweepTimer = LoopTimer(loop, milliseconds: Self.sweepMilliseconds, repeating: true) { [unowned self] in sweep() }
+        sweepTimer = LoopTicker(loop, milliseconds: Self.sweepMilliseconds) { [unowned self] in sweep() }
     }
 
     // MARK: Pools and services
