@@ -62,7 +62,7 @@ package enum SettingType: Equatable, Sendable {
         case .secrets: "a list of secrets, file:PATH or env:NAME"
         case .boolean: "true or false"
         case .integer(let range): "a whole number from \(range.lowerBound) to \(range.upperBound)"
-        case .duration: "a duration such as 250ms, 5s, 2m or 0"
+        case .duration(let range): "a duration such as 250ms, 5s\(range.contains(0) ? ", 2m or 0" : " or 2m")"
         case .size: "a size such as 64kb, 512mb, 1gb or a number of bytes"
         case .lag: "a duration such as 5s, a size such as 1mb, or 0"
         case .fileMode: "an octal file mode such as 0770"

@@ -11,7 +11,8 @@ extension SettingsFile {
                     continue
                 }
                 guard case .mapping(let settings) = member.value.content, !settings.isEmpty else {
-                    add(member.value.place, "\(kind.rawValue).\(member.key)", "expected the settings of a \(kind.noun), found \(member.value.kind)")
+                    let example = kind == .pools ? "servers: [HOST:PORT]" : "routes: [{pool: NAME}]"
+                    add(member.value.place, "\(kind.rawValue).\(member.key)", "expected at least one setting of a \(kind.noun), such as \(example)")
                     continue
                 }
                 for setting in settings { read(setting, kind, member.key, below: "") }

@@ -14,7 +14,7 @@ struct SettingsValidation {
         self.resolved = resolved
         checkSource(isComplete: isComplete)
         checkMasterNames()
-        checkListenerNames()
+        if isComplete { checkListenerNames() }
         checkUsers(resolved)
         checkCertificates(resolved)
         checkTLS()

@@ -118,7 +118,7 @@ import Testing
                 "pools: {a: {servers: x, sentinel.addresses: y}}",
                 "m.yaml:1:22: pools.a: gives several of sentinel.addresses, servers and cluster; give one of them"
             ),
-            ("pools: {a: {}}", "m.yaml:1:12: pools.a: expected the settings of a pool, found a mapping"),
+            ("pools: {a: {}}", "m.yaml:1:12: pools.a: expected at least one setting of a pool, such as servers: [HOST:PORT]"),
             ("pools: [a]", "m.yaml:1:8: pools: expected names of pools, each with its settings, found a list"),
             ("pools: {'a b': {servers: x}}", "m.yaml:1:9: pools.a b: a name has letters, digits, '.', '-' and '_'"),
             ("pools: {a: {servers: x, user: u}}", "m.yaml:1:31: pools.a.user: a user needs a password; set pools.a.password too"),

@@ -16,6 +16,11 @@ import Testing
         #expect(fixture("cache: {keys: ['a*b']}").errors().map { $0.contains("services.web.cache.keys: ") } == [true])
     }
 
+    @Test("a mistake in a service's only setting is not blamed on its port as well") func oneError() {
+        let errors = SettingsFixture("upstream: r\nservices: {web: {cache: {age_max: 10}}}\nlisten: {address: 'web=:1'}").errors()
+        #expect(errors.map { $0.hasSuffix("such as 250ms, 5s or 2m, found \"10\"") } == [true])
+    }
+
     @Test("one that cannot answer gets a warning", arguments: ["read_policy: any", "routes: [{prefix: x, remove_prefix: true, pool: main}]"])
     func unused(service: String) throws {
         func isWarned(_ service: String) throws -> Bool {
