@@ -59,7 +59,9 @@ extension RealServers {
             try direct.command("CLIENT", "PAUSE", "30")
             for client in clients { try client.send("GET", "c:a") }
             for client in clients { #expect(try client.reply() == .bulk("1")) }
-            #expect(try calls("get", direct) == before + 1)
+            // The pause can last until the link counts as stalled. Then the one read runs again.
+            let count = try calls("get", direct) - before
+            #expect(count == 1 || count == 2)
         }
 
         @Test("whoever writes, in whatever way, reads its own write, and so do the clients of other threads") func ownWritesAreRead() throws {

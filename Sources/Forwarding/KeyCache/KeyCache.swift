@@ -61,7 +61,8 @@ public struct KeyCache {
         let place: Int
         let version: UInt64
         let sentAt: Int
-        var waiting: Set<RequestLedger.Owner>
+        /// The clients that wait for it, and whether each has waited for another one before.
+        var waiting: [RequestLedger.Owner: Bool]
     }
 
     /// More reads are not under way at a time. Other clients ask Redis themselves.
@@ -85,8 +86,8 @@ public struct KeyCache {
     /// The newest fetch for each question.
     private var latest: [Int: Int] = [:]
     private var lastFetch = 0
-    /// The reply that a client is getting right now; nil in it if the client must ask Redis itself.
-    private var handed: (client: RequestLedger.Owner, hash: Int, reply: [UInt8]?)?
+    /// The reply that a client is getting right now; without one, it may wait again or must ask Redis itself.
+    private var handed: (client: RequestLedger.Owner, hash: Int, reply: [UInt8]?, mayWait: Bool)?
 
     public private(set) var hitCount = 0
     public private(set) var missCount = 0
@@ -150,9 +151,11 @@ public struct KeyCache {
         _ request: Span<UInt8>, key: Range<Int>, _ state: SessionState, for client: RequestLedger.Owner, now: Int
     ) -> Answer {
         let hash = Self.hash(request, state)
+        var hasWaited = false
         if let handed, handed.client == client {
             self.handed = nil
-            if handed.hash == hash { return handed.reply.map { .reply($0, age: nil) } ?? .ask }
+            hasWaited = handed.hash == hash
+            if hasWaited, !handed.mayWait { return handed.reply.map { .reply($0, age: nil) } ?? .ask }
         }
         if let entry = recent[hash] ?? olderEntry(hash), entry.question.isSame(request, state) {
             if isTrue(entry, now: now) {
@@ -166,8 +169,8 @@ public struct KeyCache {
             if let former = recent.removeValue(forKey: hash) { noteRemoved(former) }
         }
         missCount += 1
-        if let number = latest[hash], let fetch = fetches[number], fetch.question.isSame(request, state), fetch.version == version(at: fetch.place) {
-            fetches[number]?.waiting.insert(client)
+        if let number = latest[hash], fetches[number].map({ $0.question.isSame(request, state) && $0.version == version(at: $0.place) }) == true {
+            if fetches[number]?.waiting[client] != true { fetches[number]?.waiting[client] = hasWaited }
             return .wait
         }
         guard fetches.count < Self.fetchesMax else { return .ask }
@@ -176,7 +179,7 @@ public struct KeyCache {
         lastFetch += 1
         fetches[lastFetch] = Fetch(
             question: Question(request: copy, state: state.shared), hash: hash, place: place, version: version(at: place), sentAt: now,
-            waiting: [client])
+            waiting: [client: hasWaited])
         latest[hash] = lastFetch
         return .fetch(lastFetch)
     }
@@ -215,8 +218,13 @@ public struct KeyCache {
 
     /// Notes the result of a fetch. Returns the clients that wait for it: each is to read again, within ``hand(_:to:_:)``.
     ///
-    /// - Parameter reply: nil if Redis gave an error or a reply that is too long, or none.
-    public mutating func fetched(_ number: Int, _ reply: [UInt8]?, expiresIn expiry: Expiry?, now: Int) -> Fetched? {
+    /// If the key has changed meanwhile, they share one more fetch instead of all asking Redis. After that they do ask, so that a key that
+    /// changes all the time starves nobody.
+    ///
+    /// - Parameters:
+    ///   - reply: nil if Redis gave an error or a reply that is too long, or none.
+    ///   - wasHeldUp: whether there is none because the link has stalled, which is worth one more fetch as well.
+    public mutating func fetched(_ number: Int, _ reply: [UInt8]?, expiresIn expiry: Expiry?, wasHeldUp: Bool = false, now: Int) -> Fetched? {
         guard let fetch = fetches.removeValue(forKey: number) else { return nil }
         if latest[fetch.hash] == number { latest[fetch.hash] = nil }
         // A write may have been answered since. Those who wait may know of it.
@@ -226,13 +234,15 @@ public struct KeyCache {
             let entry = Entry(fetch, reply: kept, validUntil: validUntil)
             if entry.byteCount <= bytesMax / 2 { store(entry, fetch.hash) }
         }
-        return Fetched(clients: fetch.waiting, hash: fetch.hash, reply: isTrue ? reply : nil)
+        return Fetched(waiting: fetch.waiting, hash: fetch.hash, reply: isTrue ? reply : nil, isWorthRepeating: wasHeldUp || !isTrue && reply != nil)
     }
 
     public struct Fetched {
-        public let clients: Set<RequestLedger.Owner>
+        public var clients: Set<RequestLedger.Owner> { Set(waiting.keys) }
+        fileprivate let waiting: [RequestLedger.Owner: Bool]
         fileprivate let hash: Int
         fileprivate let reply: [UInt8]?
+        fileprivate let isWorthRepeating: Bool
     }
 
     /// Returns until when a reply counts; nil if it must not be remembered.
@@ -254,7 +264,9 @@ public struct KeyCache {
     }
 
     /// Lets `client` read again by `body`: it gets the reply that it has waited for.
-    public mutating func hand(_ fetched: Fetched, to client: RequestLedger.Owner) { handed = (client, fetched.hash, fetched.reply) }
+    public mutating func hand(_ fetched: Fetched, to client: RequestLedger.Owner) {
+        handed = (client, fetched.hash, fetched.reply, fetched.isWorthRepeating && fetched.waiting[client] == false)
+    }
 
     /// Notes that the client has read again, or cannot.
     public mutating func handedOver() { handed = nil }

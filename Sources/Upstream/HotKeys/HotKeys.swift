@@ -65,13 +65,13 @@ public final class HotKeys {
             fetchers[idle.key] = nil
         }
         guard fetchers.count < Self.fetchersMax else { return nil }
-        let fetcher = KeyFetcher(pool, context, state, valueBytesMax: keys.valueBytesMax) { [unowned self] in fetched($0, $1, $2) }
+        let fetcher = KeyFetcher(pool, context, state, valueBytesMax: keys.valueBytesMax) { [unowned self] in fetched($0, $1, $2, wasHeldUp: $3) }
         fetchers[state] = fetcher
         return fetcher
     }
 
-    private func fetched(_ number: Int, _ reply: [UInt8]?, _ expiry: KeyCache.Expiry?) {
-        guard let fetched = cache.fetched(number, reply, expiresIn: expiry, now: context.loop.nowMilliseconds) else { return }
+    private func fetched(_ number: Int, _ reply: [UInt8]?, _ expiry: KeyCache.Expiry?, wasHeldUp: Bool) {
+        guard let fetched = cache.fetched(number, reply, expiresIn: expiry, wasHeldUp: wasHeldUp, now: context.loop.nowMilliseconds) else { return }
         for client in fetched.clients {
             cache.hand(fetched, to: client)
             (context.clients[client] as? any MasterWaiter)?.masterMayBeReachable()

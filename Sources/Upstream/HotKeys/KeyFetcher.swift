@@ -28,12 +28,12 @@ final class KeyFetcher: FrontConnection {
     /// The received part of the next reply, and its length.
     private var partial: [UInt8] = []
     private var partialCount = 0
-    /// Gets the result of each read: the reply, or nil if clients must ask Redis themselves.
-    private let done: (_ number: Int, [UInt8]?, KeyCache.Expiry?) -> Void
+    /// Gets the result of each read: the reply, or nil if there is none to use.
+    private let done: (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
 
     init(
         _ pool: UpstreamPool, _ context: LoopContext, _ state: SessionState, valueBytesMax: Int,
-        _ done: @escaping (_ number: Int, [UInt8]?, KeyCache.Expiry?) -> Void
+        _ done: @escaping (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
     ) {
         (self.pool, self.context, self.state, self.valueBytesMax, self.done) = (pool, context, state, valueBytesMax, done)
         owner = context.clients.reserve(countsAsClient: false)
@@ -67,10 +67,10 @@ final class KeyFetcher: FrontConnection {
         _ = context.clients.remove(owner)
     }
 
-    private func giveUp() {
+    private func giveUp(wasHeldUp: Bool = false) {
         link = nil
         (partial, partialCount) = ([], 0)
-        for reading in awaited.takeAll() { done(reading.number, nil, nil) }
+        for reading in awaited.takeAll() { done(reading.number, nil, nil, wasHeldUp) }
     }
 
     // MARK: Replies
@@ -112,11 +112,11 @@ final class KeyFetcher: FrontConnection {
             case .simpleError: .refused
             default: nil
             }
-        if case .reply(let text) = value { done(reading.number, text, expiry) } else { done(reading.number, nil, expiry) }
+        if case .reply(let text) = value { done(reading.number, text, expiry, false) } else { done(reading.number, nil, expiry, false) }
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { if link === self.link { giveUp() } }
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { if link === self.link { giveUp() } }
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { if link === self.link { giveUp(wasHeldUp: true) } }
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
     var hasRepliesOfUsualSize: Bool { true }
