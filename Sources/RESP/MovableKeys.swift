@@ -13,7 +13,7 @@ enum MovableKeys {
         if isReadOnly || ASCII.equalsIgnoringCase(name, "SORT") { return sort(arguments, request, withPatterns, mayStore: !isReadOnly) }
         if ASCII.equalsIgnoringCase(name, "GEORADIUS") || ASCII.equalsIgnoringCase(name, "GEORADIUSBYMEMBER") { return radius(arguments, request) }
         if ASCII.equalsIgnoringCase(name, "MIGRATE") { return migrate(arguments, request) }
-        if ASCII.equalsIgnoringCase(name, "DEBUG"), arguments.count > 2, ASCII.equalsIgnoringCase(request.extracting(arguments[1]), "OBJECT") {
+        if ASCII.equalsIgnoringCase(name, "DEBUG"), arguments.count > 2, CommandWord.equals(request.extracting(arguments[1]), "OBJECT") {
             return [arguments[2]]
         }
         if ASCII.equalsIgnoringCase(name, "MSETEX") { return pairs(arguments, request) }
@@ -27,13 +27,13 @@ enum MovableKeys {
         var index = 2
         while index < arguments.count {
             let word = request.extracting(arguments[index])
-            if ASCII.equalsIgnoringCase(word, "LIMIT") {
+            if CommandWord.equals(word, "LIMIT") {
                 index += 2
             } else if index + 1 < arguments.count {
-                if mayStore, ASCII.equalsIgnoringCase(word, "STORE") {
+                if mayStore, CommandWord.equals(word, "STORE") {
                     index += 1
                     target = arguments[index]
-                } else if ASCII.equalsIgnoringCase(word, "BY") || ASCII.equalsIgnoringCase(word, "GET") {
+                } else if CommandWord.equals(word, "BY") || CommandWord.equals(word, "GET") {
                     index += 1
                     // Without an asterisk, it is no name of a key.
                     let isPattern = ByteSearch.firstIndex(of: UInt8(ascii: "*"), in: request.extracting(arguments[index])) != nil
@@ -50,7 +50,7 @@ enum MovableKeys {
         var index = 5
         while index + 1 < arguments.count {
             let word = request.extracting(arguments[index])
-            if ASCII.equalsIgnoringCase(word, "STORE") || ASCII.equalsIgnoringCase(word, "STOREDIST") {
+            if CommandWord.equals(word, "STORE") || CommandWord.equals(word, "STOREDIST") {
                 index += 1
                 target = arguments[index]
             }
@@ -66,8 +66,8 @@ enum MovableKeys {
         var index = 6
         while index < arguments.count {
             let word = request.extracting(arguments[index])
-            if ASCII.equalsIgnoringCase(word, "KEYS") { return Array(arguments[(index + 1)...]) }
-            index += ASCII.equalsIgnoringCase(word, "AUTH") ? 2 : ASCII.equalsIgnoringCase(word, "AUTH2") ? 3 : 1
+            if CommandWord.equals(word, "KEYS") { return Array(arguments[(index + 1)...]) }
+            index += CommandWord.equals(word, "AUTH") ? 2 : CommandWord.equals(word, "AUTH2") ? 3 : 1
         }
         return []
     }

@@ -4,9 +4,9 @@ import Bytes
 public enum StreamReadOptions {
     /// Returns how many values follow the option `word`; 0 for an unknown one. Nil for STREAMS, after which the keys follow.
     public static func valueCount(of word: Span<UInt8>) -> Int? {
-        if ASCII.equalsIgnoringCase(word, "STREAMS") { return nil }
-        if ASCII.equalsIgnoringCase(word, "GROUP") { return 2 }
-        for other in ["COUNT", "BLOCK", "CLAIM"] as [StaticString] where ASCII.equalsIgnoringCase(word, other) { return 1 }
+        if CommandWord.equals(word, "STREAMS") { return nil }
+        if CommandWord.equals(word, "GROUP") { return 2 }
+        for other in ["COUNT", "BLOCK", "CLAIM"] as [StaticString] where CommandWord.equals(word, other) { return 1 }
         return 0
     }
 }

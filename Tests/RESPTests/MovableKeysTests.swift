@@ -15,6 +15,9 @@ import Testing
             ("SORT k BY store GET STORE DESC", ["k"]), ("SORT k STORE", ["k"]), ("SORT_RO k BY w_*", ["k"]), ("SORT_RO k STORE d", ["k"]),
             ("GEORADIUS g 1 2 3 km STORE d", ["g", "d"]), ("GEORADIUSBYMEMBER g m 3 km COUNT 1 storedist d", ["g", "d"]),
             ("MIGRATE h 1 k 0 10 COPY", ["k"]), ("MIGRATE h 1  0 10 REPLACE AUTH KEYS KEYS a b", ["a", "b"]), ("MIGRATE h 1  0 10", []),
+            // Redis reads a word up to its first NUL.
+            ("SORT k STORE\0x d", ["k", "d"]), ("SORT k BY\0 store ALPHA", ["k"]), ("GEORADIUS g 1 2 3 km STOREDIST\0 d", ["g", "d"]),
+            ("MIGRATE h 1  0 10 KEYS\0 a", ["a"]), ("XREAD STREAMS\0 s 0", ["s"]), ("XREAD COUNT\0 1 STREAMS s 0", ["s"]),
             ("DEBUG OBJECT k", ["k"]), ("MSETEX 2 a 1 b 2 EX 3", ["a", "b"]),
         ])
     func options(words: String, expected: [String]) { #expect(keys(words, in: .options) == expected) }
