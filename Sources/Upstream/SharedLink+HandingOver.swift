@@ -8,8 +8,9 @@ extension SharedLink {
     /// Returns the reads that wait for another client's command, to run on another link, where the server answers. Returns
     /// whether they wait for a write.
     func handOverReads() -> Bool {
-        guard !session.isWithinReply, !session.isDisowned else { return false }
-        let isWrite = session.nextKind == .plain
+        // What is held back, such as the reply to MULTI, has not reached its client.
+        guard session.partialBytes == 0, !session.isDisowned else { return false }
+        let isWrite = [.plain, .multi].contains(session.nextKind)
         handOverReads { _ in true }
         return isWrite
     }

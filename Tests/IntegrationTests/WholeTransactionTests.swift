@@ -34,6 +34,23 @@ extension RealServers {
             #expect(try post(#"[["SETRANGE","large","999999","x"],["GET","large"],["GET","web"]]"#).text.hasSuffix(#"x"},{"result":"1"}]"#))
         }
 
+        @Test("one that a pause of writes holds up delays no read of another client") func pausedWrites() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.oneLink)
+            let (client, other, direct) = (try proxy.resp(), try proxy.resp(), try redis.client())
+            for _ in 0..<2 {
+                try send(["INCR", "n"], by: client)
+                _ = try replies(3, to: client)
+            }
+            try other.command("GET", "n")
+            try direct.command("CLIENT", "PAUSE", "60000", "WRITE")
+            try send(["INCR", "n"], by: client)
+            try Patience.wait("the transaction to wait") { try direct.command("INFO", "clients").text?.contains("blocked_clients:1") == true }
+            #expect(try other.command("GET", "n") == .bulk("2"))
+            try direct.command("CLIENT", "UNPAUSE")
+            #expect(try replies(3, to: client).last == .array([.integer(3)]))
+        }
+
         @Test(
             "others' commands never become part of one",
             arguments: [[], ["--rename-command", "EXEC", "RUN"], ["--rename-command", "MULTI", "BEGIN"]])
