@@ -62,8 +62,22 @@ public struct ByteBuffer: ~Copyable {
     }
 
     private mutating func newPlace(for count: Int, _ spare: inout ByteBufferReserve) -> UnsafeMutableRawPointer {
-        if block == nil { block = spare.take() }
+        borrowRoom(for: count, &spare)
         return place(for: count)
+    }
+
+    /// Takes a spare block if the buffer has none, or if `extra` more bytes do not fit into its small one.
+    private mutating func borrowRoom(for extra: Int, _ spare: inout ByteBufferReserve) {
+        guard let small = block else {
+            block = spare.take(for: extra)
+            return
+        }
+        guard small.capacity <= ByteBufferReserve.smallBytesMax, count + extra > small.capacity, let large = spare.take(for: .max) else { return }
+        let waiting = readable
+        block = large
+        append(waiting)
+        (small.head, small.tail) = (0, 0)
+        spare.keep(small)
     }
 
     /// Adds the `count` bytes that were written at ``place(for:_:)``.
@@ -98,7 +112,7 @@ public struct ByteBuffer: ~Copyable {
 
     /// Appends a copy of `bytes`. A buffer without memory takes a block from the reserve first.
     public mutating func append(_ bytes: UnsafeRawBufferPointer, _ reserve: inout ByteBufferReserve) {
-        if block == nil { block = reserve.take() }
+        borrowRoom(for: bytes.count, &reserve)
         append(bytes)
     }
 
@@ -106,7 +120,7 @@ public struct ByteBuffer: ~Copyable {
     public mutating func returnMemory(to reserve: inout ByteBufferReserve) {
         precondition(isEmpty, "Cannot give away memory that is in use")
         guard let block else { return }
-        if !reserve.keep(block) { block.deallocate() }
+        reserve.keep(block)
         self.block = nil
     }
 

@@ -82,4 +82,18 @@ import Testing
         #expect(spares == 0)
         #expect(held == "xyz")
     }
+
+    @Test("a buffer that outgrows a small block changes it for a large spare one, however many small ones there are")
+    func largeSpare() {
+        var reserve = ByteBufferReserve()
+        for size in [8000] + Array(repeating: 1, count: 100) {
+            var buffer = ByteBuffer()
+            _ = buffer.place(for: size)
+            buffer.returnMemory(to: &reserve)
+        }
+        var buffer = ByteBuffer()
+        for piece in ["abc", String(repeating: "x", count: 600)] { Array(piece.utf8).withUnsafeBytes { buffer.append($0, &reserve) } }
+        let (held, capacity, spares) = (text(buffer), buffer.capacity, reserve.count)
+        #expect(held == "abc" + String(repeating: "x", count: 600) && capacity == 8192 && spares == 100)
+    }
 }
