@@ -15,10 +15,15 @@ public enum StandardStreams {
     /// Writes `text` to standard output for people, escaped in the same way.
     public static func writeOutput(_ text: String) { writeOutput(Array(VisibleText.escaped(text, keepingLines: true).utf8)) }
 
-    static func writeAll(_ bytes: [UInt8], to fd: Int32) {
+    /// Writes a C string to standard output as it is.
+    public static func writeOutput(cString text: UnsafePointer<CChar>) { writeAll(UnsafeRawBufferPointer(start: text, count: strlen(text)), to: 1) }
+
+    static func writeAll(_ bytes: [UInt8], to fd: Int32) { bytes.withUnsafeBytes { writeAll($0, to: fd) } }
+
+    private static func writeAll(_ bytes: UnsafeRawBufferPointer, to fd: Int32) {
         var written = 0
         while written < bytes.count {
-            let count = bytes.withUnsafeBytes { write(fd, $0.baseAddress.map { $0 + written }, $0.count - written) }
+            let count = write(fd, bytes.baseAddress.map { $0 + written }, bytes.count - written)
             if count < 0, errno == EINTR { continue }
             guard count > 0 else { return }
             written += count

@@ -17,7 +17,7 @@ public enum SystemLimits {
 /// Versions of the libraries in use.
 public enum LibraryVersions {
     /// libevent's version, as `2.1.12-stable`.
-    public static var libevent: String { String(cString: event_get_version()) }
+    public static var libevent: UnsafePointer<CChar> { event_get_version() }
     /// OpenSSL's version, as `OpenSSL 3.0.17 1 Jul 2025`.
-    public static var openSSL: String { TLSClientContext.libraryVersion }
+    public static var openSSL: UnsafePointer<CChar> { TLSClientContext.libraryVersion }
 }

@@ -29,7 +29,7 @@ public struct TLSClientContext: Sendable {
     }
 
     /// OpenSSL's name and version.
-    static var libraryVersion: String { OpenSSL_version(OPENSSL_VERSION).map { String(cString: $0) } ?? "OpenSSL" }
+    static var libraryVersion: UnsafePointer<CChar> { OpenSSL_version(OPENSSL_VERSION) }
 
     /// Returns a client connection on `fd`. The certificate must be for `host` (a name or an IP address), unless the context sets
     /// another name or does not verify.

@@ -6,7 +6,25 @@ import EventLoop
 struct Mastergate: ParsableCommand {
     static let version = "0.2.0"
 
-    private static let versionLine = "mastergate \(version) (Swift \(swiftVersion), libevent \(LibraryVersions.libevent), \(LibraryVersions.openSSL))"
+    /// Passes the line of `--version` in pieces. The first long string or array would cost so short a run a twentieth of its time.
+    private static func spellVersion(to write: (UnsafePointer<CChar>) -> Void) {
+        func say(_ text: String) { text.withCString(write) }
+        say("mastergate ")
+        say(version)
+        say(" (Swift ")
+        say(swiftVersion)
+        say(", libevent ")
+        write(LibraryVersions.libevent)
+        say(", ")
+        write(LibraryVersions.openSSL)
+        say(")")
+    }
+
+    private static var versionLine: String {
+        var line = ""
+        spellVersion { line += String(cString: $0) }
+        return line
+    }
 
     static let configuration = CommandConfiguration(
         commandName: "mastergate",
@@ -48,7 +66,10 @@ struct Mastergate: ParsableCommand {
     /// Reports unknown flags first, and handles `--help-all`.
     static func main() {
         // The parser of flags takes longer to set up than everything else.
-        if CommandLine.arguments.count == 2, CommandLine.arguments[1] == "--version" { return StandardStreams.writeOutput(versionLine + "\n") }
+        if CommandLine.argc == 2, CommandLine.unsafeArgv[1].map({ String(cString: $0) }) == "--version" {
+            spellVersion(to: StandardStreams.writeOutput(cString:))
+            return "\n".withCString(StandardStreams.writeOutput(cString:))
+        }
         let arguments = FlagCheck.completed(Array(CommandLine.arguments.dropFirst()))
         if let problem = FlagCheck.problem(arguments) {
             StandardStreams.writeError(problem)

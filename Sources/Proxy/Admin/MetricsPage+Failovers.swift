@@ -26,7 +26,7 @@ extension MetricsPage {
     /// Adds the metrics about the process: version, configuration and resources.
     static func appendProcess(_ control: ControlPlane, to page: inout PrometheusText) {
         page.metric("mastergate_build_info", .gauge, "Always 1.")
-        page.sample("mastergate_build_info", labels: [("version", control.version), ("libevent", LibraryVersions.libevent)], 1)
+        page.sample("mastergate_build_info", labels: [("version", control.version), ("libevent", String(cString: LibraryVersions.libevent))], 1)
         page.metric("mastergate_config_reload_success", .gauge, "Whether the configuration was applied when it was last read.")
         page.sample("mastergate_config_reload_success", control.configuration.isLastReadingGood == false ? 0 : 1)
         page.metric("mastergate_log_lines_dropped_total", .counter, "Log lines dropped because the log was written too slowly.")
