@@ -51,7 +51,7 @@ public enum GatewayResponse {
         let options = shown.options?.values
         let hasTag = rules.etagBytesMax > 0 && status == 200
         var tagField = 0..<0
-        if options == nil, framing.isUsual, status == 200 {
+        if options == nil, framing.isUsual, framing.age == nil, status == 200 {
             let head = rules.heads[ResponseHeadTemplate.place(shown)]
             output.append(contentsOf: head.bytes)
             tagField = (start + head.tagField.lowerBound)..<(start + head.tagField.upperBound)

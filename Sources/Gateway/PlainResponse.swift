@@ -48,9 +48,14 @@ enum PlainResponse {
             let head = rules.heads[ResponseHeadTemplate.place(shown)]
             let isVaried = rules.fields.varies(bodyCount, shown.format, rules)
             guard head.tagField.isEmpty || bodyCount <= rules.etagBytesMax else { return false }
-            return place(head.bytes.count + 70 + bodyCount) { start in
+            return place(head.bytes.count + 110 + bodyCount) { start in
                 var writer = RawWriter(start)
-                head.bytes.withUnsafeBytes { writer.write($0) }
+                if let age = shown.framing.age, !rules.isWebdis {
+                    write(head, age: Int(age), by: &writer)
+                } else {
+                    head.bytes.withUnsafeBytes { writer.write($0) }
+                }
+                let headStart = writer.next - head.bytes.count
                 if isVaried { writer.write("Vary: Accept-Encoding\r\n") }
                 writer.write("Content-Length: ")
                 writer.write(decimal: bodyCount)
@@ -64,10 +69,21 @@ enum PlainResponse {
                 writer.write(after)
                 if !head.tagField.isEmpty {
                     let digest = rules.digest(UnsafeRawBufferPointer(start: body, count: bodyCount))
-                    EntityTag.write(digest, at: start + head.tagField.upperBound - 2 - EntityTag.count)
+                    EntityTag.write(digest, at: headStart + head.tagField.upperBound - 2 - EntityTag.count)
                 }
                 return UnsafeRawPointer(writer.next) - UnsafeRawPointer(start)
             }
+        }
+    }
+
+    private static func write(_ head: borrowing ResponseHeadTemplate, age: Int, by writer: inout RawWriter) {
+        let place = head.agePlace
+        head.bytes.withUnsafeBytes { bytes in
+            writer.write(UnsafeRawBufferPointer(rebasing: bytes[..<place]))
+            writer.write(ResponseFields.beforeAge)
+            writer.write(decimal: age)
+            writer.writeLineEnd()
+            writer.write(UnsafeRawBufferPointer(rebasing: bytes[place...]))
         }
     }
 

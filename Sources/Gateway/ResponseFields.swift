@@ -70,10 +70,13 @@ struct ResponseFields: Sendable {
         if dependsOnOrigin { output.append(varies && mayCompress ? "Vary: Origin, Accept-Encoding\r\n" : "Vary: Origin\r\n" as StaticString) }
         Self.append(caching, to: &output)
         guard let age = framing.age else { return }
-        output.append("X-Mastergate-Cache: hit\r\nAge: " as StaticString)
+        output.append(Self.beforeAge)
         Decimal.append(Int(age), to: &output)
         output.append("\r\n" as StaticString)
     }
+
+    /// The fields of a response from memory, up to its age.
+    static let beforeAge: StaticString = "X-Mastergate-Cache: hit\r\nAge: "
 
     private static func append(_ caching: Caching, to output: inout [UInt8]) {
         switch caching {

@@ -53,7 +53,7 @@ public struct ResponseFraming: Equatable, Sendable {
     }
 
     /// Whether this is what nearly all clients request: HTTP/1.1 and keep-alive, with an uncompressed body.
-    var isUsual: Bool { minorVersion == 1 && keepAlive && !omitsBody && !takesGzip && originNumber == 0 && age == nil }
+    var isUsual: Bool { minorVersion == 1 && keepAlive && !omitsBody && !takesGzip && originNumber == 0 }
 
     /// This framing with the connection closing after the response.
     public var closing: ResponseFraming {

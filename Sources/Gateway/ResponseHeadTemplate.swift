@@ -6,11 +6,14 @@ struct ResponseHeadTemplate: Sendable {
     private(set) var bytes: [UInt8] = []
     /// The range of the ETag line, which still lacks the tag; empty if there is none.
     private(set) var tagField = 0..<0
+    /// Where the fields of a response from memory are put in.
+    private(set) var agePlace = 0
 
     init(_ format: RenderFormat, _ fields: ResponseFields, isRead: Bool, hasTag: Bool) {
         var framing = ResponseFraming()
         framing.keepAlive = true
         fields.appendStart(200, framing, isRead ? .whenAsked : .nothing, varies: format.isCompressible, to: &bytes)
+        agePlace = bytes.count
         bytes.append("Content-Type: " as StaticString)
         bytes.append(format.contentType(isWebdis: fields.isWebdis))
         bytes.append("\r\n" as StaticString)

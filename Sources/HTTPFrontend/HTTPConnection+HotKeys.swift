@@ -8,7 +8,12 @@ extension HTTPConnection {
     func writesWereOverlooked() { link?.writesWereOverlooked() }
 
     /// Answers a read from memory, with `link` ready for it. Returns false if it must wait, and nil if it must be sent.
-    func answerFromMemory(_ command: borrowing GatewayCommand, _ hotKeys: HotKeys, _ link: SharedLink) -> Bool? {
+    @inline(__always) func answerFromMemory(_ command: borrowing GatewayCommand, _ link: SharedLink) -> Bool? {
+        guard let hotKeys = pool.hotKeys(of: service), inFlight.isEmpty else { return nil }
+        return answer(command, from: hotKeys, link)
+    }
+
+    private func answer(_ command: borrowing GatewayCommand, from hotKeys: HotKeys, _ link: SharedLink) -> Bool? {
         let request = command.arguments.span
         guard let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore) else { return nil }
         switch hotKeys.answer(request, frame, link.state, for: owner) {

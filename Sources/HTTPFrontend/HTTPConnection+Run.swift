@@ -49,7 +49,8 @@ extension HTTPConnection {
     private func send(_ command: borrowing GatewayCommand) -> Bool {
         let request = command.arguments.span
         let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
-        if kind == .read && pool.hotKeys(of: service) == nil || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
+        if kind == .read || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
+            if kind == .read, let isAnswered = answerFromMemory(command, link) { return isAnswered }
             noteSending(command, kind)
             submit(command.arguments, count: 1, link)
             return true
@@ -85,11 +86,7 @@ extension HTTPConnection {
         case .waits: return false
         case .done: return true
         case .ready(let link):
-            if kind == .read, !isExclusive, inFlight.isEmpty, let hotKeys = pool.hotKeys(of: service),
-                let isAnswered = answerFromMemory(command, hotKeys, link)
-            {
-                return isAnswered
-            }
+            if kind == .read, !isExclusive, let isAnswered = answerFromMemory(command, link) { return isAnswered }
             heedSyncToken(command.presentation)
             if let script { pool.shortScripts.called(script, by: owner, after: inFlight.count, now: context.loop.turnStamp) }
             noteSending(command, kind)

@@ -32,12 +32,12 @@ import Testing
     @Test("the response is identical to that of the general path", arguments: replies, targets)
     func same(reply: String, target: String) throws {
         let bytes = Array(reply.utf8)
-        for rules in Self.rules {
-            let command = try plan("GET \(target) HTTP/1.1\r\nHost: gw\r\n\r\n", rules).command
+        for (rules, age) in Self.rules.flatMap({ rules in [nil, 0, Int.max].map { (rules, $0) } }) {
+            let shown = try plan("GET \(target) HTTP/1.1\r\nHost: gw\r\n\r\n", rules).command.presentation.fromMemory(age: age)
             var expected: [UInt8] = []
-            let status = GatewayResponse.appendAny(command.presentation, reply: bytes.span, rules, to: &expected)
+            let status = GatewayResponse.appendAny(shown, reply: bytes.span, rules, to: &expected)
             var response: [UInt8] = Array("before".utf8)
-            guard PlainResponse.append(command.presentation, reply: bytes.span, rules, to: &response) else {
+            guard PlainResponse.append(shown, reply: bytes.span, rules, to: &response) else {
                 #expect(response.count == 6, "nothing is appended where it is not dealt with")
                 continue
             }
