@@ -134,6 +134,20 @@ static inline void mg_name_thread(pthread_t thread, const char *name) { pthread_
 int pipe2(int ends[2], int flags);
 static inline int mg_pipe(int *ends) { return pipe2(ends, O_CLOEXEC); }
 
+// A pipe that never blocks. If the system does not grant the capacity, it keeps its usual one.
+static inline int mg_splice_pipe(int *ends, int capacity) {
+    const int set_size = 1031;  // F_SETPIPE_SZ
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return -1;
+    fcntl(ends[1], set_size, capacity);
+    return 0;
+}
+
+// One of the two descriptors is a pipe. There is no flag against SIGPIPE, so the process must ignore that signal.
+static inline ssize_t mg_splice(int from, int to, size_t count) {
+    const long nonblocking = 2;  // SPLICE_F_NONBLOCK
+    return syscall(SYS_splice, (long)from, NULL, (long)to, NULL, count, nonblocking);
+}
+
 // A second process that goes on in the background; Swift does not let fork be called. -1 on failure, 0 in the child.
 static inline int mg_fork(void) { return (int)fork(); }
 

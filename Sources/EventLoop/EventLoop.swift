@@ -25,6 +25,7 @@ public final class EventLoop {
     public var outputReserve = ByteBufferReserve()
     private var batchPause = BatchPause()
     var gatheredInput = GatheredInput()
+    var splicePipe = SplicePipe()
     private var turnEndActions: [() -> Void] = []
     private var turnEndWorkers: [any TurnEndWorker] = []
     private var unsent: [StreamSocket] = []
@@ -88,6 +89,9 @@ public final class EventLoop {
         batchPause.microsecondsMax = microseconds
         mg_sleep_exactly()
     }
+
+    /// Lets sockets move input to a ``SpliceTarget`` of at least so many bytes; 0 for never. The process must ignore SIGPIPE.
+    public func splice(from bytesMin: Int) { splicePipe.bytesMin = bytesMin }
 
     /// Ends ``run()`` after the current turn.
     public func stop() { isStopping = true }

@@ -7,6 +7,8 @@ final class StreamExtras {
     var isDrainReportDue = false
     var isWritingHeld = false
     var isLingering = false
+    /// How many of the next reads take only a little, because input was spliced.
+    var shortReadsLeft: UInt8 = 0
     var tls: TLSConnection?
     var writeEvent: SocketEvent?
     var deadline: LoopTimer?

@@ -3,6 +3,18 @@ import Glibc
 
 /// The system calls that read.
 extension StreamSocket {
+    @inline(never) func readAndDeliver() {
+        if spliceInput() { return }
+        repeat {
+            guard let count = readOnce() else { return }
+            guard count > 0 else { return reachedEnd() }
+            guard phase == .open else { continue }
+            delegate?.stream(self, received: UnsafeRawBufferPointer(rebasing: loop.receiveBuffer[..<count]))
+        } while phase != .closed && isReadingWanted && tls?.hasPending == true
+        // TLS may have needed this read before it could continue writing.
+        if tls != nil, phase != .closed, unsentBytes > 0 { writeOutput() }
+    }
+
     func discard() {
         guard let count = readOnce() else { return }
         lingeredBytes += count
@@ -11,7 +23,7 @@ extension StreamSocket {
 
     /// Reads into the loop's buffer. Returns the number of bytes, 0 at the end of the stream, and nil if nothing is available.
     @inline(__always) func readOnce() -> Int? {
-        let buffer = loop.receiveBuffer
+        let buffer = bufferForRead()
         if let tls {
             switch tls.read(into: buffer) {
             case .done(let count): return count

@@ -157,9 +157,12 @@ public final class StreamSocket: SocketEventHandler {
     /// Buffers `bytes`, to be sent at the end of the turn.
     public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
 
+    /// Whether bytes may go to the descriptor now, as they are.
+    var sendsAtOnce: Bool { phase == .open && output.isEmpty && extras?.isIndirect != true && !isWritingHeld }
+
     /// Sends `bytes` at once if nothing is waiting before them; buffers what the kernel does not take.
     public func sendNow(_ bytes: UnsafeRawBufferPointer) {
-        guard phase == .open, output.isEmpty, extras?.isIndirect != true, !isWritingHeld, let start = bytes.baseAddress else { return send(bytes) }
+        guard sendsAtOnce, let start = bytes.baseAddress else { return send(bytes) }
         let sent = mg_send(fd, start, bytes.count)
         if sent == bytes.count { return }
         let code = errno
@@ -277,17 +280,6 @@ public final class StreamSocket: SocketEventHandler {
         case .open where input == .gathered && tls == nil: return loop.gatheredInput.add(self)
         case .open, .finishing: readAndDeliver()
         }
-    }
-
-    @inline(never) private func readAndDeliver() {
-        repeat {
-            guard let count = readOnce() else { return }
-            guard count > 0 else { return reachedEnd() }
-            guard phase == .open else { continue }
-            delegate?.stream(self, received: UnsafeRawBufferPointer(rebasing: loop.receiveBuffer[..<count]))
-        } while phase != .closed && isReadingWanted && tls?.hasPending == true
-        // TLS may have needed this read before it could continue writing.
-        if tls != nil, phase != .closed, !output.isEmpty { writeOutput() }
     }
 
     func reachedEnd() {

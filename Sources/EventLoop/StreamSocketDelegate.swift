@@ -4,12 +4,21 @@ public protocol StreamSocketDelegate: AnyObject {
     func streamOpened(_ socket: StreamSocket)
     /// Called with received bytes, which are valid only during the call.
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer)
+    /// Returns where the next input may go unread; nil if it must be received. Asked before each read that is not gathered.
+    func spliceTarget(of socket: StreamSocket) -> SpliceTarget?
+    /// Called when `count` bytes have gone to that target. What it did not take is received as usual.
+    func stream(_ socket: StreamSocket, spliced count: Int)
     /// Called when the peer will send no more; it may still read.
     func streamReachedEnd(_ socket: StreamSocket)
     /// Called when all output is sent, after there had been more than the socket's watermark.
     func streamDrained(_ socket: StreamSocket)
     /// Called when the connection is closed. This is the last call.
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason)
+}
+
+extension StreamSocketDelegate {
+    public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? { nil }
+    public func stream(_ socket: StreamSocket, spliced count: Int) {}
 }
 
 /// Why a connection ended.

@@ -84,6 +84,17 @@ public final class OwnLinkReplies {
         return isDiscarding ? discard(bytes, from: start) : read(bytes, from: start, reading)
     }
 
+    /// How many of the next bytes are the content of a string that may go to the client unread. The edges of the reply never are.
+    public var skippableBytes: Int {
+        partialBytes > ReplyEdges.edgeBytes && !isDiscarding && restoration == nil ? max(0, framer.skippableBytes - ReplyEdges.edgeBytes) : 0
+    }
+
+    /// Notes that `count` of the ``skippableBytes`` have gone to the client.
+    public func skip(_ count: Int) {
+        framer.skip(count)
+        partialBytes += count
+    }
+
     /// Whether the current reply is a push that nobody asked for.
     private var isDiscarding = false
 

@@ -3,7 +3,7 @@ import Bytes
 /// The first and last bytes of a reply that arrives in pieces. They suffice to read the confirmation of a subscription, however
 /// long the channel's name is.
 public struct ReplyEdges: Sendable {
-    private static let edgeBytes = 32
+    static let edgeBytes = 32
 
     private var head = InlineArray<32, UInt8>(repeating: 0)
     private var tail = InlineArray<32, UInt8>(repeating: 0)

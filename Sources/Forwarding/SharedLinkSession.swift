@@ -93,8 +93,6 @@ public struct SharedLinkSession: ~Copyable {
     }
 
     public var isDisowned: Bool { disowned != nil }
-    /// Whether part of a reply has arrived.
-    public var isWithinReply: Bool { partialBytes > 0 || !beginning.isEmpty }
     /// Whether no reply is awaited and none has begun.
     public var isBetweenReplies: Bool { ledger.isEmpty && framer.isBetweenReplies && beginning.isEmpty }
     /// The kind of the command whose reply comes next.
@@ -175,6 +173,15 @@ public struct SharedLinkSession: ~Copyable {
                 }
             }
         }
+    }
+
+    /// How many of the next bytes are the content of a string whose beginning the next owner has got. They may go there unread.
+    public var skippableBytes: Int { partialBytes > 0 && !isPush && disowned == nil ? framer.skippableBytes : 0 }
+
+    /// Notes that `count` of the ``skippableBytes`` have gone to their owner.
+    public mutating func skip(_ count: Int) {
+        framer.skip(count)
+        partialBytes &+= count
     }
 
     /// Handles the end of a chunk, in which no reply ends.

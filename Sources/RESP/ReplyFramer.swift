@@ -51,6 +51,16 @@ public struct ReplyFramer: Sendable {
     /// Whether the last chunk ended between two replies, not inside one.
     public var isBetweenReplies: Bool { phase == .marker && outer.isEmpty && left == 1 && first == 0 && !isInStreamedString }
 
+    /// How many of the next bytes are the content of a string, which need not be read. Its line end always is.
+    public var skippableBytes: Int { phase == .body ? bodyLeft : 0 }
+
+    /// Continues after `count` bytes, which must not be more than ``skippableBytes``.
+    public mutating func skip(_ count: Int) {
+        precondition(count > 0 && count <= skippableBytes, "Cannot skip more than the content of a string")
+        bodyLeft &-= count
+        if bodyLeft == 0 { (phase, bodyLeft) = (.bodyLineFeed, 2) }
+    }
+
     /// Continues at offset `start` of `bytes` up to the end of the next reply.
     @inline(__always) public mutating func advance(_ bytes: Span<UInt8>, from start: Int) -> Outcome {
         if isBetweenReplies, start < bytes.count, let end = Self.wholeReply(bytes, from: start) { return .reply(marker: bytes[start], end: end) }
@@ -93,12 +103,8 @@ public struct ReplyFramer: Sendable {
                 }
             case .body:
                 let step = min(bodyLeft, end &- index)
-                bodyLeft &-= step
+                skip(step)
                 index &+= step
-                if bodyLeft == 0 {
-                    phase = .bodyLineFeed
-                    bodyLeft = 2
-                }
             case .bodyLineFeed:
                 let expected = bodyLeft == 2 ? ASCII.carriageReturn : ASCII.lineFeed
                 guard bytes[index] == expected else { return .malformed(ReplyError(.invalidLength)) }

@@ -11,6 +11,9 @@ extension SettingKey {
         "batch_pause_us", .integer(0...1000), default: "100",
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
     )
+    package static let spliceMin = SettingKey(
+        "splice_min", .size(0...SettingBounds.sizeMax), default: "128kb",
+        "If this much of a string in a reply is still to come, it goes to the Redis client without a copy; 0 for never")
     package static let drainTimeout = SettingKey(
         "drain_timeout", .duration(SettingBounds.optionalWait), default: "10s", "How long unanswered requests may still take after SIGTERM")
     package static let upgradeTimeout = SettingKey(
@@ -43,7 +46,8 @@ extension SettingKey {
 
     static let processKeys: [SettingKey] =
         failoverKeys + memoryKeys + [
-            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, drainTimeout, upgradeTimeout, readiness,
+            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, spliceMin, drainTimeout, upgradeTimeout,
+            readiness,
             reloadOnChange,
             daemonize,
             pidFile,

@@ -55,6 +55,8 @@ package struct Settings: Sendable, Equatable {
     /// What one loop may keep for one mirror.
     package var mirrorBufferBytes: Int
     package var batchPauseMicroseconds: Int
+    /// The least rest of a string that goes to a client without a copy; 0 for never.
+    package var spliceBytesMin: Int
     /// The load up to which busy clients gather on one loop; 0 if they do not.
     package var threadFillPercent: Int
     /// Number of worker loops; 0 for one per core.

@@ -77,7 +77,7 @@ extension SettingKey {
             .httpACL, .httpACLDefault, .httpToken, .httpReadOnlyToken, .httpHeartbeat,
             .httpTrustedProxies, .httpForwardedHeader, .adminAllow, .adminCommandsAllow, .adminToken, .adminHosts, .listenProxyProtocolFrom,
             .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
-            .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
+            .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
             .redisReadOwnWrites,
             .redisReadMaxLag, .redisReadZone, .rules,
             .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,

@@ -92,6 +92,7 @@ extension Settings {
             file: values.text(.logFile) ?? "", syncsEachLine: values[.logFsync].text == "all", queueBytes: values[.logQueue].number)
         threadFillPercent = values[.threadFill].number
         batchPauseMicroseconds = values[.batchPause].number
+        spliceBytesMin = values[.spliceMin].number
         mirrorBufferBytes = values[.mirrorBuffer].number
         threads = values[.threads].number
         drainTimeoutMilliseconds = values[.drainTimeout].number

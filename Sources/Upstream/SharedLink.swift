@@ -13,6 +13,10 @@ public protocol SharedLinkUser: AnyObject {
     /// Lets a user that takes replies singly take up to `countMax` whole ones from the start of `bytes`, none of them an error or a push. It
     /// may only buffer output meanwhile: another reply always follows by ``received(_:completing:from:)``.
     func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int)
+    /// Returns the socket to which the user sends the bytes of its replies as they are; nil if it needs to see them.
+    func socketForSplicing(from link: SharedLink) -> StreamSocket?
+    /// `count` bytes of the current reply, never its last ones, have gone to that socket.
+    func noteSpliced(_ count: Int)
     /// The current reply, of which ``received(_:completing:from:)`` has delivered a part, is a large one.
     func receivesLargeReply(from link: SharedLink)
     /// The link answers no more requests. `requests` are the verdicts on all of the user's requests in flight, in the order sent.
@@ -38,6 +42,8 @@ public protocol SharedLinkUser: AnyObject {
 extension SharedLinkUser {
     public var attempt: Shortcut.Attempt { .first }
     public func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) { (0, 0) }
+    public func socketForSplicing(from link: SharedLink) -> StreamSocket? { nil }
+    public func noteSpliced(_ count: Int) {}
     public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
     public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
 }
@@ -302,7 +308,7 @@ public final class SharedLink: UpstreamLinkOwner {
         timedSince = 0
     }
 
-    private func noteLargeReply(_ user: (any SharedLinkUser)?) {
+    func noteLargeReply(_ user: (any SharedLinkUser)?) {
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         if heldUpSince == nil { heldUpSince = loop.nowMilliseconds }
         user?.receivesLargeReply(from: self)

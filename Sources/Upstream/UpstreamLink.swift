@@ -261,6 +261,10 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
     }
 
+    public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? { isReady && repliesToDiscard == 0 ? owner?.spliceTarget(of: self) : nil }
+
+    public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }
+
     /// Handles `count` whole replies, none of them an error or a push, of a server that is part of the proxy. Returns false if they must be
     /// received like any others.
     func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {

@@ -1,3 +1,4 @@
+import EventLoop
 import Forwarding
 
 /// The user of an ``UpstreamLink``: one client, a link shared by many, or the pool itself.
@@ -8,6 +9,10 @@ public protocol UpstreamLinkOwner: AnyObject {
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer)
     /// Receives `count` whole replies, none of them an error or a push. Returns false to get them like any others.
     func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool
+    /// Returns where the next bytes of a reply may go unread; nil if they must be received.
+    func spliceTarget(of link: UpstreamLink) -> SpliceTarget?
+    /// `count` bytes have gone there.
+    func link(_ link: UpstreamLink, spliced count: Int)
     /// The link has sent so much that it accepts more.
     func linkDrained(_ link: UpstreamLink)
     /// The link is gone; nothing more will be called.
@@ -22,6 +27,8 @@ public protocol UpstreamLinkOwner: AnyObject {
 
 extension UpstreamLinkOwner {
     public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool { false }
+    public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? { nil }
+    public func link(_ link: UpstreamLink, spliced count: Int) {}
     public var hasOnlyBlockingCommand: Bool { false }
     public var isAbandoned: Bool { false }
     public var client: RequestLedger.Owner? { nil }

@@ -17,6 +17,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.memoryWait) var memoryWait: String?
     @Option(.threadFill) var threadFill: String?
     @Option(.batchPause) var batchPause: String?
+    @Option(.spliceMin) var spliceMin: String?
     @Option(.mirrorBuffer) var mirrorBuffer: String?
     @Option(.cacheKeys) var cacheKeys: [String]
     @Option(.cacheCommands) var cacheCommands: [String]
@@ -57,6 +58,7 @@ struct ProcessOptions: ParsableArguments {
         flags.add(.memoryWait, memoryWait)
         flags.add(.threadFill, threadFill)
         flags.add(.batchPause, batchPause)
+        flags.add(.spliceMin, spliceMin)
         flags.add(.mirrorBuffer, mirrorBuffer)
         flags.add(.cacheKeys, cacheKeys)
         flags.add(.cacheCommands, cacheCommands)

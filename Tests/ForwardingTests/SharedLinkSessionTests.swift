@@ -76,13 +76,28 @@ import Testing
         #expect(ends.offsets == [4])
     }
 
+    @Test("only the content of a string that its owner has begun to get may be skipped", arguments: ["", "*2\r\n:1\r\n", ">1\r\n"])
+    func skipping(before: String) {
+        var session = SharedLinkSession()
+        send(&session, one, "GET a")
+        send(&session, two, "GET b")
+        _ = read(&session, before + "$5000\r\n" + String(repeating: "x", count: 2000))
+        let skippable = session.skippableBytes
+        #expect(skippable == (before.hasPrefix(">") ? 0 : 3000))
+        guard skippable > 0 else { return }
+        session.skip(skippable)
+        let left = session.skippableBytes
+        #expect(left == 0)
+        #expect(read(&session, "\r\n:2\r\n") == ["1 x1: \r\n", "2 x1: :2\r\n"])
+    }
+
     @Test("the beginning of a short reply is held back, that of a long one is not")
     func beginning() {
         var session = SharedLinkSession()
         send(&session, one, "GET a", "GET b")
         #expect(read(&session, ":1\r\n$5\r\nab") == ["1 x1: :1\r\n"])
-        let isWithinReply = session.isWithinReply
-        #expect(isWithinReply)
+        let skippable = session.skippableBytes
+        #expect(skippable == 0)
         #expect(read(&session, "cde\r\n") == ["1 x1: $5\r\nabcde\r\n"])
         send(&session, one, "GET b")
         let long = "$4000\r\n" + String(repeating: "x", count: 2000)

@@ -7,8 +7,8 @@ struct DescriptorBudget {
     static let adminConnectionsMax = 64
     /// For logs, timers, signals, listeners and the watch's connections.
     private static let ownFiles = 40
-    /// For each loop: its event base, its mailbox, its ticker, and connections that are being accepted.
-    private static let filesPerLoop = 8
+    /// For each loop: its event base, its mailbox, its ticker, its pipe, and connections that are being accepted.
+    private static let filesPerLoop = 10
     /// Fewest links to a master per loop. With fewer, a loop could serve no clients.
     private static let linksMin = 4
 

@@ -69,6 +69,7 @@ final class Worker {
         context.limitRates(plan.rates)
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
+        loop.splice(from: settings.spliceBytesMin)
         loop.turnEnded = { [turns] in turns.record($0) }
         sweepTimer = LoopTicker(loop, milliseconds: Self.sweepMilliseconds) { [unowned self] in sweep() }
     }
@@ -141,6 +142,7 @@ final class Worker {
         context.limitRates(plan.rates)
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
+        loop.splice(from: settings.spliceBytesMin)
         context.checkMemory()
         let former = context.services
         apply(plan)
