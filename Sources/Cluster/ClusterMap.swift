@@ -89,6 +89,9 @@ public final class ClusterMap: Sendable {
         return owner == Self.nobody ? nil : Int(owner)
     }
 
+    /// Returns the master of `key`; nil or no master's number if it has none.
+    public func master(of key: Span<UInt8>) -> Node? { owner(of: slot(of: key)) }
+
     /// Returns the pool of `key`; nil for a Redis Cluster, or if no route takes the key.
     public func pool(of key: Span<UInt8>) -> Node? { routes?.pool(of: key) }
 

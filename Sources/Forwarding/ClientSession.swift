@@ -81,6 +81,8 @@ public struct ClientSession: ~Copyable {
     public var isMidRequest: Bool { pinBox?.session.isStreaming ?? false }
     /// Whether a transaction is open on the own link.
     public var isInTransaction: Bool { pinBox?.session.isInTransaction ?? false }
+    /// Whether all that was sent on the own link has certainly run.
+    public var hasAllRun: Bool { pinBox?.session.hasAllRun ?? true }
     /// Whether nothing keeps the client on its own link any longer.
     public var isPinOver: Bool { (pinBox?.session.isOver ?? false) && largeCountdown == 0 }
     /// Whether the client has neither state nor requests in flight on its own link.

@@ -40,7 +40,7 @@ struct PinnedSession: ~Copyable {
     /// Something was sent that may have changed the connection's state, so no other client may use the link after this one.
     private(set) var isSpent = false
     /// Whether a script was sent, and whether a transaction was begun, whose result would hide the script's error.
-    private(set) var hasSent = (script: false, transaction: false, watchAfterScript: false)
+    private(set) var hasSent = (script: false, transaction: false, watchAfterScript: false, queuedReconfiguration: false)
 
     var isInTransaction: Bool { transaction != .none }
     var isSilent: Bool { silence == .all }
@@ -65,6 +65,9 @@ struct PinnedSession: ~Copyable {
         transaction == .none && !isWatching && !isSubscribed && silence != .all && !isUnconfirmed && options.isEmpty && tie == .none
             && following == .matched && !isStreaming
     }
+
+    /// Whether all that was sent has certainly run: nothing is unanswered, or queued in a transaction that the replies may have hidden.
+    var hasAllRun: Bool { awaited.isEmpty && !isInTransaction && !isUnconfirmed && !isEndless && tie != .irreplaceable }
 
     var isSubscribed: Bool { !subscriptions.isEmpty }
     /// Whether the server may send messages at any time. Then no reply may come from another link.
@@ -336,12 +339,15 @@ struct PinnedSession: ~Copyable {
             let former = transaction
             endTransaction()
             if case .open(let pause?) = former { return .paused(milliseconds: pause) }
+            if exchange(&hasSent.queuedReconfiguration, with: false) { return .reconfigured }
         case .discard: endTransaction()
         case .watch: isWatching = true
         case .unwatch: isWatching = false
         case .select(let database?): return .database(database)
         case .pause(let milliseconds): return .paused(milliseconds: milliseconds)
-        case .reconfiguration: return .reconfigured
+        case .reconfiguration:
+            hasSent.queuedReconfiguration = hasSent.queuedReconfiguration || isInTransaction
+            return .reconfigured
         case .tracking(let isOn): set(.tracking, isOn)
         case .noEvict(let isOn): set(.noEvict, isOn)
         case .noTouch(let isOn): set(.noTouch, isOn)

@@ -33,7 +33,7 @@ extension RESPConnection {
                 if isWaiting { stopWaiting() }
                 context.counters.commands &+= 1
                 pool.tally.sentRun(1, reads: 1)
-                answer(reply)
+                reply.withUnsafeBytes { send($0) }
                 offset += frame.byteCount
             case .ask: return offset > 0 ? (offset, .done) : nil
             case .wait:
@@ -46,11 +46,11 @@ extension RESPConnection {
     }
 
     /// Notes that replies on the own link have arrived: what is remembered of the keys is outdated before the client gets them.
-    func noteTouchedKeys() { if let own, !own.touched.isEmpty { KeyVersions.shared.changed(own.touched) } }
+    func noteTouchedKeys() { for key in own?.touched.keys ?? [] { KeyVersions.shared.changed(key) } }
 
     func writesWereOverlooked() {
         shared?.writesWereOverlooked()
-        own?.touched = .everything
+        own?.touched.insert(.any)
     }
 
     /// Whether the client has a shared link that would take its request, so that Redis serves it and the master is not in doubt.

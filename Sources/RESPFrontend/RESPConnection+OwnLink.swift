@@ -200,7 +200,7 @@ extension RESPConnection {
 
     /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.
     func ownRepliesRead() {
-        if own?.touched.isEmpty == false, session.ownAwaitedCount == 0, !session.isInTransaction { own?.touched = TouchedKeys() }
+        if own?.touched.isEmpty == false, session.hasAllRun { own?.touched = TouchedKeys() }
         if !session.isPinned {
             return processPending()
         } else if session.isPinOver {

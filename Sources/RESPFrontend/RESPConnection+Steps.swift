@@ -10,7 +10,7 @@ extension RESPConnection {
     ///
     /// - Parameter atOnce: whether they are sent now, not at the end of the loop's turn.
     func forward(_ bytes: UnsafeRawBufferPointer, atOnce: Bool) -> StepResult {
-        if !context.cachedKeys.isEmpty { own?.touched.formUnion(context.touchedKeys(by: bytes)) }
+        context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in own?.touched.insert(key) }
         if atOnce { own?.link.sendNow(bytes) } else { own?.link.send(bytes) }
         if atOnce, session.isMonitoring { own?.replies.monitorFilter?.turnOff() }
         for event in session.takeScripts() { context.noteScriptEvent(event, pool) }

@@ -219,7 +219,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     func answer(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
 
-    private func send(_ bytes: UnsafeRawBufferPointer) {
+    func send(_ bytes: UnsafeRawBufferPointer) {
         context.counters.bytesToClients &+= bytes.count
         socket?.send(bytes)
     }

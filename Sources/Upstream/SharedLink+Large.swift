@@ -8,9 +8,7 @@ extension SharedLink {
     /// Sends `count` large requests, a slice at a time. The link must be ready, and used by `owner` only.
     public func submitLarge(_ requests: [UInt8], count: Int, for owner: RequestLedger.Owner) {
         waitingSince = loop.nowMilliseconds
-        if !context.cachedKeys.isEmpty {
-            writes.sent(count, after: session.ledger.count, touching: requests.withUnsafeBytes { context.touchedKeys(by: $0) })
-        }
+        if let watched = context.watchedKeys { requests.withUnsafeBytes { noteWrites($0, count: count, watched) } }
         session.ledger.adopt(owner, requests, count: count, at: waitingSince)
         large = (requests, 0)
         sendSlice()

@@ -162,7 +162,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public func submit(_ requests: UnsafeRawBufferPointer, count commandCount: Int, isTransaction: Bool = false, for owner: RequestLedger.Owner) {
         let count = isTransaction ? 1 : commandCount
         if session.ledger.isEmpty { waitingSince = loop.nowMilliseconds }
-        if !context.cachedKeys.isEmpty { writes.sent(count, after: session.ledger.count, touching: context.touchedKeys(by: requests)) }
+        if let watched = context.watchedKeys { noteWrites(requests, count: count, watched) }
         if isTransaction {
             session.ledger.append(owner, transaction: requests, replyCount: commandCount, at: loop.nowMilliseconds)
         } else {

@@ -62,8 +62,6 @@ extension UpstreamPool {
 
     /// Notes that the server was reconfigured, so that what is known of it may be outdated.
     func serverReconfigured() {
-        // A user may have lost the right to a key. Other pools can lead to the same server.
-        for cache in context.pools.flatMap(\.caches) { cache.forgetAll() }
         distrustServer()
         access.forget(now: loop.nowMilliseconds)
         reconfiguredAt = loop.nowMilliseconds

@@ -18,7 +18,9 @@ enum ForwardingBenchmarks {
             shortcut,
             script,
             splitRead,
-            hotKey,
+            hotKeys("cache/GET from memory", count: 1),
+            hotKeys("cache/GET of one of 20,000 keys", count: 20_000),
+            writeToHotKeys,
             match("ledger/50 owners in turn", owners: 50),
             match("ledger/one owner", owners: 1),
         ]
@@ -117,18 +119,39 @@ enum ForwardingBenchmarks {
         }
     }
 
-    private static var hotKey: Benchmark {
-        let request = Input(CommandWriter.encode("GET", "hot"))
-        return Benchmark("cache/GET from memory", isAllocationFree: true) { stopwatch in
-            let keys = CachedKeys(patterns: ["hot"], commands: [], bytesMax: 1 << 20, valueBytesMax: 64, ageMax: 1000, isStrict: false)
-            var cache = KeyCache(keys, share: 1, KeyVersions())
+    private static let cachedKeys = CachedKeys(patterns: ["hot*"], commands: [], bytesMax: 64 << 20, valueBytesMax: 99, ageMax: 1000, isStrict: false)
+
+    private static func hotKeys(_ name: String, count: Int) -> Benchmark {
+        Benchmark(name, isAllocationFree: true) { stopwatch in
+            let requests = (0..<count).map { Input(CommandWriter.encode("GET", "hot\(100_000 + $0 * 7919 % count)")) }
+            let (versions, reply) = (KeyVersions(), Array("$64\r\n\(ProtocolBenchmarks.value)\r\n".utf8))
+            var cache = KeyCache(cachedKeys, loopCount: 1, versions, seed: 1)
+            cache.watched = WatchedKeys([cachedKeys])
+            versions.loopWatches(cache.watched, insteadOf: nil)
+            for request in requests {
+                guard case .fetch(let number) = cache.read(request.hidden.span, key: 17..<26, SessionState(), for: .nobody, now: 0) else { continue }
+                _ = cache.fetched(number, reply, expiresIn: .never, now: 0)
+            }
+            var index = 0
             stopwatch.measure {
-                if let again = cache.readAgain(request.hidden.span, SessionState(), now: 0) { keep(again.reply.count) }
-                switch cache.read(request.hidden.span, key: 17..<20, SessionState(), for: RequestLedger.Owner(slot: 1, generation: 1), now: 0) {
-                case .reply(let reply, _): keep(reply.count)
-                case .fetch(let number): _ = cache.fetched(number, Array("$1\r\nv\r\n".utf8), expiresIn: .never, now: 0)
-                case .ask, .wait: preconditionFailure("Cannot remember the key")
+                index = (index + 7919) % count
+                guard case .reply(let reply, _)? = cache.readAgain(requests[index].hidden.span, key: 17..<26, SessionState(), now: 0) else {
+                    preconditionFailure("Cannot remember the key")
                 }
+                keep(reply.count)
+            }
+        }
+    }
+
+    private static var writeToHotKeys: Benchmark {
+        let requests = Input(CommandWriter.encode("SET", "hot1", "v") + CommandWriter.encode("MSET", "hot2", "v", "other", "v"))
+        return Benchmark("cache/SET and MSET, until answered", isAllocationFree: true) { stopwatch in
+            guard let watched = WatchedKeys([cachedKeys]) else { preconditionFailure("Cannot watch the keys") }
+            let versions = KeyVersions()
+            var writes = WritesOnTheWay()
+            stopwatch.measure(commands: 2) {
+                writes.sent(requests.hidden.span, count: 2, after: 0, watched, versions)
+                writes.answered(2, versions)
             }
         }
     }

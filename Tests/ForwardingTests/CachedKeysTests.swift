@@ -21,21 +21,29 @@ import Testing
         #expect((key != nil) == isRemembered)
     }
 
-    private func touched(by request: [UInt8]) -> TouchedKeys { keys(["c:*"]).touched(by: request.span) }
+    private func touched(by request: [UInt8]) -> [TouchedKey] {
+        var touched: [TouchedKey] = []
+        WatchedKeys([keys(["c:*"]), keys(["d"])])?.sent(request.span, KeyVersions()) { key, _ in touched.append(key) }
+        return touched
+    }
 
     @Test(
-        "what may change any key touches them all", arguments: ["EVAL x 0", "evalsha x 1 k", "FCALL f 0", "FLUSHALL", "SWAPDB 0 1", "NO.SUCH k"])
-    func everything(words: String) { #expect(touched(by: request(words)).isAll) }
+        "what may change any key, or the right to one, touches them all",
+        arguments: ["EVAL x 0", "evalsha x 1 k", "FCALL f 0", "FLUSHALL", "SWAPDB 0 1", "NO.SUCH k", "ACL SETUSER u resetkeys", "SET\0 c:a 1"])
+    func everything(words: String) { #expect(touched(by: request(words)) == [.any]) }
 
     @Test("other writes touch the keys that they name, and reads none")
     func touched() {
-        let place = KeyVersions.place(of: Array("c:a".utf8).span)
-        #expect(touched(by: request("SET c:a 1")).places == [place])
-        #expect(touched(by: request("SORT x STORE c:a")).places.count == 1)
-        #expect(touched(by: request("MSET x 1 c:a 2") + request("DEL c:b")).places.count == 2)
-        for words in ["GET c:a", "SET x 1", "PING", "MULTI", "EVAL_RO x 1 c:a"] { #expect(touched(by: request(words)).isEmpty, "\(words)") }
+        let (first, second) = (
+            TouchedKey.at(KeyVersions.place(of: Array("c:a".utf8).span)), TouchedKey.at(KeyVersions.place(of: Array("d".utf8).span))
+        )
+        for words in ["SET c:a 1", "SORT x STORE c:a", "SORT x STORE\0 c:a", "MSET x d c:a d", "RENAME x c:a", "BLPOP x c:a d", "BITOP NOT c:a x"] {
+            #expect(touched(by: request(words)) == [first], "\(words)")
+        }
+        #expect(touched(by: request("MSET x 1 c:a 2") + request("DEL dd d")) == [first, second])
+        for words in ["GET c:a", "SET x 1", "PING", "MULTI", "EVAL_RO x 1 c:a", "DEL"] { #expect(touched(by: request(words)).isEmpty, "\(words)") }
         // The rest of a request may name any key.
-        #expect(touched(by: Array(request("SET x 1").dropLast(3))).isAll)
+        #expect(touched(by: Array(request("SET x 1").dropLast(3))) == [.any])
     }
 
     @Test("Redis gets no prefix that begins with another one")

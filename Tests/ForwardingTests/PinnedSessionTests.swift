@@ -29,6 +29,18 @@ import Testing
     }
 
     @Test(
+        "a write has not certainly run if a transaction may be open, or replies are missing",
+        arguments: [(["WATCH k"], true), (["MULTI"], false), (["CLIENT REPLY SKIP", "MULTI"], false), (["WATCH k", "CLIENT REPLY OFF"], false)])
+    func allRun(lines: [String], hasAllRun: Bool) {
+        var session = session()
+        for line in lines + ["SET k v"] {
+            session.sends(line)
+            if session.awaitedCount > 0 { session.answered("+OK\r\n") }
+        }
+        #expect(session.hasAllRun == hasAllRun)
+    }
+
+    @Test(
         "no state of a client remains for the next client of the link",
         arguments: [
             ["MULTI", "CLIENT PAUSE 100"], ["WATCH k"], ["SUBSCRIBE c"], ["CLIENT TRACKING on"], ["CLIENT NO-EVICT on"], ["NOSUCH x"],

@@ -5,8 +5,7 @@ import Testing
 @Suite("Clients that wait for the same key") struct SharedFetchTests {
     @Test("they share one more read if theirs was outdated or held up, and then ask Redis themselves", arguments: [false, true])
     func oneMore(isHeldUp: Bool) throws {
-        let keys = CachedKeys(patterns: ["k"], commands: ["get"], bytesMax: 1 << 20, valueBytesMax: 100, ageMax: 1000, isStrict: false)
-        var cache = KeyCache(keys, share: 1, KeyVersions())
+        var cache = LoneCache().cache
         let (request, key) = (CommandWriter.encode("GET", "k"), 17..<18)
         var (fetched, rounds): (KeyCache.Fetched?, [String]) = (nil, [])
         for number in 1...3 {

@@ -1,4 +1,5 @@
 import EventLoop
+import Glibc
 import LocalCluster
 import RESP
 import Testing
@@ -168,6 +169,83 @@ extension RealServers {
             try awaitMemory(proxy, reader, direct, key: "c:a")
             #expect(try proxy.resp().command("ACL", "SETUSER", "reader", "resetkeys") == .ok)
             #expect("\(try reader.command("GET", "c:a"))".contains("NOPERM"))
+        }
+
+        @Test(
+            "a right that is taken away in any way is gone in the cache",
+            arguments: ["transaction", "silently", "HTTP", "at Redis"])
+        func lostRightAnyhow(way: String) throws {
+            let redis = try RedisServer()
+            let direct = try redis.client()
+            try direct.command("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all")
+            let proxy = try redis.mastergate(Self.cache)
+            let (owner, reader) = (try proxy.resp(), try proxy.resp())
+            #expect(try reader.command("AUTH", "reader", "pw") == .ok)
+            if way == "transaction" {
+                for words in [["MULTI"], ["ACL", "SETUSER", "reader", "resetkeys"]] { try owner.command(words.map { Array($0.utf8) }) }
+            }
+            try awaitMemory(proxy, reader, direct, key: "c:a")
+            let isRefused = { "\(try reader.command("GET", "c:a"))".contains("NOPERM") }
+            switch way {
+            case "transaction": #expect(try owner.command("EXEC") == .array([.ok]))
+            case "HTTP": #expect(try proxy.http().request("POST", "/", body: Array("ACL/SETUSER/reader/resetkeys".utf8)).status == 200)
+            case "silently":
+                try owner.stream.write(Array("CLIENT REPLY SKIP\r\nACL SETUSER reader resetkeys\r\n".utf8))
+                try Patience.wait("the right to be gone", isRefused)
+            default:
+                try direct.command("ACL", "SETUSER", "reader", "resetkeys")
+                try Patience.wait("the right to be gone", isRefused)
+            }
+            #expect(try isRefused())
+        }
+
+        @Test("SWAPDB at Redis is noticed, although Redis reports no key") func swappedDatabases() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.cache)
+            let (client, direct) = (try proxy.resp(), try redis.client())
+            try direct.command("SET", "c:a", "1")
+            try awaitMemory(proxy, client, direct, key: "c:a")
+            try direct.command("SWAPDB", "0", "1")
+            try Patience.wait("the other database") { try client.command("GET", "c:a") == .null }
+        }
+
+        @Test("a pipeline of keys that are not remembered waits for one of them, not for each") func coldPipeline() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.cache + ["--threads", "1"])
+            let (client, direct) = (try proxy.resp(), try redis.client())
+            try awaitMemory(proxy, client, direct)
+            for number in 0..<200 { try client.command("SET", "c:\(number)", "\(number)") }
+            let before = try calls("pttl", direct)
+            try client.stream.write((0..<200).flatMap { CommandWriter.encode("GET", "c:\($0)") })
+            for number in 0..<200 { #expect(try client.reply() == .bulk("\(number)")) }
+            #expect(try (1...10).contains(calls("pttl", direct) - before))
+        }
+
+        @Test("a frozen pool holds up no read of another one, and faults hit remembered keys as well") func secondPool() throws {
+            let (main, other) = (try RedisServer(), try RedisServer())
+            let text = """
+                pools: {main: {servers: ["127.0.0.1:\(main.port)"]}, other: {servers: ["127.0.0.1:\(other.port)"]}}
+                routes: [{prefix: "c:o", pool: other}, {pool: main}]
+                cache: {keys: ["c:*"]}
+
+                """
+            try main.folder.write(text, to: "m.yaml")
+            let proxy = try MastergateProcess(
+                executable: Program.path, ["--config", "\(main.folder.path)/m.yaml", "--threads", "1"], in: main.folder)
+            try proxy.awaitReady()
+            let (stuck, client) = (try proxy.resp(), try proxy.resp())
+            try awaitMemory(proxy, stuck, try other.client(), key: "c:o")
+            try awaitMemory(proxy, client, try main.client())
+            other.process.signal(SIGSTOP)
+            try stuck.send("GET", "c:o1")
+            for number in 0..<5 { #expect(try client.command("GET", "c:\(number)") == .null) }
+            // Answers from memory end when the frozen pool counts as silent, which would also free the clients that wait.
+            #expect(try proxy.http().get("/GET/c:warm").fields["x-mastergate-cache"] == "hit")
+            other.process.signal(SIGCONT)
+            #expect(try stuck.reply() == .null)
+            try main.folder.write(text + "faults: [{type: error, commands: [GET]}]", to: "m.yaml")
+            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: main.folder).output == "reloaded\n")
+            try Patience.wait("the fault") { try client.command("GET", "c:warm") != .null }
         }
 
         @Test("without reports of changes, nothing is answered from memory") func refusedTracking() throws {

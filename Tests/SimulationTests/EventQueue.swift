@@ -28,8 +28,9 @@ struct EventQueue<Event> {
         }
     }
 
-    mutating func take() -> (time: Int, event: Event)? {
-        guard let first = entries.first else { return nil }
+    /// Removes the next event, unless it is due after `limit`.
+    mutating func take(until limit: Int = .max) -> (time: Int, event: Event)? {
+        guard let first = entries.first, first.key >> 40 <= limit else { return nil }
         let last = entries.removeLast()
         guard !entries.isEmpty else { return (first.key >> 40, first.event) }
         entries[0] = last

@@ -7,11 +7,11 @@ import Bytes
 ///       └────else────────────────────────▶ fetch ─┘
 ///
 /// Each reply carries the version that its key had before Redis was asked. It counts for as long as the key has that version, so nobody
-/// has to look for what a write makes outdated.
+/// has to look for what a write makes outdated. Nothing is remembered unless all loops count the writes to the key.
 public struct KeyCache {
     public enum Answer: Equatable {
         /// This is the reply, and how long ago Redis was asked for it, in milliseconds; nil if it was asked for this client.
-        case reply([UInt8], age: Int?)
+        case reply(ArraySlice<UInt8>, age: Int?)
         /// The client must ask Redis itself.
         case ask
         /// The client must wait for a reply to another client's read.
@@ -28,7 +28,7 @@ public struct KeyCache {
         case milliseconds(Int)
     }
 
-    private struct Question {
+    fileprivate struct Question {
         let request: [UInt8]
         let state: SessionState
 
@@ -37,57 +37,47 @@ public struct KeyCache {
         }
     }
 
-    private final class Entry {
-        let question: Question
-        /// Nil if clients must ask Redis themselves, because the reply is an error or too long.
-        let reply: [UInt8]?
-        let place: Int
-        let version: UInt64
-        let askedAt: Int
-        let validUntil: Int
-
-        init(_ fetch: Fetch, reply: [UInt8]?, validUntil: Int) {
-            (question, place, version, askedAt) = (fetch.question, fetch.place, fetch.version, fetch.sentAt)
-            (self.reply, self.validUntil) = (reply, validUntil)
-        }
-
-        /// Memory in bytes, including that of the table.
-        var byteCount: Int { question.request.count + (reply?.count ?? 0) + 200 }
-    }
-
     private struct Fetch {
         let question: Question
-        let hash: Int
+        let hash: UInt32
         let place: Int
-        let version: UInt64
+        let version: UInt32
         let sentAt: Int
         /// The clients that wait for it, and whether each has waited for another one before.
         var waiting: [RequestLedger.Owner: Bool]
     }
 
+    /// What a client gets that has waited.
+    private struct Handed {
+        let client: RequestLedger.Owner
+        /// Nil once it has been asked.
+        var question: Question?
+        /// Without a reply, the client may wait again or must ask Redis itself.
+        let reply: [UInt8]?
+        let mayWait: Bool
+    }
+
     /// More reads are not under way at a time. Other clients ask Redis themselves.
     private static let fetchesMax = 1024
-    private static let seatCount = 256
 
     public let keys: CachedKeys
-    private let bytesMax: Int
+    /// The keys whose writes this loop counts. They include the cache's own.
+    public var watched: WatchedKeys?
+    private let loopCount: Int
     private let versions: KeyVersions
+    private let seed: UInt64
     /// What Redis has reported to this loop, like ``KeyVersions``.
-    private var reported = [UInt64](repeating: 0, count: KeyVersions.count)
-    private var reportedAll: UInt64 = 0
+    private var reported = [UInt32](repeating: 0, count: KeyVersions.count)
+    private var reportedAll: UInt32 = 0
     /// Used since the other half was full. Then what was not used for long is in ``older``, and goes.
-    private var recent: [Int: Entry] = [:]
-    private var older: [Int: Entry] = [:]
-    /// Some entries of ``recent``, by ``seat(of:)``. Whoever makes requests collide here only loses this shortcut.
-    private var seats = [Entry?](repeating: nil, count: seatCount)
-    private var recentBytes = 0
-    private var olderBytes = 0
+    private var recent: ReplyTable
+    private var older: ReplyTable
+    private let empty: ReplyTable
     private var fetches: [Int: Fetch] = [:]
     /// The newest fetch for each question.
-    private var latest: [Int: Int] = [:]
+    private var latest: [UInt32: Int] = [:]
     private var lastFetch = 0
-    /// The reply that a client is getting right now; without one, it may wait again or must ask Redis itself.
-    private var handed: (client: RequestLedger.Owner, hash: Int, reply: [UInt8]?, mayWait: Bool)?
+    private var handed: Handed?
 
     public private(set) var hitCount = 0
     public private(set) var missCount = 0
@@ -99,50 +89,52 @@ public struct KeyCache {
     /// Why a reply is dropped: its key has changed, its time is over, there is no room, or changes may have been missed.
     public enum Drop: Int, CaseIterable { case changed, expired, memory, doubt }
 
-    /// - Parameter share: the part of the memory that this loop may use, as a divisor.
-    public init(_ keys: CachedKeys, share: Int, _ versions: KeyVersions) {
-        self.keys = keys
-        bytesMax = keys.bytesMax / max(1, share)
-        self.versions = versions
+    /// - Parameters:
+    ///   - loopCount: the number of loops, which share the memory evenly.
+    ///   - seed: a secret, so that clients cannot choose keys that displace each other.
+    public init(_ keys: CachedKeys, loopCount: Int, _ versions: KeyVersions, seed: UInt64) {
+        (self.keys, self.loopCount, self.versions, self.seed) = (keys, loopCount, versions, seed)
+        empty = ReplyTable(bytesMax: keys.bytesMax / max(1, loopCount) / 2)
+        (recent, older) = (empty, empty)
     }
 
     /// Memory held, in bytes.
-    public var byteCount: Int { recentBytes + olderBytes }
+    public var byteCount: Int { recent.byteCount + older.byteCount }
 
-    private func version(at place: Int) -> UInt64 { versions.version(at: place) &+ reported[place] &+ reportedAll }
+    @inline(__always) private func version(at place: Int) -> UInt32 { versions.version(at: place) &+ reported[place] &+ reportedAll }
 
-    private static func hash(_ request: Span<UInt8>, _ state: SessionState) -> Int {
-        var hasher = Hasher()
-        hasher.combine(state.identity)
-        hasher.combine(state.database &* 8 &+ state.protocolVersion)
-        request.withUnsafeBytes { hasher.combine(bytes: $0) }
-        return hasher.finalize()
-    }
-
-    /// Returns a cheap hash of a request's length and its last 16 bytes.
-    private static func seat(of request: Span<UInt8>) -> Int {
-        guard request.count >= 16 else { return 0 }
-        let last = request.bytes.unsafeLoadUnaligned(fromByteOffset: request.count &- 8, as: UInt64.self)
-        let before = request.bytes.unsafeLoadUnaligned(fromByteOffset: request.count &- 16, as: UInt64.self)
-        let mixed = (before &* 0x9E37_79B9_7F4A_7C15 &+ last &+ UInt64(request.count)) &* 0xFF51_AFD7_ED55_8CCD
-        return Int(mixed &>> 56) % seatCount
+    @inline(__always) private func hash(_ request: Span<UInt8>, _ state: borrowing SessionState) -> UInt32 {
+        let asker = state.identity &<< 32 &+ state.database &* 4 &+ state.protocolVersion
+        return UInt32(truncatingIfNeeded: QuickHash.hash(request, seed: seed &+ UInt64(truncatingIfNeeded: asker)))
     }
 
     // MARK: Reads
 
-    /// Returns the reply to a request that ``read(_:key:_:for:now:)`` has answered lately, if it is still true. Any request may be passed.
-    @inline(__always) public mutating func readAgain(_ request: Span<UInt8>, _ state: borrowing SessionState, now: Int) -> (reply: [UInt8], age: Int)?
-    {
-        guard handed == nil, let entry = seats[Self.seat(of: request)], entry.question.isSame(request, state), isTrue(entry, now: now),
-            let reply = entry.reply
+    /// Returns the reply to a request that ``read(_:key:_:for:now:)`` has answered lately, if it is still true. Any command may be passed.
+    @inline(__always)
+    public mutating func readAgain(_ request: Span<UInt8>, key: Range<Int>, _ state: borrowing SessionState, now: Int) -> Answer? {
+        // The record names the counter as well. But the processor can fetch both at once only if it need not wait for that.
+        let current = version(at: KeyVersions.place(of: request.extracting(key)))
+        guard handed?.question == nil, let record = recent.find(hash(request, state), request, state), record.stamp.version == current,
+            now < record.stamp.validUntil
         else { return nil }
-        hitCount += 1
-        return (reply, now - entry.askedAt)
+        return answer(recent.reply(of: record), record.stamp, now: now)
     }
 
-    private func isTrue(_ entry: Entry, now: Int) -> Bool { entry.version == version(at: entry.place) && now < entry.validUntil }
+    @inline(__always) private func isTrue(_ stamp: ReplyTable.Stamp, now: Int) -> Bool {
+        now < stamp.validUntil && stamp.version == version(at: Int(stamp.place))
+    }
+
+    /// An empty reply stands for an error, or for one that is too long.
+    @inline(__always) private mutating func answer(_ reply: ArraySlice<UInt8>, _ stamp: ReplyTable.Stamp, now: Int) -> Answer {
+        guard !reply.isEmpty else { return .ask }
+        hitCount &+= 1
+        return .reply(reply, age: now &- stamp.askedAt)
+    }
 
     /// Returns how the read of `client` is answered.
+    ///
+    /// A pipeline waits for one key only. At the next one that is missing it goes to Redis, where its reads take one round trip together.
     ///
     /// - Parameters:
     ///   - key: where the key is in the request.
@@ -150,68 +142,58 @@ public struct KeyCache {
     public mutating func read(
         _ request: Span<UInt8>, key: Range<Int>, _ state: SessionState, for client: RequestLedger.Owner, now: Int
     ) -> Answer {
-        let hash = Self.hash(request, state)
-        var hasWaited = false
-        if let handed, handed.client == client {
-            self.handed = nil
-            hasWaited = handed.hash == hash
-            if hasWaited, !handed.mayWait { return handed.reply.map { .reply($0, age: nil) } ?? .ask }
-        }
-        if let entry = recent[hash] ?? olderEntry(hash), entry.question.isSame(request, state) {
-            if isTrue(entry, now: now) {
-                guard let reply = entry.reply else { return .ask }
-                hitCount += 1
-                seats[Self.seat(of: request)] = entry
-                return .reply(reply, age: now - entry.askedAt)
-            }
-            outdatedCount += 1
-            dropped[entry.version == version(at: entry.place) ? Drop.expired.rawValue : Drop.changed.rawValue] += 1
-            if let former = recent.removeValue(forKey: hash) { noteRemoved(former) }
-        }
+        let hasWaited = handed?.client == client
+        let isAwaited = hasWaited && handed?.question.take()?.isSame(request, state) == true
+        if isAwaited, let handed, !handed.mayWait { return handed.reply.map { .reply($0[...], age: nil) } ?? .ask }
+        let hash = hash(request, state)
+        if let answer = remembered(hash, request, state, now: now) { return answer }
         missCount += 1
+        if hasWaited, !isAwaited { return .ask }
         if let number = latest[hash], fetches[number].map({ $0.question.isSame(request, state) && $0.version == version(at: $0.place) }) == true {
             if fetches[number]?.waiting[client] != true { fetches[number]?.waiting[client] = hasWaited }
             return .wait
         }
-        guard fetches.count < Self.fetchesMax else { return .ask }
         let place = KeyVersions.place(of: request.extracting(key))
-        let copy = [UInt8](request)
+        // First the version: a loop that stops counting after the check below makes it outdated.
+        let before = version(at: place)
+        guard fetches.count < Self.fetchesMax, let watched, versions.isWatched(watched, byAll: loopCount) else { return .ask }
         lastFetch += 1
         fetches[lastFetch] = Fetch(
-            question: Question(request: copy, state: state.shared), hash: hash, place: place, version: version(at: place), sentAt: now,
+            question: Question(request: [UInt8](request), state: state.shared), hash: hash, place: place, version: before, sentAt: now,
             waiting: [client: hasWaited])
         latest[hash] = lastFetch
         return .fetch(lastFetch)
     }
 
-    /// Returns an entry that was not used lately, and keeps it for longer.
-    private mutating func olderEntry(_ hash: Int) -> Entry? {
-        guard let entry = older.removeValue(forKey: hash) else { return nil }
-        olderBytes -= entry.byteCount
-        store(entry, hash)
-        return entry
-    }
-
-    private mutating func store(_ entry: Entry, _ hash: Int) {
-        if recentBytes + entry.byteCount > bytesMax / 2 {
-            dropped[Drop.memory.rawValue] += older.count
-            (older, olderBytes) = (recent, recentBytes)
-            emptyRecent()
+    /// Returns the answer that either half has. One that was not used lately is kept for longer; one that is no longer true is dropped.
+    private mutating func remembered(_ hash: UInt32, _ request: Span<UInt8>, _ state: SessionState, now: Int) -> Answer? {
+        if let record = recent.find(hash, request, state) {
+            if isTrue(record.stamp, now: now) { return answer(recent.reply(of: record), record.stamp, now: now) }
+            recent.drop(record)
+            noteOutdated(record.stamp)
+        } else if let record = older.find(hash, request, state) {
+            older.drop(record)
+            if isTrue(record.stamp, now: now) {
+                let reply = older.reply(of: record)
+                store(hash, request, state, reply: reply.span, record.stamp)
+                return answer(reply, record.stamp, now: now)
+            }
+            noteOutdated(record.stamp)
         }
-        if let former = recent.updateValue(entry, forKey: hash) { noteRemoved(former) }
-        recentBytes += entry.byteCount
+        return nil
     }
 
-    private mutating func noteRemoved(_ entry: Entry) {
-        recentBytes -= entry.byteCount
-        let request = entry.question.request
-        let seat = Self.seat(of: request.span)
-        seats[seat] = nil
+    private mutating func noteOutdated(_ stamp: ReplyTable.Stamp) {
+        guard !stamp.isDropped else { return }
+        outdatedCount += 1
+        dropped[stamp.version == version(at: Int(stamp.place)) ? Drop.expired.rawValue : Drop.changed.rawValue] += 1
     }
 
-    private mutating func emptyRecent() {
-        if !recent.isEmpty { for seat in seats.indices { seats[seat] = nil } }
-        (recent, recentBytes) = ([:], 0)
+    private mutating func store(_ hash: UInt32, _ request: Span<UInt8>, _ state: SessionState, reply: Span<UInt8>, _ stamp: ReplyTable.Stamp) {
+        guard !recent.store(hash, request, state, reply: reply, stamp) else { return }
+        dropped[Drop.memory.rawValue] += older.count
+        (older, recent) = (recent, empty)
+        _ = recent.store(hash, request, state, reply: reply, stamp)
     }
 
     // MARK: Fetches
@@ -229,18 +211,20 @@ public struct KeyCache {
         if latest[fetch.hash] == number { latest[fetch.hash] = nil }
         // A write may have been answered since. Those who wait may know of it.
         let isTrue = fetch.version == version(at: fetch.place)
-        let kept = expiry == .refused ? nil : reply
-        if isTrue, let validUntil = validUntil(fetch.sentAt, expiry, kept) {
-            let entry = Entry(fetch, reply: kept, validUntil: validUntil)
-            if entry.byteCount <= bytesMax / 2 { store(entry, fetch.hash) }
+        let (request, kept) = (fetch.question.request, expiry == .refused ? nil : reply)
+        if isTrue, let validUntil = validUntil(fetch.sentAt, expiry, kept), empty.mayHold(request.count) {
+            let stamp = ReplyTable.Stamp(place: UInt32(fetch.place), version: fetch.version, askedAt: fetch.sentAt, validUntil: validUntil)
+            let stored = kept.flatMap { empty.mayHold(request.count + $0.count) ? $0 : nil } ?? []
+            store(fetch.hash, request.span, fetch.question.state, reply: stored.span, stamp)
         }
-        return Fetched(waiting: fetch.waiting, hash: fetch.hash, reply: isTrue ? reply : nil, isWorthRepeating: wasHeldUp || !isTrue && reply != nil)
+        return Fetched(
+            waiting: fetch.waiting, question: fetch.question, reply: isTrue ? reply : nil, isWorthRepeating: wasHeldUp || !isTrue && reply != nil)
     }
 
     public struct Fetched {
-        public var clients: Set<RequestLedger.Owner> { Set(waiting.keys) }
+        public var clients: some Sequence<RequestLedger.Owner> { waiting.keys }
         fileprivate let waiting: [RequestLedger.Owner: Bool]
-        fileprivate let hash: Int
+        fileprivate let question: Question
         fileprivate let reply: [UInt8]?
         fileprivate let isWorthRepeating: Bool
     }
@@ -263,9 +247,10 @@ public struct KeyCache {
         ["$-1\r\n", "_\r\n", "*-1\r\n", "*0\r\n", "%0\r\n", "~0\r\n", ":0\r\n", "$0\r\n\r\n", "+none\r\n"].contains { reply.span.spells($0) }
     }
 
-    /// Lets `client` read again by `body`: it gets the reply that it has waited for.
+    /// Lets `client` read again, until ``handedOver()``: it gets the reply that it has waited for.
     public mutating func hand(_ fetched: Fetched, to client: RequestLedger.Owner) {
-        handed = (client, fetched.hash, fetched.reply, fetched.isWorthRepeating && fetched.waiting[client] == false)
+        let mayWait = fetched.isWorthRepeating && fetched.waiting[client] == false
+        handed = Handed(client: client, question: fetched.question, reply: fetched.reply, mayWait: mayWait)
     }
 
     /// Notes that the client has read again, or cannot.
@@ -280,7 +265,6 @@ public struct KeyCache {
     public mutating func forgetAll() {
         reportedAll &+= 1
         dropped[Drop.doubt.rawValue] += recent.count + older.count
-        (older, olderBytes) = ([:], 0)
-        emptyRecent()
+        (older, recent) = (empty, empty)
     }
 }

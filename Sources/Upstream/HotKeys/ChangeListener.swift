@@ -1,13 +1,13 @@
 import Forwarding
 import RESP
 
-/// Listens to the changes of keys at one master, on a link of its own, which is asked for a sign of life again and again.
+/// Listens to the changes of keys at one master, on a link of its own, which is asked again and again for what it does not report (``UnreportedChanges``).
 ///
 ///     connecting ──the server agrees to report──▶ listening ──lost, or silent for too long──▶ connecting
 ///
 /// Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
 final class ChangeListener {
-    /// How often the server is asked for a sign of life, and how long it may take, in milliseconds.
+    /// How often the server is asked, and how long it may take, in milliseconds.
     private static let questionMilliseconds = 500
     private static let silenceMilliseconds = 1000
     /// When a server that has refused to report is asked again.
@@ -21,6 +21,7 @@ final class ChangeListener {
     /// Whether the next reply is the one to the request for reports.
     private var isAgreementAwaited = false
     private var isRefused = false
+    private var unreported = UnreportedChanges()
 
     /// - Parameters:
     ///   - request: lets the server report changes.
@@ -34,15 +35,18 @@ final class ChangeListener {
         link = PersistentLink(pool, context, state: SessionState(protocolVersion: 3))
         link.greeting = { [unowned self] in
             (askedAt, isAwaited, isAgreementAwaited, isRefused) = (context.loop.nowMilliseconds, true, true, false)
-            return request
+            unreported = UnreportedChanges()
+            return request + unreported.question
         }
         link.received = { [unowned self] message in
-            isAwaited = false
             guard message.count > 0, message[0] != UInt8(ascii: ">") else { return Self.read(message, changed) }
-            guard isAgreementAwaited else { return }
+            guard isAgreementAwaited else {
+                (isAwaited, isListening) = (false, !isRefused)
+                if unreported.hasHappened(by: message) { changed(nil) }
+                return
+            }
             isAgreementAwaited = false
             isRefused = message[0] == UInt8(ascii: "-")
-            isListening = !isRefused
             if isRefused { refused(message.withUnsafeBytes { String(decoding: $0.dropFirst().dropLast(2), as: UTF8.self) }) }
         }
         link.lost = { [unowned self] in
@@ -82,7 +86,7 @@ final class ChangeListener {
         }
         if !isRefused, !isAwaited, now - askedAt >= Self.questionMilliseconds {
             (askedAt, isAwaited) = (now, true)
-            link.send(CommandWriter.encode("PING"))
+            link.send(unreported.question)
         }
         return true
     }

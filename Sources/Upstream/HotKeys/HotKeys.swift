@@ -12,31 +12,33 @@ import RESP
 ///
 /// Nothing is answered from memory unless every master reports the changes of its keys.
 public final class HotKeys {
-    /// Most kinds of links (user, database, protocol) over which keys are read at a time.
-    private static let fetchersMax = 64
+    /// What a fetcher reads: for one user, database and protocol, and from one master, so that a slow one holds up no other.
+    private struct Source: Hashable {
+        let state: SessionState
+        let master: Int?
+    }
 
-    /// How long the loops may take to learn of a changed setting, in milliseconds.
-    private static let startMilliseconds = 1000
+    /// Most links over which keys are read at a time.
+    private static let fetchersMax = 64
 
     let keys: CachedKeys
     private unowned let pool: UpstreamPool
     private let context: LoopContext
-    private let startedAt: Int
     private var cache: KeyCache
-    private var fetchers: [SessionState: KeyFetcher] = [:]
+    private var fetchers: [Source: KeyFetcher] = [:]
     /// By the number of the master's pool.
     private var listeners: [Int: ChangeListener] = [:]
     private var isInformed = false
 
     init(_ keys: CachedKeys, _ pool: UpstreamPool, _ context: LoopContext) {
-        (self.keys, self.pool, self.context, startedAt) = (keys, pool, context, context.loop.nowMilliseconds)
-        cache = KeyCache(keys, share: context.loopCount, .shared)
+        (self.keys, self.pool, self.context) = (keys, pool, context)
+        cache = KeyCache(keys, loopCount: context.loopCount, .shared, seed: .random(in: .min ... .max))
     }
 
     /// How a client's read is answered.
     public enum Answer {
         /// How long ago Redis was asked, in milliseconds; nil if it was asked for this client.
-        case reply([UInt8], age: Int?)
+        case reply(ArraySlice<UInt8>, age: Int?)
         /// The client must ask Redis itself.
         case ask
         /// The client is told when it can read again, as ``MasterWaiter/masterMayBeReachable()``.
@@ -44,29 +46,40 @@ public final class HotKeys {
     }
 
     /// Returns how a read is answered. The client must be ready to send it to the master, and await nothing.
-    public func answer(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer {
-        if isInformed, let (reply, age) = cache.readAgain(request, state, now: context.loop.nowMilliseconds) { return .reply(reply, age: age) }
-        guard isInformed, let key = keys.key(of: request, frame) else { return .ask }
+    @inline(__always)
+    public func answer(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: borrowing SessionState, for client: RequestLedger.Owner) -> Answer {
+        guard isInformed, keys.coversArgument(of: request, frame) else { return .ask }
+        let again = cache.readAgain(request, key: frame.second, state, now: context.loop.nowMilliseconds)
+        if case .reply(let reply, let age)? = again { return .reply(reply, age: age) }
+        return read(request, frame, copy state, for: client)
+    }
+
+    @inline(never) private func read(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer
+    {
+        guard let key = keys.key(of: request, frame) else { return .ask }
         switch cache.read(request, key: key, state, for: client, now: context.loop.nowMilliseconds) {
         case .reply(let reply, let age): return .reply(reply, age: age)
         case .ask: return .ask
         case .wait: return .wait
         case .fetch(let number):
-            if fetcher(for: state.shared)?.fetch(number, request, key: key) == true { return .wait }
+            let source = Source(state: state.shared, master: pool.cluster?.map.master(of: request.extracting(key)))
+            if fetcher(for: source)?.fetch(number, request, key: key) == true { return .wait }
             _ = cache.fetched(number, nil, expiresIn: nil, now: 0)
             return .ask
         }
     }
 
-    private func fetcher(for state: SessionState) -> KeyFetcher? {
-        if let known = fetchers[state] { return known }
+    private func fetcher(for source: Source) -> KeyFetcher? {
+        if let known = fetchers[source] { return known }
         if fetchers.count >= Self.fetchersMax, let idle = fetchers.first(where: { $0.value.isIdle }) {
             idle.value.stop()
             fetchers[idle.key] = nil
         }
         guard fetchers.count < Self.fetchersMax else { return nil }
-        let fetcher = KeyFetcher(pool, context, state, valueBytesMax: keys.valueBytesMax) { [unowned self] in fetched($0, $1, $2, wasHeldUp: $3) }
-        fetchers[state] = fetcher
+        let fetcher = KeyFetcher(pool, context, source.state, valueBytesMax: keys.valueBytesMax) { [unowned self] in
+            fetched($0, $1, $2, wasHeldUp: $3)
+        }
+        fetchers[source] = fetcher
         return fetcher
     }
 
@@ -81,12 +94,14 @@ public final class HotKeys {
 
     // MARK: Changes
 
-    /// Forgets everything: what has changed since may not be known.
-    func forgetAll() { cache.forgetAll() }
+    /// Notes which keys the loop watches now.
+    func loopWatches(_ keys: WatchedKeys?) { cache.watched = keys }
 
-    /// Looks after the listeners. The first reads are answered once the other loops note their clients' writes as well.
+    /// Forgets everything: what has changed since may not be known.
+    private func forgetAll() { cache.forgetAll() }
+
+    /// Looks after the listeners.
     func sweep(now: Int) {
-        guard now - startedAt > Self.startMilliseconds else { return }
         let masters = pool.hasRoute ? self.masters : []
         for (number, listener) in listeners where !masters.contains(number) {
             listener.stop()
@@ -98,10 +113,11 @@ public final class HotKeys {
         update()
     }
 
-    /// The numbers of the masters' pools. None if reads may go to replicas, which can be older, or if keys have other names at the master.
+    /// The numbers of the masters' pools. None if reads may go to replicas, which can be older, if keys have other names at the master, or if
+    /// faults are injected, which are meant for the clients' reads.
     private var masters: [Int] {
         guard let map = pool.cluster?.map else { return [pool.index] }
-        return map.hasReplicas || map.routes?.removesPrefixes == true ? [] : Array(map.masters)
+        return map.hasReplicas || map.faults != nil || map.routes?.removesPrefixes == true ? [] : Array(map.masters)
     }
 
     private func listener(to number: Int) -> ChangeListener? {
@@ -120,7 +136,12 @@ public final class HotKeys {
         let isInformed = !listeners.isEmpty && listeners.values.allSatisfy(\.isListening)
         if isInformed != self.isInformed { forgetAll() }
         self.isInformed = isInformed
+        // A link to a cluster has no timeout of its own, and a fault may have swallowed a read.
+        if !isInformed, pool.cluster != nil { stopFetchers() }
     }
+
+    /// Lets the clients that wait for a read ask Redis themselves. The cache must not be informed, or they would begin another one.
+    private func stopFetchers() { for fetcher in exchange(&fetchers, with: [:]).values { fetcher.stop() } }
 
     /// Notes that other masters may have the keys.
     func mastersChanged() {
@@ -132,8 +153,8 @@ public final class HotKeys {
         // First, because the clients that wait for a read ask again.
         mastersChanged()
         for listener in listeners.values { listener.stop() }
-        for fetcher in fetchers.values { fetcher.stop() }
-        (listeners, fetchers) = ([:], [:])
+        listeners = [:]
+        stopFetchers()
         // The pool's counters never go down.
         count(in: &pool.counters)
         pool.counters.cacheBytes = 0

@@ -62,7 +62,7 @@ final class KeyFetcher: FrontConnection {
 
     /// Ends all reads without a result.
     func stop() {
-        link?.clientLeft(owner, awaiting: 0)
+        link?.clientLeft(owner, awaiting: 2 * awaited.count)
         giveUp()
         _ = context.clients.remove(owner)
     }

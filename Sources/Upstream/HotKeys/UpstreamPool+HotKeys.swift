@@ -28,25 +28,23 @@ extension UpstreamPool {
 /// What clients write to keys that any pool answers from memory.
 extension LoopContext {
     fileprivate func cachedKeysChanged() {
-        cachedKeys = []
-        for keys in pools.flatMap(\.caches).map(\.keys) where !cachedKeys.contains(keys) { cachedKeys.append(keys) }
+        let caches = pools.flatMap(\.caches)
+        let keys = WatchedKeys(caches.map(\.keys))
+        for cache in caches { cache.loopWatches(keys) }
+        if let keys, keys.isSame(as: watchedKeys) { return }
+        KeyVersions.shared.loopWatches(keys, insteadOf: watchedKeys)
+        watchedKeys = keys
         // What was sent before may write to them.
         for slot in 0..<clients.slotCount { clients[slot: slot]?.writesWereOverlooked() }
-    }
-
-    /// Returns the remembered keys that `requests` may change. In strict mode, they count as changed from now on.
-    public func touchedKeys(by requests: UnsafeRawBufferPointer) -> TouchedKeys {
-        var touched = TouchedKeys()
-        for keys in cachedKeys {
-            let own = keys.touched(by: requests.bindMemory(to: UInt8.self).span)
-            if keys.isStrict { KeyVersions.shared.changed(own) }
-            touched.formUnion(own)
-        }
-        return touched
     }
 }
 
 extension SharedLink {
+    /// Notes what the requests that are sent next may change. They get `count` replies.
+    @inline(never) func noteWrites(_ requests: UnsafeRawBufferPointer, count: Int, _ watched: WatchedKeys) {
+        writes.sent(requests.bindMemory(to: UInt8.self).span, count: count, after: session.ledger.count, watched, .shared)
+    }
+
     /// Lets all unanswered requests count as writes to any key.
     public func writesWereOverlooked() { writes.overlooked(session.ledger.count) }
 }

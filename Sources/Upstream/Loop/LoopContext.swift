@@ -44,8 +44,8 @@ public final class LoopContext {
     public var pools: [UpstreamPool] = []
     /// The link ids that clients of any loop know, by pool.
     public var knownLinkIDs: [KnownLinkIDs] = []
-    /// The reads that pools answer from memory.
-    public internal(set) var cachedKeys: [CachedKeys] = []
+    /// The keys that any pool answers from memory; nil for none.
+    public internal(set) var watchedKeys: WatchedKeys?
     /// The clients of all fronts.
     public let clients = ConnectionTable()
     package var visits = Visits()
