@@ -5,8 +5,8 @@
 # make deb          a Debian package of it, .build/debian/mastergate_….deb (PROGRAM=/path/to/mastergate packs that one); make check-deb installs,
 #                   runs, upgrades and purges it in a Debian of its own (root)
 # make image        the container image, by docker or podman (IMAGE=name:tag)
-# make bench        time and allocations of the hot paths, then a table beside other proxies (FILTER=scan, BENCH=--quick)
-# make allocations  the first half of that
+# make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
+# make allocations  the first part of that
 # make sanitize     every test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
@@ -98,6 +98,7 @@ bench: build
 	$(RELEASE) --product benchmarks
 	@status=0; \
 	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)') || status=$$?; \
+	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/end-to-end.py $(BENCH) || status=$$?; \
 	exit $$status
 

@@ -26,8 +26,12 @@ def http(method, path, body=''):
 
 
 GET, SET, HTTP_GET = resp('GET key'), resp('SET key ' + VALUE), http('GET', '/GET/key')
+# One of so many keys, as in turns.c.
+ANY_GET, KEYS = resp('GET key:__rand_int__'), 20_000
+USUAL = ' --upstream 127.0.0.1:{redis} --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1'
 MEASURES = {
     'get': Measure(GET), 'set': Measure(SET), 'get_p16': Measure(GET, depth=16), 'set_p16': Measure(SET, depth=16),
+    'keys': Measure(ANY_GET), 'keys_p16': Measure(ANY_GET, depth=16), 'setkeys_p16': Measure(resp('SET key:__rand_int__ ' + VALUE), depth=16),
     'ping1': Measure(GET, 1), 'c1000': Measure(GET, 1000), 'churn': Measure(GET, ending='close'),
     'big100k': Measure(resp('GET big100k'), 8), 'big1m': Measure(resp('GET big1m'), 8),
     'multi': Measure(resp('MULTI', 'SET key ' + VALUE, 'GET key', 'EXEC')),
@@ -49,12 +53,39 @@ def start(stack, command, port):
     raise SystemExit('%s does not listen' % command)
 
 
-def compare(load, measure, targets, rounds):
-    """Returns one cell for each target (PORT:PID): microseconds of CPU per request, the ratio to the first target, and that of the rates."""
+def build(name, folder, *options):
+    """Compiles the C file `name` of this folder. Returns the path of the result."""
+    result = os.path.join(folder, name)
+    subprocess.run(['clang', '-O2', '-o', result, os.path.join(os.path.dirname(os.path.abspath(__file__)), name + '.c'), *options], check=True)
+    return result
+
+
+def start_redis(stack, folder):
+    """Runs a redis-server with the keys of all measures until `stack` is closed. Returns its port."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    port = free_port()
+    start(stack, 'redis-server --bind 127.0.0.1 --port %d --save "" --dir %s' % (port, folder), port)
+    sizes = {'key': len(VALUE), 'big100k': 100_000, 'big1m': 1_000_000, **{'key:%012d' % number: len(VALUE) for number in range(KEYS)}}
+    commands = resp(*('SET %s %s' % (key, 'v' * size) for key, size in sizes.items()))
+    subprocess.run(['redis-cli', '-p', str(port), '--pipe'], input=commands.encode(), stdout=subprocess.DEVNULL, check=True)
+    return port
+
+
+def front(measure):
+    return 'port' if measure.request.startswith('*') else 'http'
+
+
+def turns(load, measure, targets, rounds):
+    """Loads the targets (PORT:PID). Returns for each turn: the target's index, requests, its CPU time and the time passed, in nanoseconds."""
     lines = subprocess.run([load, str(measure.clients), str(measure.depth), str(rounds), measure.ending, *targets],
                            input=(measure.request * measure.depth).encode(), stdout=subprocess.PIPE, check=True).stdout.splitlines()
+    return [tuple(map(int, line.split())) for line in lines]
+
+
+def compare(load, measure, targets, rounds):
+    """Returns one cell for each target (PORT:PID): microseconds of CPU per request, the ratio to the first target, and that of the rates."""
     costs, times = [[] for _ in targets], [[] for _ in targets]
-    for index, requests, cpu, passed in (map(int, line.split()) for line in lines):
+    for index, requests, cpu, passed in turns(load, measure, targets, rounds):
         costs[index].append(cpu / requests / 1000)
         times[index].append(passed / requests)
     cells = ['%7.2f' % statistics.median(costs[0])]
@@ -73,24 +104,18 @@ def main():
     parser.add_argument('--only', default=','.join(MEASURES), help='measures, of %(default)s')
     parser.add_argument('--rounds', type=int, default=200)
     options = parser.parse_args()
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with contextlib.ExitStack() as stack:
-        folder, redis = stack.enter_context(tempfile.TemporaryDirectory()), free_port()
-        load = os.path.join(folder, 'turns')
-        subprocess.run(['clang', '-O2', '-o', load, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'turns.c')], check=True)
-        start(stack, 'redis-server --bind 127.0.0.1 --port %d --save "" --dir %s' % (redis, folder), redis)
-        for key, size in (('key', len(VALUE)), ('big100k', 100_000), ('big1m', 1_000_000)):
-            subprocess.run(['redis-cli', '-p', str(redis), '-x', 'SET', key], input=b'v' * size, stdout=subprocess.DEVNULL, check=True)
-        usual = ' --upstream 127.0.0.1:{redis} --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1'
-        commands = [build if '{redis}' in build else build + usual for build in options.builds]
+        folder = stack.enter_context(tempfile.TemporaryDirectory())
+        load, redis = build('turns', folder), start_redis(stack, folder)
+        commands = [command if '{redis}' in command else command + USUAL for command in options.builds]
         for name in options.only.split(','):
-            front = 'port' if MEASURES[name].request.startswith('*') else 'http'
             with contextlib.ExitStack() as proxies:
                 targets = []
-                for command in (command for command in commands if '{%s}' % front in command):
+                for command in (command for command in commands if '{%s}' % front(MEASURES[name]) in command):
                     ports = dict(redis=redis, port=free_port(), http=free_port())
-                    targets.append('%d:%d' % (ports[front], start(proxies, command.format(**ports), ports[front])))
-                print('%-8s' % name, ' |'.join(compare(load, MEASURES[name], targets, options.rounds)), flush=True)
+                    port = ports[front(MEASURES[name])]
+                    targets.append('%d:%d' % (port, start(proxies, command.format(**ports), port)))
+                print('%-11s' % name, ' |'.join(compare(load, MEASURES[name], targets, options.rounds)), flush=True)
 
 
 if __name__ == '__main__':

@@ -6,6 +6,11 @@
 
 static _Thread_local uint64_t allocation_count;
 
+// Tests/Tools/allocations.c counts elsewhere.
+#ifndef COUNT_ALLOCATION
+#define COUNT_ALLOCATION() allocation_count++
+#endif
+
 uint64_t measurement_allocation_count(void) { return allocation_count; }
 
 uint64_t measurement_cpu_nanoseconds(void) {
@@ -32,27 +37,27 @@ void *__libc_realloc(void *block, size_t size);
 void *__libc_memalign(size_t alignment, size_t size);
 
 void *malloc(size_t size) {
-    allocation_count++;
+    COUNT_ALLOCATION();
     return __libc_malloc(size);
 }
 
 void *calloc(size_t count, size_t size) {
-    allocation_count++;
+    COUNT_ALLOCATION();
     return __libc_calloc(count, size);
 }
 
 void *realloc(void *block, size_t size) {
-    allocation_count++;
+    COUNT_ALLOCATION();
     return __libc_realloc(block, size);
 }
 
 void *aligned_alloc(size_t alignment, size_t size) {
-    allocation_count++;
+    COUNT_ALLOCATION();
     return __libc_memalign(alignment, size);
 }
 
 int posix_memalign(void **block, size_t alignment, size_t size) {
-    allocation_count++;
+    COUNT_ALLOCATION();
     if (alignment < sizeof(void *) || (alignment & (alignment - 1)) != 0) return EINVAL;
     void *allocated = __libc_memalign(alignment, size);
     if (allocated == NULL) return ENOMEM;
