@@ -41,8 +41,8 @@ extension StatusDocument {
         let keys = facts.samples.keys.frequent
         if !keys.isEmpty {
             html +=
-                "<h2>Keys that are read most</h2><p>Named in <code>cache.keys</code>, they are answered from memory.</p>"
-                + table(["key", "part of all reads"], keys.map { [code($0.text), "\($0.percent) %"] })
+                "<h2>Keys that are read most</h2><p>Redis answers these. Add them to <code>cache.keys</code> to answer them from memory.</p>"
+                + table(["key", "part of the reads at Redis"], keys.map { [code($0.text), "\($0.percent) %"] })
         }
         if !facts.samples.slow.isEmpty {
             html +=

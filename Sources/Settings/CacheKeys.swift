@@ -48,7 +48,7 @@ extension SettingKey {
         "cache.keys", .texts, default: "",
         "Keys that are read from memory until Redis reports a change: config:* for all that begin so, or whole names; empty for none")
     package static let cacheCommands = SettingKey(
-        "cache.commands", .texts, default: "", "The commands that are answered so, such as get,hgetall; empty for all that read one key")
+        "cache.commands", .texts, default: "", "The commands that are answered so, such as get,hgetall; empty for all that the guide Hot keys lists")
     package static let cacheMemory = SettingKey(
         "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", "Most memory for remembered replies, for all worker threads together")
     package static let cacheValueMax = SettingKey(
@@ -58,7 +58,7 @@ extension SettingKey {
         "How long a reply is remembered at most, even if Redis reports no change")
     package static let cacheStrict = SettingKey(
         "cache.strict", .boolean, default: "false",
-        "Whether nothing is answered from memory that is older than a write on its way, and not only than an answered one")
+        "Whether a write drops the remembered replies of its keys when it is sent, and not only when it is answered")
 
     static let cacheKeyList: [SettingKey] = [cacheKeys, cacheCommands, cacheMemory, cacheValueMax, cacheAgeMax, cacheStrict]
 }

@@ -13,7 +13,7 @@ extension SettingKey {
     )
     package static let spliceMin = SettingKey(
         "splice_min", .size(0...SettingBounds.sizeMax), default: "128kb",
-        "If this much of a string in a reply is still to come, it goes to the Redis client without a copy; 0 for never")
+        "Strings in replies of about this size or more go to Redis clients without a copy, which saves CPU; not with TLS; 0 for never")
     package static let drainTimeout = SettingKey(
         "drain_timeout", .duration(SettingBounds.optionalWait), default: "10s", "How long unanswered requests may still take after SIGTERM")
     package static let upgradeTimeout = SettingKey(

@@ -49,6 +49,15 @@ struct LoneCache {
         #expect(lone.cache.dropped == [1, 2, 3, 2])
     }
 
+    @Test("a read is one miss however long it waits, and so is each read of a reply that is too long") func misses() {
+        var lone = LoneCache()
+        #expect([lone.ask("k"), lone.ask("k")] == [.fetch(1), .wait])
+        #expect(lone.cache.missCount == 1)
+        _ = lone.cache.fetched(1, nil, expiresIn: .never, now: 0)
+        #expect([lone.ask("k"), lone.ask("k")] == [.ask, .ask])
+        #expect(lone.cache.missCount == 3 && lone.cache.hitCount == 0)
+    }
+
     @Test("each belongs to its user, database and protocol") func states() {
         var lone = LoneCache()
         let states = [SessionState(), SessionState(identity: 1), SessionState(database: 1), SessionState(protocolVersion: 3)]

@@ -127,7 +127,10 @@ public struct KeyCache {
 
     /// An empty reply stands for an error, or for one that is too long.
     @inline(__always) private mutating func answer(_ reply: ArraySlice<UInt8>, _ stamp: ReplyTable.Stamp, now: Int) -> Answer {
-        guard !reply.isEmpty else { return .ask }
+        guard !reply.isEmpty else {
+            missCount &+= 1
+            return .ask
+        }
         hitCount &+= 1
         return .reply(reply, age: now &- stamp.askedAt)
     }
@@ -147,7 +150,9 @@ public struct KeyCache {
         if isAwaited, let handed, !handed.mayWait { return handed.reply.map { .reply($0[...], age: nil) } ?? .ask }
         let hash = hash(request, state)
         if let answer = remembered(hash, request, state, now: now) { return answer }
-        missCount += 1
+        // A client that waits reads again whenever a link may have become ready.
+        let isWaiting = latest[hash].flatMap { fetches[$0]?.waiting[client] } != nil
+        if !isAwaited, !isWaiting { missCount += 1 }
         if hasWaited, !isAwaited { return .ask }
         if let number = latest[hash], fetches[number].map({ $0.question.isSame(request, state) && $0.version == version(at: $0.place) }) == true {
             if fetches[number]?.waiting[client] != true { fetches[number]?.waiting[client] = hasWaited }

@@ -1,7 +1,8 @@
 import Forwarding
 import RESP
 
-/// Listens to the changes of keys at one master, on a link of its own, which is asked again and again for what it does not report (``UnreportedChanges``).
+/// Listens to the changes of keys at one master, on a link of its own. It asks again and again for what is not reported
+/// (``UnreportedChanges``), which also shows that the link stands.
 ///
 ///     connecting ──the server agrees to report──▶ listening ──lost, or silent for too long──▶ connecting
 ///

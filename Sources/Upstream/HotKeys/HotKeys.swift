@@ -49,13 +49,15 @@ public final class HotKeys {
     @inline(__always)
     public func answer(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: borrowing SessionState, for client: RequestLedger.Owner) -> Answer {
         guard isInformed, keys.coversArgument(of: request, frame) else { return .ask }
-        let again = cache.readAgain(request, key: frame.second, state, now: context.loop.nowMilliseconds)
-        if case .reply(let reply, let age)? = again { return .reply(reply, age: age) }
-        return read(request, frame, copy state, for: client)
+        switch cache.readAgain(request, key: frame.second, state, now: context.loop.nowMilliseconds) {
+        case .reply(let reply, let age): return .reply(reply, age: age)
+        case .ask: return .ask
+        default: return read(request, frame, copy state, for: client)
+        }
     }
 
-    @inline(never) private func read(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer
-    {
+    @inline(never)
+    private func read(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer {
         guard let key = keys.key(of: request, frame) else { return .ask }
         switch cache.read(request, key: key, state, for: client, now: context.loop.nowMilliseconds) {
         case .reply(let reply, let age): return .reply(reply, age: age)
