@@ -209,7 +209,7 @@ public struct RequestLedger: ~Copyable {
             }
             offset += Int(entry.byteCount)
             let kept = KeptRequest.all(in: bytes.span).dropFirst(Int(entry.answered))
-            guard isWanted(entry.owner), kept.count == Int(entry.left), kept.allSatisfy({ KeptRequest.mayRunTwice($0.span, kinds) }) else {
+            guard isWanted(entry.owner), kept.count == Int(entry.left), kept.allSatisfy({ KeptRequest.kind(of: $0.span, kinds) == .read }) else {
                 others.insert(entry.owner)
                 continue
             }

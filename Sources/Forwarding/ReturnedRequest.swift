@@ -106,14 +106,6 @@ enum KeptRequest {
         frame(in: request).map { kinds.kind(of: request.extracting($0.name), second: request.extracting($0.second)) } ?? .unknown
     }
 
-    /// Returns whether `request` may run on a second link while it waits on the first: a read, or the end of the script that it may wait for.
-    static func mayRunTwice(_ request: Span<UInt8>, _ kinds: CommandKinds) -> Bool {
-        guard let frame = frame(in: request) else { return false }
-        let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
-        let isAboutScripts = ASCII.equalsIgnoringCase(name, "SCRIPT") || ASCII.equalsIgnoringCase(name, "FUNCTION")
-        return kinds.kind(of: name, second: second) == .read || isAboutScripts && ASCII.equalsIgnoringCase(second, "KILL")
-    }
-
     private static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
         if let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return frame }
         var scanner = RequestScanner()

@@ -40,22 +40,6 @@ extension RealServers {
             }
         }
 
-        @Test("SCRIPT KILL ends one that it was sent behind") func killed() throws {
-            let redis = try RedisServer(["--busy-reply-threshold", "20", "--slowlog-log-slower-than", "0"])
-            let proxy = try redis.mastergate(Self.oneLink)
-            let (client, other, direct) = (try proxy.resp(), try proxy.resp(), try redis.client())
-            try Patience.wait("the script to be shared") {
-                try client.command("EVAL", Self.script, "0", "0")
-                try other.command("INCR", "plain")
-                let entries = try direct.command("SLOWLOG", "GET", "20").elements?.compactMap(\.elements) ?? []
-                let link = { (name: String) in entries.first { $0[3].elements?.first?.text == name }?[4] }
-                return link("EVAL") == link("INCR")
-            }
-            try client.send("EVAL", Self.script, "0", "60000")
-            try Patience.wait("the script to end") { try other.command("SCRIPT", "KILL") == .ok }
-            #expect("\(try client.reply())".contains("killed"))
-        }
-
         @Test("none is shared on a server that copies line ends into errors") func unsafeServer() throws {
             let server = try FalseServer { words in
                 if words.first == "ROLE" { return FalseServer.list(["master"]) }
