@@ -70,6 +70,8 @@ public final class SharedLink: UpstreamLinkOwner {
     public let isForNewcomers: Bool
     /// Whether it is for one request that has lost a link before.
     public let isForRerun: Bool
+    /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
+    private let isOwn: Bool
     /// What to change in the reply to the one request that the link is for.
     public let translation: ReplyTranslation?
     public let pool: UpstreamPool
@@ -115,8 +117,9 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Returns nil while there is no master.
     init?(
         _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, afterWrites: Bool = false, mayCallScripts: Bool = false,
-        isForNewcomers: Bool = false, isForRerun: Bool = false, translation: ReplyTranslation? = nil
+        isForNewcomers: Bool = false, isForRerun: Bool = false, isOwn: Bool = false, translation: ReplyTranslation? = nil
     ) {
+        self.isOwn = isOwn
         self.translation = translation
         self.isForNewcomers = isForNewcomers
         self.isForRerun = isForRerun
@@ -189,7 +192,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Takes no more requests, and returns the link to the pool when all replies have arrived.
     public func retire() {
-        guard !isRetired else { return }
+        guard !isRetired, !isOwn || session.isDisowned else { return }
         isRetired = true
         pool.retired(self)
         recycleWhenIdle()

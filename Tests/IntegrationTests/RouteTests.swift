@@ -46,6 +46,19 @@ extension RealServers {
             #expect(try target.proxy.http().get("/GET/t:a").text == #"{"GET":"4"}"#)
         }
 
+        @Test("a very large reply takes neither watched nor tracked keys from its client, nor leaves them to another") func largeReply() throws {
+            let target = try Target("[{prefix: \"o:\", pool: other}, {pool: main}]")
+            let (client, next, direct) = (try target.proxy.resp(), try target.proxy.resp(), try target.main.client())
+            try direct.command("SETRANGE", "large", "3000000", "x")
+            for words in ["HELLO 3", "CLIENT TRACKING ON", "GET tracked", "WATCH watched", "GET large"] {
+                try client.command(words.split(separator: " ").map { Array($0.utf8) })
+            }
+            try direct.command("MSET", "watched", "1", "tracked", "1")
+            #expect(try client.reply() == .array([.bulk("invalidate"), .array([.bulk("tracked")])]))
+            for words in ["WATCH other", "MULTI", "INCR n"] { try next.command(words.split(separator: " ").map { Array($0.utf8) }) }
+            #expect(try next.command("EXEC") == .array([.integer(1)]))
+        }
+
         @Test("changed keys are reported with the names that the client knows") func tracking() throws {
             let target = try Target("[{prefix: \"t:\", remove_prefix: true, pool: third}, {pool: main}]")
             let (client, other, writer) = (try target.proxy.resp(), try target.proxy.resp(), try target.proxy.resp())

@@ -76,7 +76,7 @@ extension ClusterConnection: ClusterLinks {
     private func newLink(to pool: UpstreamPool) -> SharedLink? {
         guard let state = state(at: pool), pool.hasRoute else { return nil }
         if usesOwnLinks {
-            let link = SharedLink(pool, context, state: state, afterWrites: isWaitingForReplicas, mayCallScripts: true)
+            let link = SharedLink(pool, context, state: state, afterWrites: isWaitingForReplicas, mayCallScripts: true, isOwn: true)
             if !tracking.isEmpty || session.protocolVersion == 3 { link?.listener = owner }
             return link
         }
