@@ -125,10 +125,18 @@ struct LoneCache {
     @Test("commands that change what Redis does not report are noticed by their counts") func unreported() {
         var changes = UnreportedChanges()
         func noticed(_ text: String) -> Bool { changes.hasHappened(by: Array(text.utf8).span) }
-        func counts(get: Int, swap: Int) -> String { "=99\r\ntxt:#\r\ncmdstat_get:calls=\(get)\r\ncmdstat_swapdb:calls=\(swap)\r\n\r\n" }
-        _ = noticed(counts(get: 1, swap: 1))
-        let replies = [counts(get: 2, swap: 1), "-BUSY a script\r\n", counts(get: 2, swap: 2), "-NOPERM no\r\n", "+PONG\r\n"]
-        #expect(replies.map(noticed) == [false, false, true, true, false])
-        #expect(changes.question == CommandWriter.encode("PING"))
+        func counts(info: Int, swap: Int) -> String {
+            "=99\r\ntxt:#\r\ncmdstat_info:calls=\(info),usec=1\r\ncmdstat_swapdb:calls=\(swap),usec=1\r\n\r\n"
+        }
+        _ = noticed(counts(info: 1, swap: 1))
+        let replies = [counts(info: 9, swap: 1), "-BUSY a script\r\n", counts(info: 10, swap: 2), counts(info: 0, swap: 2), "-NOPERM no\r\n"]
+        #expect(replies.map(noticed) == [false, false, true, true, true])
+        for _ in 0..<20 {
+            #expect(changes.question == CommandWriter.encode("PING"))
+            #expect(!noticed("+PONG\r\n"))
+        }
+        // What has happened while the server did not tell is unknown.
+        #expect(changes.question != CommandWriter.encode("PING"))
+        #expect(noticed(counts(info: 1, swap: 2)))
     }
 }

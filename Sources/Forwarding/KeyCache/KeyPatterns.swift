@@ -18,10 +18,11 @@ struct KeyPatterns: Sendable, Hashable {
         }
     }
 
-    /// Creates the union of `others`.
+    /// Creates the union of `others`, which is the same in whatever order they come.
     init(_ others: [KeyPatterns]) {
-        var seen: Set<Pattern> = []
-        patterns = others.flatMap(\.patterns).filter { seen.insert($0).inserted }
+        patterns = Set(others.flatMap(\.patterns)).sorted {
+            $0.name == $1.name ? $0.isPrefix && !$1.isPrefix : $0.name.lexicographicallyPrecedes($1.name)
+        }
     }
 
     var names: [[UInt8]] { patterns.map(\.name) }
