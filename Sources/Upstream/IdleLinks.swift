@@ -72,6 +72,12 @@ final class IdleLinks: UpstreamLinkOwner {
         if !links.isEmpty { links.removeFirst().release() }
     }
 
+    /// Closes links that nobody may get any longer.
+    func releaseSpent() {
+        while let index = links.firstIndex(where: \.isSpent) { links.remove(at: index).release() }
+        if settling?.isSpent == true { settling.take()?.release() }
+    }
+
     /// Closes links that were not used since `limit`, in monotonic milliseconds.
     func release(unusedSince limit: Int) {
         while let index = links.firstIndex(where: { $0.isReady && $0.idleSince < limit }) { links.remove(at: index).release() }

@@ -42,7 +42,7 @@ extension UpstreamPool {
     }
 
     private func keepIdle(_ link: UpstreamLink) {
-        guard link.isReady, link.generation == route?.generation else { return link.release() }
+        guard link.isReady, !link.isSpent, link.generation == route?.generation else { return link.release() }
         // A user that may not name connections could not remove the name, and the next client would see it.
         guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.release() }
         // CLIENT LIST must not show a client that has left.

@@ -60,6 +60,14 @@ extension UpstreamPool {
             metadata: ["redis": "\(route.map { "\($0.address)" } ?? "unknown")"])
     }
 
+    /// Gives up the links of the proxy's former user as soon as they are free, and what was remembered for it. The new one may have fewer rights.
+    func ownUserChanged() {
+        for link in links.values where link.carried.identity == 0 { link.isSpent = true }
+        replaceSharedLinks()
+        idle.releaseSpent()
+        if context.watchedKeys != nil { KeyVersions.shared.changed(.any) }
+    }
+
     /// Notes that the server was reconfigured, so that what is known of it may be outdated.
     func serverReconfigured() {
         distrustServer()

@@ -42,6 +42,7 @@ public final class UpstreamPool {
             for index in groups.indices { groups[index].refusal = nil }
             (idle.warmCount, idle.timeoutMilliseconds) = (settings.warmLinks, settings.idleLinkTimeoutMilliseconds)
             if settings.sharedLinksPerLoop != oldValue.sharedLinksPerLoop { replaceSharedLinks() }
+            if settings.login.user != oldValue.login.user { ownUserChanged() }
         }
     }
     /// The proxy's own user and password.

@@ -199,6 +199,21 @@ extension RealServers {
             #expect(try isRefused())
         }
 
+        @Test("after a reload with another redis.user, neither links nor answers of the former one serve a client") func changedUser() throws {
+            let redis = try RedisServer()
+            let direct = try redis.client()
+            for (user, keys) in [("wide", "~*"), ("narrow", "~d:*")] { try direct.command("ACL", "SETUSER", user, "on", ">pw", keys, "+@all") }
+            try redis.folder.write("redis: {user: wide, password: pw}", to: "m.yaml")
+            let proxy = try redis.mastergate(Self.cache + ["--config", "\(redis.folder.path)/m.yaml", "--client-password", "own"])
+            let client = try proxy.resp()
+            try client.command("AUTH", "own")
+            try awaitMemory(proxy, client, direct, key: "c:a")
+            try redis.folder.write("redis: {user: narrow, password: pw}", to: "m.yaml")
+            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder).output == "reloaded\n")
+            try Patience.wait("the new user", seconds: 10) { try client.command("ACL", "WHOAMI") == .bulk("narrow") }
+            for name in ["GET", "WATCH"] { #expect("\(try client.command(name, "c:a"))".contains("NOPERM"), "\(name)") }
+        }
+
         @Test("SWAPDB at Redis is noticed, although Redis reports no key") func swappedDatabases() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(Self.cache)
