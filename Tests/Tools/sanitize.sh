@@ -44,8 +44,14 @@ run() {
     # The thread of the log lives as long as the program.
     printf 'race:%s\n' LogWriter RecentProblems RateLimit ListWriter UpgradeTests PlannedFailover FalseServer >"$scratch/suppressions"
     export TSAN_OPTIONS="exitcode=66:log_path=$reports/report:suppressions=$(pwd)/$scratch/suppressions:report_thread_leaks=0"
-    timeout "$run_seconds_max" \
-        swift test --skip-build --sanitize="$kind" --scratch-path "$scratch" -Xswiftc -use-ld=lld "${skipped[@]}" "$@" || status=$?
+    local test=(timeout "$run_seconds_max" swift test --skip-build --sanitize="$kind" --scratch-path "$scratch" -Xswiftc -use-ld=lld "${skipped[@]}")
+    if [ $# -gt 0 ]; then
+        "${test[@]}" "$@" || status=$?
+    else
+        # The simulations take every thread for so long that a test with servers beside them would count as hanging.
+        "${test[@]}" --skip IntegrationTests || status=$?
+        "${test[@]}" --filter IntegrationTests || status=$?
+    fi
     if [ -n "$(ls -A "$reports")" ]; then
         head -n 60 "$reports"/*
         echo "the $kind sanitizer found something in $(ls "$reports" | wc -l) processes: $scratch/reports" >&2
