@@ -1,0 +1,31 @@
+#!/bin/sh
+# Checks every Python file that .ruff.toml does not exclude: rules and layout by ruff, and the types of those in Tests/Tools by mypy.
+#
+#   Tests/Tools/lint-python.sh            # says what is wrong
+#   Tests/Tools/lint-python.sh --fix      # first mends what ruff can mend
+set -eu
+cd "$(dirname "$0")/../.."
+
+RUFF=0.17.8
+MYPY=2.5.0
+tools=$PWD/.build/lint-python/ruff-$RUFF-mypy-$MYPY
+if [ ! -f "$tools/.complete" ]; then
+    echo "installing ruff $RUFF and mypy $MYPY from PyPI"
+    python3 -m venv --clear "$tools"
+    "$tools/bin/pip" install -q --disable-pip-version-check "ruff==$RUFF" "mypy==$MYPY"
+    touch "$tools/.complete"
+fi
+export RUFF_NO_CACHE=true
+
+if [ "${1:-}" = --fix ]; then
+    "$tools/bin/ruff" check --fix-only --quiet
+    "$tools/bin/ruff" format --quiet
+fi
+
+status=0
+"$tools/bin/ruff" check || status=1
+"$tools/bin/ruff" format --check || status=1
+# The older files have no annotations. They are read for what the newer ones import, and not judged.
+"$tools/bin/ruff" check --show-files Tests/Tools | grep -v -e '/test_[^/]*$' -e '/conftest\.py$' >"$tools/files"
+"$tools/bin/mypy" --strict --allow-untyped-calls --follow-imports=silent --scripts-are-modules --cache-dir="$tools/cache" "@$tools/files" || status=1
+exit $status
