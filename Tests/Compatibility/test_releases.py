@@ -1,0 +1,50 @@
+"""Today's program and manifests against the record of each release."""
+
+import functools
+import json
+
+import accepted
+import manifests
+import pytest
+import records
+import surface
+
+ADVICE = "Bring it back, or give the upgrade step in .github/CHANGELOG.md and list the change in Tests/Compatibility/accepted.py."
+VARIANTS = [(release, variant) for release in records.RELEASES for variant in records.load(release, "manifests")]
+
+
+def expect_only(meant, found, release):
+    if complaints := accepted.complaints(found, meant):
+        pytest.fail("\n".join([f"Changed since the release {release}:", *complaints, ADVICE]), pytrace=False)
+
+
+@functools.cache
+def rendered(recipe):
+    return manifests.fixed_fields(manifests.render(records.ROOT / "k8s", json.loads(recipe)))
+
+
+@pytest.mark.parametrize("release", records.RELEASES)
+def test_the_program_keeps_what_the_release_had(release, surface_now):
+    found = surface.changes(records.load(release, "surface"), surface_now)
+    expect_only(accepted.since(release, accepted.IN_THE_PROGRAM), found, release)
+
+
+@pytest.mark.parametrize(("release", "variant"), VARIANTS)
+def test_the_manifests_can_be_applied_over_the_release(release, variant):
+    record = records.load(release, "manifests")[variant]
+    try:
+        now = rendered(json.dumps(record["recipe"]))
+    except manifests.NoRenderer as reason:
+        pytest.skip(str(reason))
+    meant = [change for change in accepted.since(release, accepted.IN_THE_MANIFESTS) if change.part == variant]
+    expect_only(meant, manifests.changes(variant, record["objects"], now), release)
+
+
+@pytest.mark.parametrize("entry", accepted.IN_THE_PROGRAM + accepted.IN_THE_MANIFESTS, ids=lambda entry: entry.step)
+def test_an_accepted_change_has_its_upgrade_step(entry):
+    assert entry.release in records.RELEASES
+    assert f"#### {entry.step}" in (records.ROOT / ".github/CHANGELOG.md").read_text().splitlines()
+
+
+def test_no_record_is_missing():
+    assert {"25c6b35", "eeca4ec"} <= set(records.RELEASES)
