@@ -5,17 +5,19 @@ systemd runs the units of docker/systemd in a container.
     make containers           # about five minutes the first time, two later; root is needed
 
 What the registries would give is made here by debootstrap: a Debian that is as bare as debian:bookworm-slim, the same with
-Debian's Redis for redis:…, and the same with this machine's Swift toolchain for swift:… (mounted while the image is built).
-So neither a registry nor an engine is needed. Images are kept below .build/containers. On Debian:
+conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and the same with this machine's Swift toolchain for swift:…
+(mounted while the image is built). So neither a registry nor an engine is needed. Images are kept below .build/containers. On Debian:
 
     apt-get install podman buildah runc debootstrap netavark aardvark-dns redis-tools
 """
 import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback, venv
 
+import image_contents
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PLACE = os.path.join(ROOT, '.build', 'containers')
 COMPOSE = os.path.join(PLACE, 'compose', 'bin', 'podman-compose')
-DEBIAN, REDIS, SWIFT, SYSTEMD, IMAGE = ('localhost/' + name for name in ('debian:bookworm-slim', 'redis:bookworm', 'swift:bookworm', 'systemd:bookworm', 'mastergate:latest'))
+DEBIAN, REDIS, SWIFT, SYSTEMD, IMAGE = ('localhost/' + name for name in ('debian:bookworm-slim', 'redis:' + image_contents.redis_tag(), 'swift:bookworm', 'systemd:bookworm', 'mastergate:latest'))
 RESP_PORT, HTTP_PORT, SUBNET = 16379, 17379, '172.30.80'
 SIZE_MAX_MB, MEMORY_MAX_MB, FIRST_ANSWER_MAX_MS = 40, 20, 300
 SERVERS, SENTINELS = ['redis-1', 'redis-2', 'redis-3'], ['sentinel-1', 'sentinel-2', 'sentinel-3']
@@ -78,8 +80,8 @@ def make_bases(folder, with_swift=True):
         run('sh', '-c', 'tar -C %s -c . | podman import --change CMD=bash - %s' % (root, DEBIAN))
         tell('a Debian by debootstrap: %s' % DEBIAN)
     if not has_image(REDIS):
-        build_base(folder, REDIS, 'RUN groupadd -r -g 999 redis && useradd -r -u 999 -g redis redis && apt-get update '
-                   '&& apt-get install -y --no-install-recommends redis-server redis-sentinel redis-tools && rm -rf /var/lib/apt/lists/*\n')
+        context = tempfile.mkdtemp(dir=folder)
+        build_base(context, REDIS, 'RUN groupadd -r -g 999 redis && useradd -r -u 999 -g redis redis\n' + image_contents.redis_steps(context))
     if with_swift and not has_image(SWIFT):
         mirror = package_mirror()
         build_base(folder, SWIFT, 'RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends binutils g++ git '
@@ -121,6 +123,15 @@ def build_image():
     size = [json.loads(run('podman', 'image', 'inspect', name))[0]['Size'] / 1e6 for name in (IMAGE, DEBIAN)]
     assert size[0] - size[1] <= SIZE_MAX_MB, 'the image adds %.1f MB to its base' % (size[0] - size[1])
     tell('docker/Dockerfile built: adds %.1f MB to its base of %.1f MB' % (size[0] - size[1], size[1]))
+
+
+def pack_image(program, folder):
+    """The last stage of docker/Dockerfile alone, around a program that is there already."""
+    context = tempfile.mkdtemp(dir=folder)
+    with open(os.path.join(context, 'Dockerfile'), 'w') as file:
+        file.write(image_contents.program_dockerfile(program, DEBIAN, context))
+    run('buildah', 'bud', '--network', 'host', '--format', 'docker', '-t', IMAGE, context)
+    tell('an image of %s; its size, memory and time to start are not judged' % program)
 
 
 def compose(*words):
@@ -222,18 +233,24 @@ class Users(threading.Thread):
         return '%d answered, %d with unknown outcome, longest wait %d ms' % (self.count, len(self.others), self.longest * 1000)
 
 
-def check_container():
+def check_redis_version():
+    versions = {image_contents.check_redis_version(name, run('podman', 'exec', container(name), '/proc/1/exe', '--version'))
+                for name in SERVERS + SENTINELS}
+    tell('servers and sentinels run Redis %s' % ', '.join(versions))
+
+
+def check_container(is_tuned):
     status = open('/proc/%d/status' % state('mastergate')['Pid']).read()
     fields = dict(line.split(':\t', 1) for line in status.splitlines())
     memory = int(fields['VmRSS'].split()[0]) / 1024
-    assert memory <= MEMORY_MAX_MB, '%.1f MB of memory' % memory
+    assert memory <= MEMORY_MAX_MB or not is_tuned, '%.1f MB of memory' % memory
     assert fields['Uid'].split()[0] == '10001' and int(fields['CapEff'], 16) == 0 and fields['NoNewPrivs'] == '1', status
     assert 'Read-only' in subprocess.run(['podman', 'exec', container('mastergate'), 'touch', '/x'], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
     assert mastergate('health').startswith('ready')
     tell('Mastergate: %.1f MB of memory, user 10001, no capability, read-only, healthy' % memory)
 
 
-def check_first_answer():
+def check_first_answer(is_tuned):
     """From the start of the process to the first answer, with sentinels that answer: of new containers beside the set-up."""
     hosts = [word for i in (1, 2, 3) for word in ('--add-host', 'redis-%d:%s.1%d' % (i, SUBNET, i), '--add-host', 'sentinel-%d:%s.2%d' % (i, SUBNET, i))]
     settings = [word for name, value in (('SENTINEL', 'sentinel-1,sentinel-2,sentinel-3'), ('SENTINEL_PASSWORD', 'file:/secrets/sentinel'),
@@ -262,19 +279,20 @@ def check_first_answer():
             times.append((answered - int(file.read().rsplit(')', 1)[1].split()[19]) / os.sysconf('SC_CLK_TCK')) * 1000)
         run('podman', 'rm', '-f', '-t', '0', name)
     times.sort()
-    assert times[3] <= FIRST_ANSWER_MAX_MS, times
+    assert times[3] <= FIRST_ANSWER_MAX_MS or not is_tuned, times
     tell('start of the process to the first answer: %s ms' % ', '.join('%d' % t for t in times))
 
 
-def scenarios():
+def scenarios(is_tuned):
     compose('up', '-d', '--no-build')
     wait('curl', lambda: curl('/SET/hello/world', 2) == '{"SET":[true,"OK"]}')
     assert redis_cli('GET', 'hello') == 'world'
     tell('up: curl and redis-cli are answered')
     wait('everybody', is_whole)
     wait('every healthcheck', lambda: all(is_healthy(name) for name in SERVERS + SENTINELS + ['mastergate']))
-    check_container()
-    check_first_answer()
+    check_redis_version()
+    check_container(is_tuned)
+    check_first_answer(is_tuned)
     wait('everybody', is_whole)
 
     for _ in range(2):
@@ -384,6 +402,7 @@ def down():
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--no-build', action='store_true', help='take the image that is there')
+    parser.add_argument('--program', help='put this program into the image instead of building one; a debug build will do')
     arguments = parser.parse_args()
     missing = [name for name in ('podman', 'buildah', 'runc', 'debootstrap', 'redis-cli') if not shutil.which(name)]
     if missing or os.geteuid() != 0:
@@ -391,12 +410,14 @@ def main():
     settings()
     folder = tempfile.mkdtemp(prefix='mastergate-containers-')
     try:
-        make_bases(folder)
-        if not arguments.no_build or not has_image(IMAGE):
+        make_bases(folder, with_swift=not arguments.program)
+        if arguments.program:
+            pack_image(arguments.program, folder)
+        elif not arguments.no_build or not has_image(IMAGE):
             build_image()
         down()
         atexit.register(down)
-        scenarios()
+        scenarios(is_tuned=not arguments.program)
         down()
         check_service(folder)
     except AssertionError as problem:

@@ -1,22 +1,23 @@
 #!/usr/bin/env python3
 """All of k8s/ on a real Kubernetes of three nodes, while clients write: what is acknowledged stays, whatever ends.
 
-    make kubernetes                 # about ten minutes, the first time fifteen; root is needed
+    make kubernetes                 # about twenty minutes, the first time five more; root is needed
+    make kubernetes KUBERNETES=chart # only the scenarios that are named
     SHELL_AFTER=yes make kubernetes # keeps the cluster at the end, for kubectl by hand
 
 On Debian: `apt-get install containerd runc nftables conntrack podman buildah debootstrap redis-tools`, and micromamba for Kubernetes itself
-(conda-forge). The images are made here, with the program of `make build`.
+and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
 """
 import collections, glob, json, os, re, shutil, subprocess, sys, tempfile, threading, time
 
-import containers, exhaustion
+import containers, exhaustion, image_contents, kubernetes_upgrade
 from blocking_redis import Redis
 from kubernetes_nodes import Kubernetes, enter, run, wait
 from network_policies import NetworkPolicies
 from pod_logs import PodLogs
 
 ROOT = containers.ROOT
-IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:7.4-bookworm', 'mastergate': 'docker.io/library/mastergate:0.2.0',
+IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.2.0',
           'hit-counter': 'docker.io/library/hit-counter:1'}
 REDIS_PODS, ALL_SERVERS = 'app.kubernetes.io/name=redis', 'app.kubernetes.io/name in (redis,sentinel)'
 BEGAN = time.monotonic()
@@ -61,10 +62,8 @@ def build_pause(folder):
 
 def build_mastergate(folder):
     """The last stage of docker/Dockerfile, with the program that is there already."""
-    with open(os.path.join(ROOT, 'docker', 'Dockerfile')) as file:
-        last = file.read().split('FROM ${RUN_IMAGE}\n')[1].replace('COPY --from=build /out/mastergate', 'COPY mastergate')
-    write(folder, 'Dockerfile', 'FROM %s\n%s' % (containers.DEBIAN, last))
-    shutil.copy(os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate')), folder + '/mastergate')
+    program = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
+    write(folder, 'Dockerfile', image_contents.program_dockerfile(program, containers.DEBIAN, folder))
     return []
 
 
@@ -111,6 +110,14 @@ class Space:
             return False
         return status.get('observedGeneration') == found['metadata']['generation'] and all(
             status.get(count, 0) == wanted for count in ('replicas', 'updatedReplicas', 'readyReplicas'))
+
+    def check_redis_version(self):
+        """Asks the program that runs in each pod of the Redis image."""
+        pods = [pod['metadata']['name'] for pod in json.loads(self.kubectl('get', 'pods', '-o', 'json'))['items']
+                if pod['status']['phase'] == 'Running' and pod['spec']['containers'][0]['image'].startswith('redis:')]
+        assert pods, 'no pod runs Redis'
+        versions = {image_contents.check_redis_version(pod, self.kubectl('exec', pod, '--', '/proc/1/exe', '--version')) for pod in pods}
+        tell('%d pods run Redis %s' % (len(pods), ', '.join(versions)))
 
     def pods_are_ready(self, label):
         text = self.kubectl('get', 'pods', '-l', label, '-o', 'json')
@@ -178,6 +185,7 @@ def demonstration(cluster):
     space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/hit-counter')
     wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
     tell('the demonstration is there')
+    space.check_redis_version()
 
     writers = Writers(space)
     space.kubectl('delete', 'pod', 'redis-0')
@@ -279,6 +287,7 @@ def components(cluster):
     space.kubectl('create', 'secret', 'generic', 'redis-tls', '--from-file', certificate, '--from-file', key, '--from-file', 'ca.crt=' + certificate)
     space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/mastergate-replicas', 'deployment/hit-counter')
     wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+    space.check_redis_version()
 
     client, reader = space.client(), space.client('mastergate-replicas')
     assert client.command('SET', 'kept', 'yes') == 'OK'
@@ -306,6 +315,7 @@ def redis_cluster(cluster):
     run('kubectl', 'apply', '-k', os.path.join(ROOT, 'k8s/cluster'))
     space.kubectl('wait', '--for=condition=complete', 'job/create-cluster', '--timeout=200s')
     space.roll_out('deployment/mastergate', 'deployment/hit-counter')
+    space.check_redis_version()
     writers = Writers(space)
     space.kubectl('rollout', 'restart', 'statefulset/redis-cluster')
     space.roll_out('statefulset/redis-cluster')
@@ -325,6 +335,7 @@ def chart(cluster):
     run('helm', '-n', 'chart', 'test', 'mastergate')
     password = run('kubectl', '-n', 'chart', 'get', 'secret', 'mastergate-passwords', '-o', 'go-template={{index .data "clients" | base64decode}}')
     space = Space('chart', password)
+    space.check_redis_version()
     assert Redis(26379, space.address()).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.chart', '6379']
     writers = Writers(space)
     run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '180s', '--set', 'redis.resources.limits.memory=1Gi', *options)
@@ -361,7 +372,7 @@ SERVER = '''
 apiVersion: v1
 kind: Pod
 metadata: {name: %(name)s, labels: {app: %(name)s}}
-spec: {containers: [{name: redis, image: "redis:7.4-bookworm", command: [redis-server, --protected-mode, "no", --requirepass, "%(password)s"]}]}
+spec: {containers: [{name: redis, image: "%(image)s", command: [redis-server, --protected-mode, "no", --requirepass, "%(password)s"]}]}
 ---
 apiVersion: v1
 kind: Service
@@ -374,7 +385,8 @@ def rules(cluster):
     space = Space('redis', 'clients')
     run('kubectl', 'create', 'namespace', space.name)
     run('kubectl', 'apply', '-k', os.path.join(ROOT, 'k8s/rules'))
-    servers = ''.join(SERVER % {'name': name, 'password': password} for name, password in (('redis-single', 'server'), ('redis-two', '')))
+    servers = ''.join(SERVER % {'name': name, 'password': password, 'image': IMAGES['redis']}
+                      for name, password in (('redis-single', 'server'), ('redis-two', '')))
     space.kubectl('apply', '-f', '-', input=servers + DOCUMENTS)
     space.roll_out('deployment/mastergate')
     accepted = ['get', 'redisservices,redisdestinations', '-o', 'jsonpath={.items[*].status.conditions[0].status}']
@@ -387,7 +399,11 @@ def rules(cluster):
     run('kubectl', 'delete', 'namespace', space.name)
 
 
-SCENARIOS = [demonstration, redis_cluster, chart, rules, components]
+def production_upgrade(cluster):
+    kubernetes_upgrade.upgrade(cluster, IMAGES['mastergate'], Space(kubernetes_upgrade.NAMESPACE, kubernetes_upgrade.PASSWORD), Writers, tell)
+
+
+SCENARIOS = [demonstration, redis_cluster, chart, rules, components, production_upgrade]
 
 
 def main():
