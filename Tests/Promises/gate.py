@@ -1,0 +1,61 @@
+"""The program under test."""
+
+import contextlib
+import http.client
+import json
+
+from processes import HOST, wait_until
+
+# No timer may run out because the machine is busy.
+SETTINGS = {
+    "threads": 1,
+    "reload_on_change": False,
+    "failover.hold": "10m",
+    "redis.connect_timeout": "1m",
+    "redis.probe_timeout": "1m",
+    "redis.command_timeout": "10m",
+    "redis.idle_link_timeout": "10m",
+    "redis.tcp_user_timeout": "0",
+    "sentinel.connect_timeout": "1m",
+    "sentinel.silence_timeout": "1m",
+    "client.login_timeout": "10m",
+    "http.header_timeout": "10m",
+    "http.idle_timeout": "0",
+}
+
+# The next command takes the link of the last one, and not a spare that has yet to greet a server that is frozen.
+ONE_LINK = {"redis.warm_links": 0}
+
+
+class Gate:
+    def __init__(self, workspace, program, settings):
+        self.resp_port, self.http_port, self.admin_port = workspace.port(), workspace.port(), workspace.port()
+        self.settings = SETTINGS | settings
+        for name, port in [("listen", self.resp_port), ("http", self.http_port), ("admin", self.admin_port)]:
+            self.settings[f"{name}.address"] = f"{HOST}:{port}"
+        self.settings["readiness"] = "all"
+        folder = workspace.subfolder(f"mastergate-{len(workspace.processes)}")
+        self.file = folder / "mastergate.yaml"
+        self.file.write_text(json.dumps(self.settings, indent=2))
+        self.process = workspace.start([program, "--config", self.file], folder)
+        wait_until(lambda: self.status_of(self.admin_port, "GET", "/livez") == 200, "Mastergate has started")
+
+    def await_ready(self):
+        wait_until(lambda: self.status_of(self.admin_port, "GET", "/readyz") == 200, "Mastergate is ready")
+
+    def status_of(self, port, method, path):
+        self.process.assert_alive()
+        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=60)) as connection:
+            try:
+                connection.request(method, path)
+            except ConnectionRefusedError:
+                return None
+            return connection.getresponse().status
+
+    def catch_up(self):
+        """Returns when the worker thread has handled what happened before the call. It answers this path by itself."""
+        for _ in range(2):
+            assert self.status_of(self.http_port, "GET", "/favicon.ico")
+
+    def peak_memory(self):
+        return int(self.process.status("VmHWM")) * 1024

@@ -1,0 +1,63 @@
+"""The cells that fail today because of Mastergate. A cell that is listed here and passes fails the suite: remove it then."""
+
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+
+import servers
+from clients import PROTOCOLS, RESP, RESP2
+
+
+@dataclass(frozen=True)
+class Issue:
+    # The name of the test without "test_"; * stands for any text.
+    promise: str
+    topologies: tuple
+    reason: str
+    # A regular expression for the complaint. Any other complaint is a new fault.
+    symptom: str
+    protocols: tuple = PROTOCOLS
+    variant: str | None = None
+    # The oldest version of the server with which it fails.
+    since: tuple = (0, 0)
+    # Whether the fault is that no reply comes. The cell then waits only briefly.
+    hangs: bool = False
+    # Whether it depends on a race within Mastergate. Such a cell can be expected neither to pass nor to fail, and is skipped.
+    sometimes: bool = False
+
+
+# Behind these, Mastergate hands commands to a server that it emulates, which has rules of its own.
+EMULATED = ("cluster", "routes", "replica_reads", "mirror")
+DIRECT = ("single", "sentinels", "cache")
+
+UNKNOWN_COMMAND = "commands and options that are newer than Redis 7.0 count as having no keys"
+NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
+LOST_MESSAGE = "subscriptions are made in the default pool, but the message is published in the pool of the key"
+
+ISSUES = [
+    Issue("blocked_pop_follows_the_setting", EMULATED, "failover.blocking: close is ignored", "UNKNOWN", RESP, "close"),
+    Issue("large_request_needs_little_memory", EMULATED, "a request is read whole, and copied", "memory has grown"),
+    Issue("client_brings_*", EMULATED, NO_LOGIN, "silence", hangs=True),
+    Issue("stranger_gets_nothing", EMULATED, NO_LOGIN, "silence", hangs=True),
+    Issue("message_reaches_its_subscriber", ("routes",), LOST_MESSAGE, "silence", hangs=True),
+    Issue("subscription_is_restored", ("routes",), LOST_MESSAGE, "silence", variant="SSUBSCRIBE", hangs=True),
+    Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT"),
+    Issue("blocked_read_waits_on", EMULATED, "a blocked read can get UNKNOWN instead of waiting on", "unknown", sometimes=True),
+    Issue("scan_is_complete_or_fails", EMULATED, "a cursor can reach the new master unchecked, so elements are missed", "missed", sometimes=True),
+    Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
+    Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
+    Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="recent"),
+    Issue("command_reaches_*", ("cluster",), UNKNOWN_COMMAND, "silence|did not reach", variant="recent", hangs=True),
+]
+
+
+def find(promise, topology, protocol, variants):
+    for issue in ISSUES:
+        if (
+            fnmatchcase(promise, issue.promise)
+            and topology in issue.topologies
+            and protocol in issue.protocols
+            and issue.variant in (None, *variants)
+            and servers.version() >= issue.since
+        ):
+            return issue
+    return None

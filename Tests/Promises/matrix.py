@@ -1,0 +1,228 @@
+"""Turns a promise into one test for each topology and protocol, and runs these cells on shared servers."""
+
+import contextlib
+import inspect
+import itertools
+import json
+import re
+from dataclasses import dataclass
+
+import known_issues
+import pytest
+import servers
+from clients import HTTP, PROTOCOLS, RESP3, HTTPClient, RESPClient
+from gate import Gate
+from processes import PATIENCE, unread_bytes, wait_until
+from stages import Stage
+from topologies import TOPOLOGIES, Topology
+
+# A key this long stands out from Mastergate's own questions among the bytes that a frozen server has not read.
+PADDING = 1500
+
+
+class Broken(Exception):
+    """The promise is not kept. A known issue excuses only this, never the failed `assert` of a set-up."""
+
+
+def expect(condition, complaint):
+    __tracebackhide__ = True
+    if not condition:
+        raise Broken(complaint)
+
+
+def expect_equal(actual, expected, what):
+    __tracebackhide__ = True
+    expect(actual == expected, f"{what}: {str(actual)[:500]}, expected {expected}")
+
+
+def needs_version(*version, feature):
+    if servers.version() < version:
+        pytest.skip(f"{feature} needs Redis {'.'.join(map(str, version))}")
+
+
+@dataclass(eq=False)
+class Case:
+    """What is known of a cell before it runs."""
+
+    function: object
+    stage: Stage
+    topology: Topology
+    protocol: str
+    variant: dict
+
+    @property
+    def name(self):
+        return "-".join([self.topology.name, self.protocol, *self.variant.values()])
+
+    @property
+    def group(self):
+        return f"{self.stage.cast}.{self.topology.name}"
+
+    @property
+    def issue(self):
+        return known_issues.find(self.function.__name__.removeprefix("test_"), self.topology.name, self.protocol, self.variant.values())
+
+
+def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
+    """Makes a test of `function(cell, **variant)`. `where` gets the class of a layout, and says whether the promise applies to it."""
+
+    def decorate(function):
+        assert inspect.isgeneratorfunction(function) == bool(stage.plot), "a promise yields if and only if its stage has a plot"
+        parameters = []
+        for topology, protocol, *values in itertools.product(TOPOLOGIES, protocols, *variants.values()):
+            if where(topology.layout):
+                case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
+                marks = [pytest.mark.xdist_group(case.group)]
+                if case.issue and case.issue.sometimes:
+                    marks.append(pytest.mark.skip(reason=f"known issue, in some runs only: {case.issue.reason}"))
+                elif case.issue:
+                    marks.append(pytest.mark.xfail(reason=case.issue.reason, raises=Broken, strict=True))
+                parameters.append(pytest.param(case, id=case.name, marks=marks))
+
+        @pytest.mark.parametrize("case", parameters)
+        def test(case, theatre):
+            try:
+                theatre.scene_for(case).judge(case)
+            except Broken as broken:
+                assert not case.issue or re.search(case.issue.symptom, str(broken)), f"this is not the known issue: {broken}"
+                raise
+
+        return test
+
+    return decorate
+
+
+class Cell:
+    """What a promise works with."""
+
+    numbers = itertools.count()
+
+    def __init__(self, scene, case):
+        self.scene = scene
+        self.layout = scene.layout
+        self.home = scene.layout.home
+        self.protocol = case.protocol
+        self.name = f"cell{next(self.numbers)}"
+        self.clients = []
+        # For the reply that a known issue withholds. With --runxfail, it is given the full time.
+        self.patience = 0.3 if case.issue and case.issue.hangs and not scene.run_xfail else PATIENCE
+
+    def key(self, name="key", shard=None):
+        return f"{(shard or self.home).prefix}{self.name}:{name}"
+
+    def long_key(self):
+        return self.key("x" * PADDING)
+
+    @contextlib.contextmanager
+    def delivery(self):
+        """Waits until the command with a long key that is sent in this block has reached the frozen master."""
+        port = self.home.master.port
+        before = unread_bytes(port)
+        yield
+        wait_until(lambda: unread_bytes(port) >= before + PADDING, "the command has reached the frozen master")
+
+    def stored(self, key, shard=None):
+        """The value that the master really has."""
+        return (shard or self.home).master.direct.must("GET", key)
+
+    def gate(self, settings=None, purpose=None, ready=True):
+        """A Mastergate that is shared with the cells that name the same settings and purpose."""
+        return self.scene.gate(settings or {}, purpose, ready)
+
+    def own_gate(self, settings=None):
+        """A Mastergate that ends with this cell."""
+        return self.gate(settings, purpose=self.name)
+
+    def open(self, gate=None, protocol=None, login=None):
+        """A connection on which nothing has been sent. The login is for HTTP."""
+        gate = gate or self.gate()
+        self.clients.append(HTTPClient(gate.http_port, login) if (protocol or self.protocol) == HTTP else RESPClient(gate.resp_port))
+        return self.clients[-1]
+
+    def connect(self, gate=None, protocol=None, login=None):
+        protocol = protocol or self.protocol
+        client = self.open(gate, protocol, login)
+        if protocol == RESP3:
+            client.must("HELLO", 3, *(["AUTH", *login] if login else []))
+        elif protocol != HTTP and login:
+            client.must("AUTH", *login)
+        return client
+
+    def close(self):
+        for client in self.clients:
+            client.close()
+        self.scene.stop_gates(self.name)
+
+
+class Scene:
+    """The running servers of one topology."""
+
+    def __init__(self, workspace, program, case, cases, run_xfail):
+        self.workspace = workspace
+        self.program = program
+        self.topology = case.topology
+        self.cases = cases
+        self.run_xfail = run_xfail
+        self.gates = {}
+        self.outcomes = {}
+        self.layout = case.topology.layout(workspace, case.stage.replicas, **case.stage.options)
+        for shard in self.layout.shards:
+            shard.settle()
+
+    def gate(self, settings, purpose, ready):
+        identity = (json.dumps(settings), purpose)
+        if identity not in self.gates:
+            self.gates[identity] = Gate(self.workspace, self.program, self.layout.settings() | self.topology.settings | settings)
+            if ready:
+                self.gates[identity].await_ready()
+        return self.gates[identity]
+
+    def stop_gates(self, purpose):
+        for identity in [identity for identity in self.gates if identity[1] == purpose]:
+            gate = self.gates.pop(identity)
+            gate.process.assert_alive()
+            gate.process.kill()
+
+    def judge(self, case):
+        try:
+            if not case.stage.plot:
+                return self.run_alone(case)
+            if case not in self.outcomes:
+                self.play(case.stage)
+            if self.outcomes[case]:
+                raise self.outcomes[case]
+        finally:
+            # A crash is no known issue.
+            for gate in self.gates.values():
+                gate.process.assert_alive()
+
+    def run_alone(self, case):
+        cell = Cell(self, case)
+        try:
+            case.function(cell, **case.variant)
+        finally:
+            cell.close()
+
+    def play(self, stage):
+        """Takes all selected cells of the stage through its plot, and keeps how each one has ended."""
+        cells = {case: Cell(self, case) for case in self.cases if case.stage == stage}
+        runs = {case: case.function(cell, **case.variant) for case, cell in cells.items()}
+        awaited = dict.fromkeys(runs)
+        try:
+            for moment in itertools.chain([None], stage.plot(self)):
+                # A promise that yields the present moment again lets the others take their turn first.
+                while due := [case for case in awaited if awaited[case] == moment]:
+                    for case in due:
+                        del awaited[case]
+                        try:
+                            awaited[case] = next(runs[case])
+                        except StopIteration:
+                            self.outcomes[case] = None
+                        except (Exception, pytest.skip.Exception) as error:
+                            self.outcomes[case] = error
+            assert not awaited, f"the plot has no {set(awaited.values())}"
+        except Exception as error:
+            self.outcomes |= dict.fromkeys(awaited, error)
+        finally:
+            for cell in cells.values():
+                cell.close()

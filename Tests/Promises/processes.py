@@ -1,0 +1,136 @@
+"""Child processes that cannot outlive the run, their ports, and waiting for conditions."""
+
+import ctypes
+import os
+import signal
+import socket
+import subprocess
+import time
+from pathlib import Path
+
+# Only a failing test waits this long. It is more than the 30 s for which a starved sentinel stops acting (TILT).
+PATIENCE = 45
+
+LISTENING = "0A"
+HOST = "127.0.0.1"
+PR_SET_PDEATHSIG = 1
+prctl = ctypes.CDLL(None).prctl
+
+
+def die_with_parent():
+    prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))
+
+
+def eventually(condition, patience=PATIENCE):
+    """Returns the first true value of the condition, or its last value when the time is up."""
+    deadline = time.monotonic() + patience
+    pause = 0.002
+    while not (value := condition()) and time.monotonic() < deadline:
+        time.sleep(pause)
+        pause = min(pause * 1.5, 0.05)
+    return value
+
+
+def wait_until(condition, what):
+    """Waits for a step of the set-up."""
+    value = eventually(condition)
+    assert value, f"timed out waiting until {what}"
+    return value
+
+
+def listen(port):
+    try:
+        return socket.create_server((HOST, port))
+    except OSError:
+        return None
+
+
+def is_free(port):
+    if listener := listen(port):
+        listener.close()
+    return listener is not None
+
+
+class Ports:
+    """A block of ports. Listening on its first one claims it against other workers and other runs."""
+
+    ALL = range(10000, 15000)
+    BLOCK = 100
+
+    def __init__(self):
+        for first in self.ALL[:: self.BLOCK]:
+            self.claim = listen(first)
+            if self.claim:
+                self.free = list(range(first + 1, first + self.BLOCK))
+                return
+        raise AssertionError(f"every block of ports in {self.ALL} is taken")
+
+    def take(self, also_at=0):
+        port = next((port for port in self.free if is_free(port) and is_free(port + also_at)), None)
+        assert port, "no port is free"
+        self.free.remove(port)
+        return port
+
+
+class Workspace:
+    """Owns a folder, ports and processes, and gives them up together."""
+
+    def __init__(self, folder, ports):
+        self.folder = folder
+        self.ports = ports
+        self.taken = []
+        self.processes = []
+
+    def port(self, also_at=0):
+        self.taken.append(self.ports.take(also_at))
+        return self.taken[-1]
+
+    def subfolder(self, name):
+        (self.folder / name).mkdir()
+        return self.folder / name
+
+    def start(self, command, folder):
+        self.processes.append(Process(command, folder))
+        return self.processes[-1]
+
+    def close(self):
+        for process in reversed(self.processes):
+            process.kill()
+        self.ports.free += self.taken
+        self.processes, self.taken = [], []
+
+
+class Process:
+    def __init__(self, command, folder):
+        self.log = folder / "log"
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("MASTERGATE")}
+        with self.log.open("ab") as log:
+            self.child = subprocess.Popen(
+                command, cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent
+            )
+
+    def assert_alive(self):
+        assert self.child.poll() is None, f"{self.child.args[0]} ended with {self.child.returncode}:\n{self.log.read_text(errors='replace')[-3000:]}"
+
+    def status(self, field):
+        lines = Path(f"/proc/{self.child.pid}/status").read_text().splitlines()
+        return next(line.split()[1] for line in lines if line.startswith(f"{field}:"))
+
+    def freeze(self):
+        self.child.send_signal(signal.SIGSTOP)
+        wait_until(lambda: self.status("State") == "T", "the process has stopped")
+
+    def thaw(self):
+        self.child.send_signal(signal.SIGCONT)
+
+    def kill(self):
+        self.child.kill()
+        self.child.wait()
+
+
+def unread_bytes(port):
+    """How much the kernel has received for the server at this port, and the server has not read."""
+    local = f"0100007F:{port:04X}"
+    rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines() if local in line)
+    # The table is no snapshot: it can list a socket twice.
+    return sum({row[2]: int(row[4].partition(":")[2], 16) for row in rows if row[1] == local and row[3] != LISTENING}.values())

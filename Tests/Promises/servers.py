@@ -1,0 +1,138 @@
+"""The server under test, as a master, a replica, a node of a cluster or a sentinel."""
+
+import functools
+import os
+import re
+import shutil
+import subprocess
+
+from clients import CLOSED, RESPClient
+from processes import HOST, wait_until
+
+PASSWORD = "default-secret"
+# Redis does not replicate users, so every server is started with them.
+WRITER, READER, WATCHER = ("writer", "writer-secret"), ("reader", "reader-secret"), ("watcher", "watcher-secret")
+RIGHTS = {WRITER: "+@all", READER: "+@read +@connection +@transaction +@scripting", WATCHER: "+@all"}
+
+
+@functools.cache
+def program():
+    name = os.environ.get("REDIS_SERVER", "redis-server")
+    path = shutil.which(name)
+    assert path, f"there is no program {name}; set REDIS_SERVER"
+    return os.path.abspath(path)
+
+
+@functools.cache
+def banner():
+    return subprocess.run([program(), "--version"], capture_output=True, text=True, check=True).stdout.strip()
+
+
+def version():
+    """Major and minor version. Valkey's numbers continue those of Redis 7.2."""
+    return tuple(int(part) for part in re.search(r"v=(\d+)\.(\d+)", banner()).groups())
+
+
+class Daemon:
+    """What servers and sentinels have in common."""
+
+    arguments = ()
+
+    def __init__(self, workspace, port, password=None):
+        self.workspace = workspace
+        self.port = port
+        self.address = f"{HOST}:{port}"
+        self.password = password
+        self.folder = workspace.subfolder(f"{type(self).__name__.lower()}-{port}")
+        self.configuration = [f"bind {HOST}", f"port {port}"]
+        self.control = None
+
+    def start(self):
+        (self.folder / "conf").write_text("\n".join(self.configuration) + "\n")
+        self.process = self.workspace.start([program(), self.folder / "conf", *self.arguments], self.folder)
+
+    def kill(self):
+        self.process.kill()
+        self.forget_connection()
+
+    def forget_connection(self):
+        if self.control:
+            self.control.close()
+        self.control = None
+
+    def connect(self):
+        def attempt():
+            self.process.assert_alive()
+            try:
+                return RESPClient(self.port)
+            except ConnectionRefusedError:
+                return None
+
+        client = wait_until(attempt, f"{self.address} listens")
+        if self.password:
+            client.must("AUTH", self.password)
+        return client
+
+    @property
+    def direct(self):
+        """A connection that does not go through Mastergate."""
+        self.control = self.control or self.connect()
+        return self.control
+
+    def info(self, section):
+        # A sentinel disconnects the clients of a server that it reconfigures.
+        if (reply := self.direct.call("INFO", section)) == CLOSED:
+            self.forget_connection()
+            reply = self.direct.must("INFO", section)
+        return fields(reply)
+
+
+def fields(text):
+    return dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
+
+
+class Server(Daemon):
+    def __init__(self, workspace, password=None, append_only=False, clustered=False):
+        fixed_bus = clustered and version() < (7, 0)
+        super().__init__(workspace, workspace.port(also_at=10000 if fixed_bus else 0), password)
+        self.configuration += ['save ""', "repl-diskless-sync no", "repl-timeout 600"]
+        self.configuration += [f"user {name} on >{secret} ~* &* {rights}" for (name, secret), rights in RIGHTS.items()]
+        if password:
+            self.configuration += [f"requirepass {password}", f"masterauth {password}"]
+        if append_only:
+            self.configuration += ["appendonly yes", "appendfsync always"]
+        if clustered:
+            self.bus = self.port + 10000 if fixed_bus else workspace.port()
+            # No node acts on a timer: the tests decide when a failover happens.
+            self.configuration += ["cluster-enabled yes", "cluster-node-timeout 600000", "cluster-allow-replica-migration no"]
+            self.configuration += [] if fixed_bus else [f"cluster-port {self.bus}"]
+
+    def follows(self, master):
+        state = self.info("replication")
+        return state.get("master_port") == str(master.port) and state["master_link_status"] == "up"
+
+    def calls(self):
+        """How often each command has run."""
+        return {name.removeprefix("cmdstat_"): int(re.match(r"calls=(\d+)", text)[1]) for name, text in self.info("commandstats").items()}
+
+
+class Sentinel(Daemon):
+    """A single sentinel that never finds a master down by itself."""
+
+    arguments = ("--sentinel",)
+
+    def __init__(self, workspace, name, master, replicas):
+        super().__init__(workspace, workspace.port())
+        self.name = name
+        self.configuration += [f"sentinel monitor {name} {HOST} {master.port} 1", f"sentinel down-after-milliseconds {name} 600000"]
+        self.configuration += [f"sentinel known-replica {name} {HOST} {replica.port}" for replica in replicas]
+        self.configuration += [f"sentinel parallel-syncs {name} 9"]
+        if master.password:
+            self.configuration += [f"sentinel auth-pass {name} {master.password}"]
+
+    def fail_over(self):
+        # It refuses until it has heard from a replica.
+        wait_until(lambda: self.direct.call("SENTINEL", "FAILOVER", self.name) == "OK", "the sentinel begins a failover")
+
+    def names(self, server):
+        return self.direct.must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.name) == [HOST, str(server.port)]

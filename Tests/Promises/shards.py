@@ -1,0 +1,133 @@
+"""A master with its replicas, and the three ways in which a dead master is replaced."""
+
+import contextlib
+
+from processes import HOST, wait_until
+from servers import Sentinel, Server, fields
+
+
+class Shard:
+    """A master at a fixed address. It is replaced by starting it again."""
+
+    clustered = False
+
+    def __init__(self, workspace, prefix, replicas, **options):
+        self.workspace = workspace
+        # Keys that begin so belong here.
+        self.prefix = prefix
+        self.master = Server(workspace, clustered=self.clustered, **options)
+        self.replicas = [Server(workspace, clustered=self.clustered, **options) for _ in range(replicas)]
+        for spare in self.replicas[1:]:
+            spare.configuration.append("replica-priority 0")
+
+    @property
+    def servers(self):
+        return [self.master, *self.replicas]
+
+    def start(self):
+        self.master.start()
+        # A replica that finds no master tries again only after a second.
+        self.master.direct.must("PING")
+        for replica in self.replicas:
+            if not self.clustered:
+                replica.configuration.append(f"replicaof {HOST} {self.master.port}")
+            replica.start()
+
+    def pool(self):
+        return {"servers": [self.master.address]}
+
+    def settle(self):
+        """Waits until the master takes writes and every replica has acknowledged all of them."""
+        wait_until(lambda: all(replica.follows(self.master) for replica in self.replicas), "the replicas follow their master")
+        wait_until(lambda: isinstance(self.master.direct.call("INCR", self.prefix + "settled"), int), "the master takes writes")
+        count = len(self.replicas)
+        wait_until(lambda: self.master.direct.must("WAIT", count, 100) == count, "the replicas have caught up")
+
+    def stop_replication(self):
+        """Writes from now on are lost with the master."""
+        self.settle()
+        self.master.direct.must("ACL", "SETUSER", "default", "-psync", "-sync")
+        self.master.direct.must("CLIENT", "KILL", "TYPE", "replica")
+        self.keep_data()
+
+    def keep_data(self):
+        self.master.direct.must("SAVE")
+
+    def replace_master(self):
+        self.master.start()
+        wait_until(lambda: self.master.direct.call("PING") == "PONG", "the master has loaded its data")
+
+    def await_master(self):
+        self.settle()
+
+    @contextlib.contextmanager
+    def frozen_replicas(self):
+        for replica in self.replicas:
+            replica.process.freeze()
+        try:
+            yield
+        finally:
+            for replica in self.replicas:
+                replica.process.thaw()
+
+
+class PromotingShard(Shard):
+    """The first replica takes over."""
+
+    def keep_data(self):
+        pass
+
+    def await_master(self):
+        self.master = self.replicas.pop(0)
+        wait_until(lambda: self.master.info("replication")["role"] == "master", "the replica is promoted")
+        self.settle()
+
+
+class SentinelShard(PromotingShard):
+    def start(self):
+        super().start()
+        self.sentinel = Sentinel(self.workspace, "mymaster", self.master, self.replicas)
+        for replica in self.replicas:
+            replica.direct.must("INFO", "server")
+        self.sentinel.start()
+
+    def pool(self):
+        return {"sentinel": {"addresses": [self.sentinel.address]}}
+
+    def replace_master(self):
+        self.sentinel.fail_over()
+
+    def await_master(self):
+        super().await_master()
+        wait_until(lambda: self.sentinel.names(self.master), "the sentinel names the new master")
+
+
+class ClusterShard(PromotingShard):
+    clustered = True
+
+    def settle(self):
+        wait_until(lambda: all(fields(node.direct.must("CLUSTER", "INFO"))["cluster_state"] == "ok" for node in self.servers), "the cluster is up")
+        super().settle()
+
+    def replace_master(self):
+        self.replicas[0].direct.must("CLUSTER", "FAILOVER", "TAKEOVER")
+
+
+def form_cluster(shards):
+    """Writes each node's view of the cluster before it starts: gossip would take seconds to get there."""
+
+    def name(node):
+        return f"{node.port:05}" * 8
+
+    def line(node, viewer, role, master, epoch, slots=""):
+        flags = f"myself,{role}" if node is viewer else role
+        return f"{name(node)} {node.address}@{node.bus} {flags} {master} 0 0 {epoch} connected {slots}".strip()
+
+    count = len(shards)
+    for viewer in (node for shard in shards for node in shard.servers):
+        lines = []
+        for index, shard in enumerate(shards):
+            slots = f"{16384 * index // count}-{16384 * (index + 1) // count - 1}"
+            lines.append(line(shard.master, viewer, "master", "-", index + 1, slots))
+            lines += [line(replica, viewer, "slave", name(shard.master), index + 1) for replica in shard.replicas]
+        (viewer.folder / "nodes.conf").write_text("\n".join([*lines, f"vars currentEpoch {count} lastVoteEpoch 0\n"]))

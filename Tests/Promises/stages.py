@@ -1,0 +1,96 @@
+"""A stage is a set of running servers that many cells share, and what happens to them.
+
+On a stage with a plot, promises are generators. Each one runs until it yields the moment that it waits for, so one failover serves all of them.
+"""
+
+import enum
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+import servers
+from clients import is_error
+from processes import wait_until
+
+
+class Moment(enum.Enum):
+    UNREPLICATED = "what the master acknowledges now will be lost"
+    FROZEN = "the master reads nothing, and Mastergate does not know"
+    DEAD = "the master is dead, and Mastergate has seen its connections end"
+    REPLACED = "there is a new master, with a replica"
+    LINKS_LOST = "the master has run what it was sent, and has closed its connections without a reply"
+    BUSY = "the master runs a script that does not end"
+    IDLE = "the script has ended"
+
+
+def crash(scene):
+    layout = scene.layout
+    for shard in layout.victims:
+        shard.stop_replication()
+    yield Moment.UNREPLICATED
+    layout.home.master.process.freeze()
+    yield Moment.FROZEN
+    for shard in layout.victims:
+        shard.master.kill()
+    for gate in scene.gates.values():
+        gate.catch_up()
+    yield Moment.DEAD
+    for shard in layout.victims:
+        shard.replace_master()
+    for shard in layout.victims:
+        shard.await_master()
+    yield Moment.REPLACED
+
+
+def lose_replies(scene):
+    """The master finds the commands and then a CLIENT KILL in one turn of its loop, and it writes replies only at the end of a turn."""
+    master = scene.layout.home.master
+    killer = master.connect()
+    killer.must("PING")
+    # epoll reports connections in the order in which they became ready. These turns take the killer off that list.
+    master.direct.must("PING")
+    master.direct.must("PING")
+    master.process.freeze()
+    try:
+        yield Moment.FROZEN
+        killer.send("CLIENT", "KILL", "TYPE", "normal")
+    finally:
+        master.process.thaw()
+    assert killer.receive() > 0
+    killer.close()
+    master.forget_connection()
+    yield Moment.LINKS_LOST
+
+
+def run_endless_script(scene):
+    master = scene.layout.home.master
+    master.direct.must("CONFIG", "SET", "lua-time-limit", 1)
+    runner = master.connect()
+    runner.send("EVAL", "for i = 1, 1e11 do end", 0)
+    wait_until(lambda: is_error(master.direct.call("PING"), "BUSY"), "the master is busy")
+    yield Moment.BUSY
+    master.direct.must("SCRIPT", "KILL")
+    assert is_error(runner.receive())
+    runner.close()
+    master.direct.must("CONFIG", "SET", "lua-time-limit", 5000)
+    yield Moment.IDLE
+
+
+@dataclass(frozen=True)
+class Stage:
+    # Stages with the same cast run on the same servers, one after the other.
+    cast: str
+    plot: Callable | None = None
+    replicas: int = 1
+    options: dict = field(default_factory=dict, compare=False)
+
+
+CALM = Stage("calm")
+LOST_REPLIES = Stage("calm", lose_replies)
+ENDLESS_SCRIPT = Stage("calm", run_endless_script)
+# With a second replica, the new master has one too.
+CRASH = Stage("crash", crash, replicas=2)
+DURABLE = Stage("durable", options={"append_only": True})
+LOCKED = Stage("locked", options={"password": servers.PASSWORD})
+
+# The slowest come first, so that the workers finish together.
+STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED]

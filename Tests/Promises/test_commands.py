@@ -1,0 +1,123 @@
+"""Every command in the server's own COMMAND reaches the server of its keys."""
+
+import collections
+import itertools
+
+import pytest
+import servers
+from clients import HTTP, NoReply, is_error, verdict
+from matrix import expect, promise
+from stages import CALM
+
+KEY = object()
+
+# Calls whose keys depend on words that cannot be guessed from the arity. The key of MIGRATE does not exist, so it connects nowhere.
+SPELLED = {
+    "eval": ["return 1", 1, KEY],
+    "eval_ro": ["return 1", 1, KEY],
+    "evalsha": ["0" * 40, 1, KEY],
+    "evalsha_ro": ["0" * 40, 1, KEY],
+    "fcall": ["missing", 1, KEY],
+    "fcall_ro": ["missing", 1, KEY],
+    "xread": ["STREAMS", KEY, 0],
+    "xreadgroup": ["GROUP", "group", "consumer", "STREAMS", KEY, ">"],
+    "migrate": ["127.0.0.1", 0, KEY, 0, 1],
+    "stralgo": ["LCS", "KEYS", KEY, KEY],
+    # Redis 6 does not list subcommands.
+    "memory": ["USAGE", KEY],
+    "object": ["ENCODING", KEY],
+    "xgroup": ["DESTROY", KEY, "group"],
+    "xinfo": ["STREAM", KEY],
+}
+
+Command = collections.namedtuple("Command", "name arity flags first last step")
+
+
+def commands_with_keys(server):
+    for entry in server.must("COMMAND"):
+        for name, arity, flags, first, last, step, *_ in entry[9] if len(entry) > 9 and entry[9] else [entry]:
+            # Shard channels count as keys here, but are none.
+            if (first or "movablekeys" in flags) and "pubsub" not in flags:
+                yield Command(name, arity, flags, first, last, step)
+
+
+def is_recent(server, command):
+    """Whether the command is newer than Redis 7.0, or has changed since."""
+    if servers.version() < (7, 2):
+        return False
+    _, fields = server.must("COMMAND", "DOCS", command.name)
+    documentation = dict(zip(fields[::2], fields[1::2], strict=True))
+    versions = [documentation.get("since", "99.0"), *(version for version, _ in documentation.get("history", []))]
+    return any(tuple(map(int, version.split(".")[:2])) > (7, 0) for version in versions)
+
+
+def call_of(server, command, length, key):
+    """A call of this many words in which the server finds the key and no other. It may well be wrong in other ways."""
+    name = command.name.split("|")
+    count = length - len(name)
+    if command.name in SPELLED:
+        shapes = [SPELLED[command.name]]
+    elif "movablekeys" in command.flags:
+        shapes = itertools.product([1, KEY], repeat=count)
+    else:
+        places = range(command.first, command.last % length + 1, command.step)
+        shapes = [[KEY if place in places else 1 for place in range(len(name), length)]]
+    for shape in shapes:
+        words = [*name, *(key if word is KEY else word for word in shape)]
+        keys = server.call("COMMAND", "GETKEYS", *words)
+        if isinstance(keys, list) and set(keys) == {key}:
+            return words
+    return None
+
+
+def calls_of(server, command, key):
+    """The shortest call, and a longer one if the command takes that: options are added over the years."""
+    lengths = [abs(command.arity)] if command.arity > 0 or command.step > 1 or command.name in SPELLED else range(-command.arity, 3 - command.arity)
+    calls = list(filter(None, (call_of(server, command, length, key) for length in lengths)))
+    assert calls, f"no call of {command.name} was found; add one to SPELLED"
+    return calls[:2]
+
+
+CATALOGUE = {}
+
+
+def catalogue(server, age):
+    """The commands of this age with their calls, for the key "?". The server is asked once."""
+    if not CATALOGUE:
+        found = {"established": [], "recent": []}
+        # WATCH changes the way of all commands after it.
+        for command in sorted(commands_with_keys(server), key=lambda command: (command.name == "watch", command.name)):
+            found["recent" if is_recent(server, command) else "established"].append((command, calls_of(server, command, "?")))
+        assert len(found["established"]) > 100
+        CATALOGUE.update(found)
+    return CATALOGUE[age]
+
+
+@promise(CALM, age=["established", "recent"])
+def test_command_reaches_the_server_of_its_keys(cell, age):
+    """The commands that came after Redis 7.0 have cells of their own, so that a known issue with them hides nothing else."""
+    commands = [entry for entry in catalogue(cell.home.master.direct, age) if cell.protocol != HTTP or entry[0].name != "watch"]
+    if not commands:
+        pytest.skip("this server has no command that is newer than Redis 7.0")
+    gate = cell.own_gate() if age == "recent" and cell.layout.has_shards else cell.gate()
+    # No default can be right for two shards.
+    for shard in cell.layout.shards[:2]:
+        client = cell.connect(gate)
+        client.patience = cell.patience
+        for server in shard.servers:
+            server.direct.must("CONFIG", "RESETSTAT")
+        for command, calls in commands:
+            for number, call in enumerate(calls):
+                key = cell.key(f"{command.name}{number}", shard)
+                if {"blocking", "noscript"} & set(command.flags):
+                    # A key of the wrong type ends a blocking command at once. Redis 6 marks those only as forbidden in scripts.
+                    shard.master.direct.must("SET", key, 1)
+                reply = client.call(*(key if word == "?" else word for word in call))
+                expect(not (isinstance(reply, NoReply) or verdict(reply) or is_error(reply, "MOVED", "ASK")), f"{call}: {reply}")
+        at_master, *at_replicas = [server.calls() for server in shard.servers]
+        missing = []
+        for command, calls in commands:
+            counts = [at_master, *at_replicas] if "readonly" in command.flags else [at_master]
+            if sum(count.get(command.name, 0) for count in counts) < len(calls):
+                missing.append(command.name)
+        expect(not missing, f"these did not reach the server of their keys: {' '.join(missing)}")

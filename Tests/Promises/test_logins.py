@@ -1,0 +1,106 @@
+"""Clients may bring the password or an ACL user, and get no more than the server allows them."""
+
+from clients import HTTP, RESP, RESP2, RESP3, is_error
+from matrix import expect, expect_equal, promise
+from processes import eventually
+from servers import PASSWORD, READER, WATCHER, WRITER
+from stages import CALM, LOCKED
+from topologies import Cluster
+
+DEFAULT = ("default", PASSWORD)
+HTTP_LOGINS = {"http.acl": ["+*", *(f"auth={name}:{secret} user={name} +*" for name, secret in (DEFAULT, WRITER, READER))]}
+# A login for Mastergate's own questions. Clients do not get its rights.
+WATCHED = HTTP_LOGINS | {"sentinel.redis_user": WATCHER[0], "sentinel.redis_password": WATCHER[1]}
+
+
+def log_in(cell, gate, login):
+    client = cell.open(gate, login=login)
+    client.patience = cell.patience
+    if cell.protocol == RESP3:
+        reply = client.call("HELLO", 3, "AUTH", *login)
+        expect(isinstance(reply, dict), f"HELLO: {reply}")
+    elif cell.protocol == RESP2:
+        expect_equal(client.call("AUTH", *(login[1:] if login == DEFAULT else login)), "OK", "AUTH")
+    return client
+
+
+@promise(LOCKED, where=lambda layout: layout is not Cluster, login=["password", "user"])
+def test_client_brings_the_only_login(cell, login):
+    """Mastergate has no login at all. A cluster tells its slots to nobody without one."""
+    client = log_in(cell, cell.gate(HTTP_LOGINS, ready=False), DEFAULT if login == "password" else WRITER)
+    expect_equal(client.call("SET", cell.key(), "value"), "OK", "SET")
+    expect_equal(client.call("GET", cell.key()), "value", "GET")
+
+
+@promise(LOCKED, login=["password", "user"])
+def test_client_brings_its_login(cell, login):
+    client = log_in(cell, cell.gate(WATCHED, ready=False), DEFAULT if login == "password" else WRITER)
+    for shard in cell.layout.shards:
+        expect_equal(client.call("SET", cell.key(shard=shard), "value"), "OK", "SET")
+        expect_equal(client.call("GET", cell.key(shard=shard)), "value", "GET")
+
+
+@promise(CALM)
+def test_user_has_only_its_own_rights(cell):
+    cell.home.master.direct.must("SET", cell.key(), "value")
+    cell.home.settle()
+    client = log_in(cell, cell.gate(HTTP_LOGINS), READER)
+    expect_equal(client.call("GET", cell.key()), "value", "GET")
+    reply = client.call("SET", cell.key(), "overwritten")
+    expect(is_error(reply, "NOPERM"), f"SET: {reply}")
+    expect_equal(cell.stored(cell.key()), "value", "the value")
+
+
+@promise(LOCKED, [RESP2, HTTP])
+def test_stranger_gets_nothing(cell):
+    gate = cell.gate(WATCHED, ready=False)
+    # Others have used the links, and have filled the cache.
+    member = log_in(cell, gate, WRITER)
+    expect_equal(member.call("SET", cell.key(), "value"), "OK", "SET")
+    expect_equal(member.call("GET", cell.key()), "value", "GET")
+    stranger = cell.open(gate)
+    stranger.patience = cell.patience
+    for command in (["GET", cell.key()], ["SET", cell.key(), "overwritten"]):
+        reply = stranger.call(*command)
+        expect(is_error(reply), f"{command[0]}: {reply}")
+    expect_equal(cell.stored(cell.key()), "value", "the value")
+
+
+@promise(LOCKED, RESP)
+def test_wrong_password_is_refused(cell):
+    client = cell.open(cell.gate(WATCHED, ready=False))
+    client.patience = cell.patience
+    reply = client.call(*(["HELLO", 3] if cell.protocol == RESP3 else []), "AUTH", WRITER[0], "wrong")
+    expect(is_error(reply, "WRONGPASS"), f"AUTH: {reply}")
+    reply = client.call("SET", cell.key(), "value")
+    expect(is_error(reply, "NOAUTH"), f"SET: {reply}")
+
+
+REFUSALS = {
+    "write": lambda client, key: client.call("SET", key, "overwritten"),
+    "flush": lambda client, key: client.call("FLUSHALL"),
+    "script": lambda client, key: client.call("EVAL", "return redis.call('SET', KEYS[1], 'overwritten')", 1, key),
+    "transaction": lambda client, key: client.transaction(["SET", key, "overwritten"]),
+}
+
+
+@promise(CALM, where=lambda layout: layout.has_mirror, attempt=REFUSALS)
+def test_mirror_gets_nothing_that_was_refused(cell, attempt):
+    gate, mirror = cell.gate(HTTP_LOGINS), cell.layout.mirror
+    mirror.master.direct.must("SET", cell.key(), "value")
+    client = cell.connect(gate, login=READER)
+    reply = REFUSALS[attempt](client, cell.key())
+    assert is_error(reply), reply
+    # Clients of one thread keep their order at the mirror, so whatever was copied before this write is there with it.
+    cell.connect(gate, login=WRITER).must("SET", cell.key("later"), 1)
+    expect(eventually(lambda: cell.stored(cell.key("later"), mirror)), "the mirror does not get a write that has run")
+    expect_equal(cell.stored(cell.key(), mirror), "value", "the value at the mirror")
+
+
+@promise(LOCKED, [RESP2, HTTP], where=lambda layout: layout.has_mirror)
+def test_mirror_gets_nothing_from_a_stranger(cell):
+    stranger = cell.open(cell.gate(WATCHED))
+    # Whether a stranger is answered is another promise.
+    stranger.patience = 0.5
+    assert stranger.call("SET", cell.key(), "value") != "OK"
+    expect(not eventually(lambda: cell.stored(cell.key(), cell.layout.mirror), patience=0.2), "the mirror has the write")

@@ -1,0 +1,104 @@
+"""Subscriptions and tracking stand again on the new master."""
+
+import select
+
+from clients import HTTP, RESP, RESP2, NoReply
+from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually, wait_until
+from stages import CALM, CRASH, Moment
+
+
+def subscribe(client, command, name):
+    client.send(command, name)
+    confirmation = client.message()
+    assert confirmation == [command.lower(), name, 1], confirmation
+
+
+def ping(client):
+    """The promise holds from the client's next command on."""
+    reply = client.call("PING")
+    expect(reply in ("PONG", ["pong", ""]), f"PING: {reply}")
+
+
+def is_subscribed_at_a_victim(cell, channel):
+    return any(shard.master.direct.must("PUBSUB", "NUMSUB", channel)[1] for shard in cell.layout.victims)
+
+
+@promise(CRASH, RESP, command=["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"])
+def test_subscription_is_restored(cell, command):
+    sharded = command == "SSUBSCRIBE"
+    if sharded:
+        needs_version(7, 0, feature=command)
+    subscriber, publisher, channel = cell.connect(), cell.connect(), cell.key()
+    subscribe(subscriber, command, channel)
+    assert command != "SUBSCRIBE" or is_subscribed_at_a_victim(cell, channel)
+    yield Moment.REPLACED
+    ping(subscriber)
+    publisher.must("SPUBLISH" if sharded else "PUBLISH", channel, "news")
+    subscriber.patience = cell.patience
+    message = subscriber.message()
+    expect(isinstance(message, list) and message[-2:] == [channel, "news"], f"the message: {message}")
+
+
+@promise(CRASH, [HTTP])
+def test_event_stream_is_restored(cell):
+    subscriber, publisher, channel = cell.connect(), cell.connect(), cell.key()
+    subscriber.follow("SUBSCRIBE", channel)
+    wait_until(lambda: is_subscribed_at_a_victim(cell, channel), "the subscription stands")
+    yield Moment.REPLACED
+    received = bytearray()
+
+    # A stream has no next command to wait for, and what is published during the switch may be lost.
+    def message_arrives():
+        publisher.must("PUBLISH", channel, "news")
+        if select.select([subscriber.socket], [], [], 0.02)[0]:
+            data = subscriber.socket.recv(65536)
+            expect(data, "the stream was closed")
+            received.extend(data)
+        return b"news" in received
+
+    expect(eventually(message_arrives, cell.patience), f"no message in {bytes(received)}")
+
+
+@promise(CALM, RESP, sender=["transaction", "script"])
+def test_message_reaches_its_subscriber(cell, sender):
+    subscriber, publisher, channel = cell.connect(), cell.connect(), cell.name
+    subscribe(subscriber, "SUBSCRIBE", channel)
+    if sender == "transaction":
+        assert isinstance(publisher.transaction(["SET", cell.key(), 1], ["PUBLISH", channel, "news"]), list)
+    else:
+        publisher.must("EVAL", "return redis.call('PUBLISH', ARGV[1], 'news')", 1, cell.key(), channel)
+    subscriber.patience = cell.patience
+    expect_equal(subscriber.message(), ["message", channel, "news"], "the message")
+
+
+def expect_invalidation(listener, key, by_name):
+    """Reads messages up to the one that names the key. Unless `by_name`, one that drops all keys will do."""
+    for _ in range(100_000):
+        message = listener.message()
+        expect(not isinstance(message, NoReply), f"no invalidation: {message}")
+        if message[-1] == [key] or (message[-1] is None and not by_name):
+            return
+    expect(False, "endless invalidations of other keys")
+
+
+@promise(CRASH, RESP)
+def test_tracking_is_restored(cell):
+    client = listener = cell.connect()
+    redirection = []
+    if cell.protocol == RESP2:
+        listener = cell.connect()
+        redirection = ["REDIRECT", listener.must("CLIENT", "ID")]
+        subscribe(listener, "SUBSCRIBE", "__redis__:invalidate")
+    client.must("CLIENT", "TRACKING", "ON", *redirection)
+    old, new = cell.key("old"), cell.key("new")
+    client.must("GET", old)
+    yield Moment.REPLACED
+    ping(client)
+    listener.patience = cell.patience
+    # The new master does not know what the client has read before.
+    cell.home.master.direct.must("SET", old, 1)
+    expect_invalidation(listener, old, by_name=False)
+    expect_equal(client.call("GET", new), None, "GET")
+    cell.home.master.direct.must("SET", new, 1)
+    expect_invalidation(listener, new, by_name=True)

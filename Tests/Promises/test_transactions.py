@@ -1,0 +1,84 @@
+"""A transaction runs whole or not at all.
+
+Those that are sent to a frozen master have a Mastergate of their own: another client could take the link that they need.
+"""
+
+from clients import RESP, is_error, verdict
+from gate import ONE_LINK
+from matrix import expect, expect_equal, promise
+from stages import CALM, CRASH, LOST_REPLIES, Moment
+
+
+def increments(keys):
+    return [["INCR", key] for key in keys]
+
+
+@promise(CALM)
+def test_transaction_runs_whole(cell):
+    keys = [cell.key("a"), cell.key("b"), cell.key("a")]
+    expect_equal(cell.connect().transaction(*increments(keys)), [1, 1, 2], "EXEC")
+    expect_equal([cell.stored(key) for key in keys], ["2", "1", "2"], "the counters")
+
+
+@promise(CALM)
+def test_refused_command_aborts_the_transaction(cell):
+    reply = cell.connect().transaction(["INCR", cell.key()], ["INCR"], ["INCR", cell.key()])
+    expect(is_error(reply), f"EXEC: {reply}")
+    expect_equal(cell.stored(cell.key()), None, "the counter")
+
+
+@promise(CALM, where=lambda layout: layout.has_shards)
+def test_transaction_over_two_masters_is_refused(cell):
+    shards = [cell.home, cell.layout.other]
+    reply = cell.connect().transaction(*increments(cell.key(shard=shard) for shard in shards))
+    expect(is_error(reply) and not verdict(reply), f"EXEC: {reply}")
+    expect_equal([cell.stored(cell.key(shard=shard), shard) for shard in shards], [None, None], "the counters")
+
+
+@promise(CRASH, RESP)
+def test_open_transaction_is_not_run_in_part(cell):
+    client, keys = cell.connect(), [cell.key("a"), cell.key("b")]
+    client.must("MULTI")
+    client.must("INCR", keys[0])
+    yield Moment.REPLACED
+    expect_equal(client.call("INCR", keys[1]), "QUEUED", "INCR")
+    reply = client.call("EXEC")
+    expect(reply == [1, 1] or is_error(reply, "EXECABORT"), f"EXEC: {reply}")
+    expect_equal([cell.stored(key) for key in keys], [None, None] if is_error(reply) else ["1", "1"], f"the counters after {reply}")
+
+
+@promise(CRASH, RESP)
+def test_watch_is_not_forgotten(cell):
+    client = cell.connect()
+    client.must("WATCH", cell.key())
+    yield Moment.REPLACED
+    cell.home.master.direct.must("SET", cell.key(), "changed")
+    expect_equal(client.transaction(["SET", cell.key(), "overwritten"]), None, "EXEC")
+    expect_equal(cell.stored(cell.key()), "changed", "the value")
+
+
+@promise(CRASH)
+def test_transaction_on_its_way_is_not_run_again(cell):
+    client, keys = cell.connect(cell.own_gate(ONE_LINK)), [cell.key(), cell.long_key()]
+    assert client.transaction(*increments(keys)) == [1, 1]
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send_transaction(*increments(keys))
+    yield Moment.REPLACED
+    reply = client.receive_transaction()
+    expect(verdict(reply) == "UNKNOWN", f"EXEC: {reply}")
+    expect_equal(client.transaction(*increments(keys)), [2, 2], "the next transaction")
+
+
+@promise(LOST_REPLIES)
+def test_transaction_without_a_reply_runs_once(cell):
+    client, keys = cell.connect(cell.own_gate(ONE_LINK)), [cell.key(), cell.long_key()]
+    assert client.transaction(*increments(keys)) == [1, 1]
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send_transaction(*increments(keys))
+    yield Moment.LINKS_LOST
+    assert cell.stored(keys[0]) != "1", "the transaction has not run"
+    reply = client.receive_transaction()
+    expect(verdict(reply) == "UNKNOWN", f"EXEC: {reply}")
+    expect_equal(client.transaction(*increments(keys)), [3, 3], "the next transaction")

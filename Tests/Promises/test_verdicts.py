@@ -1,0 +1,92 @@
+"""Nothing runs twice, and NOMASTER (503) and UNKNOWN (504) are true."""
+
+from clients import RESP3, is_error, verdict
+from gate import ONE_LINK
+from matrix import expect, expect_equal, promise
+from processes import eventually, wait_until
+from stages import CALM, CRASH, LOST_REPLIES, Moment
+
+COUNT = "return redis.call('INCR', KEYS[1])"
+WRITES = {"command": lambda key: ["INCR", key], "script": lambda key: ["EVAL", COUNT, 1, key]}
+
+# The first five are word for word what Mastergate and the servers say. With the exact words of a cluster's node, a script runs
+# again: the guide names that as a limit.
+SCRIPT_ERRORS = {
+    "NOMASTER": "the master does not answer; the command was not executed",
+    "UNKNOWN": "the link to the master was lost before the reply came; the command may have been executed",
+    "READONLY": "You can't write against a read only replica.",
+    "LOADING": "Redis is loading the dataset in memory",
+    "MASTERDOWN": "Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
+    "MOVED": "to another shelf",
+    "ASK": "somebody else",
+    "TRYAGAIN": "tomorrow",
+    "CLUSTERDOWN": "for the holidays",
+    "NOSCRIPT": "for this play",
+}
+
+
+@promise(CRASH)
+def test_write_waits_for_the_new_master(cell):
+    client = cell.connect()
+    client.must("INCR", cell.key())
+    yield Moment.DEAD
+    client.send("INCR", cell.key())
+    yield Moment.REPLACED
+    expect_equal(client.receive(), 2, "INCR")
+    expect_equal(cell.stored(cell.key()), "2", "the counter")
+
+
+@promise(CRASH)
+def test_nomaster_means_not_run(cell):
+    client = cell.open(cell.gate({"failover.hold": "200ms"}))
+    # On a busy machine, so short a hold can also end while there is a master.
+    if cell.protocol == RESP3:
+        wait_until(lambda: isinstance(client.call("HELLO", 3), dict), "HELLO is answered")
+    wait_until(lambda: client.call("INCR", cell.key()) == 1, "a write is answered")
+    yield Moment.DEAD
+    client.send("INCR", cell.key())
+    # The cells wait side by side.
+    yield Moment.DEAD
+    reply = client.receive()
+    expect(verdict(reply) == "NOMASTER", f"INCR without a master: {reply}")
+    yield Moment.REPLACED
+    expect(eventually(lambda: verdict(client.call("INCR", cell.key())) != "NOMASTER"), "the new master is not found")
+    expect_equal(cell.stored(cell.key()), "2", "the counter")
+
+
+@promise(CRASH)
+def test_write_on_its_way_is_unknown(cell):
+    client, key = cell.connect(cell.gate(purpose="in flight")), cell.long_key()
+    client.must("INCR", key)
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send("INCR", key)
+    yield Moment.REPLACED
+    reply = client.receive()
+    expect(verdict(reply) == "UNKNOWN", f"INCR: {reply}")
+    expect_equal(client.call("INCR", key), 2, "the next INCR")
+
+
+@promise(LOST_REPLIES, write=WRITES)
+def test_write_without_a_reply_runs_once(cell, write):
+    # HTTP clients share a link, on which a script may wait for the commands before it.
+    client, key = cell.connect(cell.gate(ONE_LINK, purpose=write)), cell.long_key()
+    client.must(*WRITES[write](key))
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send(*WRITES[write](key))
+    yield Moment.LINKS_LOST
+    assert cell.stored(key) != "1", "the write has not run"
+    reply = client.receive()
+    expect(verdict(reply) == "UNKNOWN", f"the write: {reply}")
+    expect_equal(client.call("INCR", key), 3, "the next INCR")
+
+
+@promise(CALM, word=SCRIPT_ERRORS)
+def test_error_of_a_script_is_its_own(cell, word):
+    text = f"{word} {SCRIPT_ERRORS[word]}"
+    # A second run ends without an error, so that a repetition shows at once.
+    script = "if redis.call('INCR', KEYS[1]) == 1 then return redis.error_reply(ARGV[1]) end"
+    reply = cell.connect().call("EVAL", script, 1, cell.key(), text)
+    expect_equal(cell.stored(cell.key()), "1", "the runs of the script")
+    expect(is_error(reply) and reply.text == text and reply.status not in (503, 504), f"EVAL: {reply}")

@@ -1,0 +1,116 @@
+"""What can stand behind Mastergate. A new topology is one more line in TOPOLOGIES."""
+
+from dataclasses import dataclass, field
+
+from shards import ClusterShard, SentinelShard, Shard, form_cluster
+
+
+class Layout:
+    """One master, called `home`: promises keep their keys there."""
+
+    kind = SentinelShard
+    has_databases = True
+    has_shards = False
+    has_mirror = False
+
+    def __init__(self, workspace, replicas, **options):
+        self.shards = self.arrange(workspace, replicas, options)
+        self.home = self.shards[0]
+        for shard in self.shards:
+            shard.start()
+
+    def arrange(self, workspace, replicas, options):
+        return [self.kind(workspace, "home:", replicas, **options)]
+
+    @property
+    def victims(self):
+        """The shards whose masters a failover replaces: those with the keys and with the channels of the promises."""
+        return [self.home]
+
+    def settings(self):
+        return self.home.pool()
+
+
+class OneServer(Layout):
+    kind = Shard
+
+    def settings(self):
+        return {"upstream": self.home.master.address}
+
+
+class Mirrored(Layout):
+    has_mirror = True
+
+    def arrange(self, workspace, replicas, options):
+        # Without a password, so that it would run whatever it is sent.
+        self.mirror = Shard(workspace, "", 0)
+        self.mirror.start()
+        return super().arrange(workspace, replicas, options)
+
+    def settings(self):
+        return {"pools": {"home": self.home.pool(), "copy": self.mirror.pool()}, "routes": [{"pool": "home", "mirrors": [{"pool": "copy"}]}]}
+
+
+class Sharded(Layout):
+    """Three masters: `home` and `other` have replicas, `bare` has none."""
+
+    has_shards = True
+
+    @property
+    def other(self):
+        return self.shards[1]
+
+    @property
+    def bare(self):
+        return self.shards[2]
+
+
+class Routed(Sharded):
+    def arrange(self, workspace, replicas, options):
+        return [
+            SentinelShard(workspace, "home:", replicas, **options),
+            SentinelShard(workspace, "other:", 1, **options),
+            Shard(workspace, "bare:", 0, **options),
+        ]
+
+    @property
+    def victims(self):
+        return [self.home, self.other]
+
+    def settings(self):
+        # Home is not the default pool, so a command that goes there by default goes wrong.
+        return {
+            "pools": {"other": self.other.pool(), "home": self.home.pool(), "bare": self.bare.pool()},
+            "routes": [{"prefix": "home:", "pool": "home"}, {"prefix": "bare:", "pool": "bare"}, {"pool": "other"}],
+        }
+
+
+class Cluster(Sharded):
+    has_databases = False
+
+    def arrange(self, workspace, replicas, options):
+        # The slots of these tags are 3300, 7365 and 15495.
+        shards = [ClusterShard(workspace, tag, count, **options) for tag, count in [("{b}", replicas), ("{c}", 1), ("{a}", 0)]]
+        form_cluster(shards)
+        return shards
+
+    def settings(self):
+        return {"cluster": [shard.master.address for shard in self.shards]}
+
+
+@dataclass(frozen=True)
+class Topology:
+    name: str
+    layout: type
+    settings: dict = field(default_factory=dict)
+
+
+TOPOLOGIES = [
+    Topology("single", OneServer),
+    Topology("sentinels", Layout),
+    Topology("cluster", Cluster),
+    Topology("routes", Routed),
+    Topology("replica_reads", Layout, {"redis.read_policy": "prefer_replica"}),
+    Topology("mirror", Mirrored, {"mirror_buffer": "1mb"}),
+    Topology("cache", Layout, {"cache.keys": ["home:*"]}),
+]
