@@ -23,9 +23,6 @@ SETTINGS = {
     "http.idle_timeout": "0",
 }
 
-# The next command takes the link of the last one, and not a spare that has yet to greet a server that is frozen.
-ONE_LINK = {"redis.warm_links": 0}
-
 
 class Gate:
     def __init__(self, workspace, program, settings):

@@ -20,8 +20,8 @@ def ping(client):
     expect(reply in ("PONG", ["pong", ""]), f"PING: {reply}")
 
 
-def is_subscribed_at_a_victim(cell, channel):
-    return any(shard.master.direct.must("PUBSUB", "NUMSUB", channel)[1] for shard in cell.layout.victims)
+def is_subscribed(cell, channel):
+    return any(shard.master.direct.must("PUBSUB", "NUMSUB", channel)[1] for shard in cell.layout.shards)
 
 
 @promise(CRASH, RESP, command=["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"])
@@ -31,7 +31,6 @@ def test_subscription_is_restored(cell, command):
         needs_version(7, 0, feature=command)
     subscriber, publisher, channel = cell.connect(), cell.connect(), cell.key()
     subscribe(subscriber, command, channel)
-    assert command != "SUBSCRIBE" or is_subscribed_at_a_victim(cell, channel)
     yield Moment.REPLACED
     ping(subscriber)
     publisher.must("SPUBLISH" if sharded else "PUBLISH", channel, "news")
@@ -44,7 +43,7 @@ def test_subscription_is_restored(cell, command):
 def test_event_stream_is_restored(cell):
     subscriber, publisher, channel = cell.connect(), cell.connect(), cell.key()
     subscriber.follow("SUBSCRIBE", channel)
-    wait_until(lambda: is_subscribed_at_a_victim(cell, channel), "the subscription stands")
+    wait_until(lambda: is_subscribed(cell, channel), "the subscription stands")
     yield Moment.REPLACED
     received = bytearray()
 

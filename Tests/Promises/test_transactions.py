@@ -4,7 +4,6 @@ Those that are sent to a frozen master have a Mastergate of their own: another c
 """
 
 from clients import RESP, is_error, verdict
-from gate import ONE_LINK
 from matrix import expect, expect_equal, promise
 from stages import CALM, CRASH, LOST_REPLIES, Moment
 
@@ -59,7 +58,8 @@ def test_watch_is_not_forgotten(cell):
 
 @promise(CRASH)
 def test_transaction_on_its_way_is_not_run_again(cell):
-    client, keys = cell.connect(cell.own_gate(ONE_LINK)), [cell.key(), cell.long_key()]
+    cell.needs_a_used_link()
+    client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
     assert client.transaction(*increments(keys)) == [1, 1]
     yield Moment.FROZEN
     with cell.delivery():
@@ -72,7 +72,8 @@ def test_transaction_on_its_way_is_not_run_again(cell):
 
 @promise(LOST_REPLIES)
 def test_transaction_without_a_reply_runs_once(cell):
-    client, keys = cell.connect(cell.own_gate(ONE_LINK)), [cell.key(), cell.long_key()]
+    cell.needs_a_used_link()
+    client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
     assert client.transaction(*increments(keys)) == [1, 1]
     yield Moment.FROZEN
     with cell.delivery():

@@ -1,7 +1,6 @@
 """Nothing runs twice, and NOMASTER (503) and UNKNOWN (504) are true."""
 
 from clients import RESP3, is_error, verdict
-from gate import ONE_LINK
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from stages import CALM, CRASH, LOST_REPLIES, Moment
@@ -69,8 +68,10 @@ def test_write_on_its_way_is_unknown(cell):
 
 @promise(LOST_REPLIES, write=WRITES)
 def test_write_without_a_reply_runs_once(cell, write):
+    if write == "script":
+        cell.needs_a_used_link()
     # HTTP clients share a link, on which a script may wait for the commands before it.
-    client, key = cell.connect(cell.gate(ONE_LINK, purpose=write)), cell.long_key()
+    client, key = cell.connect(cell.gate(purpose=write)), cell.long_key()
     client.must(*WRITES[write](key))
     yield Moment.FROZEN
     with cell.delivery():
