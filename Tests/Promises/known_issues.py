@@ -29,7 +29,7 @@ class Issue:
 EMULATED = ("cluster", "routes", "replica_reads", "mirror")
 DIRECT = ("single", "sentinels", "cache")
 
-UNKNOWN_COMMAND = "commands and options that are newer than Redis 7.0 count as having no keys"
+UNKNOWN_COMMAND = "commands and options that Redis 7.0 does not have count as having no keys"
 NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
 LOST_MESSAGE = "subscriptions are made in the default pool, but the message is published in the pool of the key"
 
@@ -40,13 +40,13 @@ ISSUES = [
     Issue("stranger_gets_nothing", EMULATED, NO_LOGIN, "silence", hangs=True),
     Issue("message_reaches_its_subscriber", ("routes",), LOST_MESSAGE, "silence", hangs=True),
     Issue("subscription_is_restored", ("routes",), LOST_MESSAGE, "silence", variant="SSUBSCRIBE", hangs=True),
-    Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT"),
+    Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT", since=(7, 0)),
     Issue("blocked_read_waits_on", EMULATED, "a blocked read can get UNKNOWN instead of waiting on", "unknown", sometimes=True),
     Issue("scan_is_complete_or_fails", EMULATED, "a cursor can reach the new master unchecked, so elements are missed", "missed", sometimes=True),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
     Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
-    Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="recent"),
-    Issue("command_reaches_*", ("cluster",), UNKNOWN_COMMAND, "silence|did not reach", variant="recent", hangs=True),
+    Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="other"),
+    Issue("command_reaches_*", ("cluster",), UNKNOWN_COMMAND, "silence|did not reach", variant="other", hangs=True),
 ]
 
 

@@ -36,15 +36,15 @@ Command = collections.namedtuple("Command", "name arity flags first last step")
 def commands_with_keys(server):
     for entry in server.must("COMMAND"):
         for name, arity, flags, first, last, step, *_ in entry[9] if len(entry) > 9 and entry[9] else [entry]:
-            # Shard channels count as keys here, but are none.
-            if (first or "movablekeys" in flags) and "pubsub" not in flags:
+            # Shard channels and the cursor of CLUSTERSCAN count as keys here, but are none.
+            if (first or "movablekeys" in flags) and "pubsub" not in flags and name != "clusterscan":
                 yield Command(name, arity, flags, first, last, step)
 
 
-def is_recent(server, command):
-    """Whether the command is newer than Redis 7.0, or has changed since."""
+def differs_from_7_0(server, command):
+    """Whether the command is missing or different in Redis 7.0."""
     if servers.version() < (7, 2):
-        return False
+        return servers.version() < (7, 0) and command.name in ("pfdebug", "stralgo")
     _, fields = server.must("COMMAND", "DOCS", command.name)
     documentation = dict(zip(fields[::2], fields[1::2], strict=True))
     versions = [documentation.get("since", "99.0"), *(version for version, _ in documentation.get("history", []))]
@@ -84,22 +84,22 @@ CATALOGUE = {}
 def catalogue(server, age):
     """The commands of this age with their calls, for the key "?". The server is asked once."""
     if not CATALOGUE:
-        found = {"established": [], "recent": []}
+        found = {"as_in_7_0": [], "other": []}
         # WATCH changes the way of all commands after it.
         for command in sorted(commands_with_keys(server), key=lambda command: (command.name == "watch", command.name)):
-            found["recent" if is_recent(server, command) else "established"].append((command, calls_of(server, command, "?")))
-        assert len(found["established"]) > 100
+            found["other" if differs_from_7_0(server, command) else "as_in_7_0"].append((command, calls_of(server, command, "?")))
+        assert len(found["as_in_7_0"]) > 100
         CATALOGUE.update(found)
     return CATALOGUE[age]
 
 
-@promise(CALM, age=["established", "recent"])
+@promise(CALM, age=["as_in_7_0", "other"])
 def test_command_reaches_the_server_of_its_keys(cell, age):
-    """The commands that came after Redis 7.0 have cells of their own, so that a known issue with them hides nothing else."""
+    """The commands that Redis 7.0 does not have in this form have cells of their own, so that a known issue with them hides nothing else."""
     commands = [entry for entry in catalogue(cell.home.master.direct, age) if cell.protocol != HTTP or entry[0].name != "watch"]
     if not commands:
-        pytest.skip("this server has no command that is newer than Redis 7.0")
-    gate = cell.own_gate() if age == "recent" and cell.layout.has_shards else cell.gate()
+        pytest.skip("this server has only the commands of Redis 7.0")
+    gate = cell.own_gate() if age == "other" and cell.layout.has_shards else cell.gate()
     # No default can be right for two shards.
     for shard in cell.layout.shards[:2]:
         client = cell.connect(gate)
