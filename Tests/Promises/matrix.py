@@ -17,7 +17,7 @@ from stages import Stage
 from topologies import TOPOLOGIES, Topology
 
 # A key this long stands out from Mastergate's own questions among the bytes that a frozen server has not read.
-PADDING = 1500
+PADDING = 4000
 
 
 class Broken(Exception):

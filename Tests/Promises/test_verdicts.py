@@ -55,7 +55,7 @@ def test_nomaster_means_not_run(cell):
 
 @promise(CRASH)
 def test_write_on_its_way_is_unknown(cell):
-    client, key = cell.connect(cell.gate(purpose="in flight")), cell.long_key()
+    client, key = cell.connect(cell.own_gate()), cell.long_key()
     client.must("INCR", key)
     yield Moment.FROZEN
     with cell.delivery():
@@ -70,8 +70,8 @@ def test_write_on_its_way_is_unknown(cell):
 def test_write_without_a_reply_runs_once(cell, write):
     if write == "script":
         cell.needs_a_used_link()
-    # HTTP clients share a link, on which a script may wait for the commands before it.
-    client, key = cell.connect(cell.gate(purpose=write)), cell.long_key()
+    # On a shared link, the write could be held back behind that of another client.
+    client, key = cell.connect(cell.own_gate()), cell.long_key()
     client.must(*WRITES[write](key))
     yield Moment.FROZEN
     with cell.delivery():
