@@ -58,7 +58,7 @@ class Theatre:
 
     def __init__(self, request, folders):
         self.config = request.config
-        self.cases = [case_of(item) for item in request.session.items if not item.get_closest_marker("skip")]
+        self.cases = [case_of(item) for item in request.session.items]
         self.folders = folders
         self.ports = Ports()
         self.group = self.workspace = self.scene = None

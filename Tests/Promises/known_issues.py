@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
 import servers
-from clients import PROTOCOLS, RESP, RESP2
+from clients import HTTP, PROTOCOLS, RESP, RESP2
 
 
 @dataclass(frozen=True)
@@ -21,8 +21,6 @@ class Issue:
     since: tuple = (0, 0)
     # Whether the fault is that no reply comes. The cell then waits only briefly.
     hangs: bool = False
-    # Whether it depends on a race within Mastergate. Such a cell can be expected neither to pass nor to fail, and is skipped.
-    sometimes: bool = False
 
 
 # Behind these, Mastergate hands commands to a server that it emulates, which has rules of its own.
@@ -31,6 +29,7 @@ DIRECT = ("single", "sentinels", "cache")
 
 UNKNOWN_COMMAND = "commands and options that Redis 7.0 does not have count as having no keys"
 NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
+OLD_READ = "a read that has blocked for longer than failover.hold gets UNKNOWN instead of waiting on"
 LOST_MESSAGE = "subscriptions are made in the default pool, but the message is published in the pool of the key"
 
 ISSUES = [
@@ -41,8 +40,10 @@ ISSUES = [
     Issue("message_reaches_its_subscriber", ("routes",), LOST_MESSAGE, "silence", hangs=True),
     Issue("subscription_is_restored", ("routes",), LOST_MESSAGE, "silence", variant="SSUBSCRIBE", hangs=True),
     Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT", since=(7, 0)),
-    Issue("blocked_read_waits_on", EMULATED, "a blocked read can get UNKNOWN instead of waiting on", "unknown", sometimes=True),
-    Issue("scan_is_complete_or_fails", EMULATED, "a cursor can reach the new master unchecked, so elements are missed", "missed", sometimes=True),
+    Issue("long_blocked_read_*", EMULATED, OLD_READ, "UNKNOWN|status=504"),
+    Issue("long_blocked_read_*", DIRECT, OLD_READ, "status=504", (HTTP,)),
+    Issue("held_scan_*", ("cluster",), "a scan waits for the dead master instead of its successor", "silence", hangs=True),
+    Issue("*scan_is_complete_or_fails", EMULATED, "a cursor reaches the new master unchecked, so elements are missed", "missed"),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
     Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
     Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="other"),

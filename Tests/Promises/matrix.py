@@ -12,7 +12,7 @@ import pytest
 import servers
 from clients import HTTP, PROTOCOLS, RESP3, HTTPClient, RESPClient
 from gate import Gate
-from processes import PATIENCE, eventually, unread_bytes
+from processes import PATIENCE, backed_up, wait_until
 from stages import Stage
 from topologies import TOPOLOGIES, Topology
 
@@ -73,9 +73,7 @@ def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
             if where(topology.layout):
                 case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
                 marks = [pytest.mark.xdist_group(case.group)]
-                if case.issue and case.issue.sometimes:
-                    marks.append(pytest.mark.skip(reason=f"known issue, in some runs only: {case.issue.reason}"))
-                elif case.issue:
+                if case.issue:
                     marks.append(pytest.mark.xfail(reason=case.issue.reason, raises=Broken, strict=True))
                 parameters.append(pytest.param(case, id=case.name, marks=marks))
 
@@ -122,11 +120,9 @@ class Cell:
         """Waits until the command with a long key that is sent in this block has reached the frozen master."""
         port = self.home.master.port
         # The kernel's table can miss a socket while others come and go.
-        before = max(unread_bytes(port), unread_bytes(port))
+        before = backed_up(port, PADDING) | backed_up(port, PADDING)
         yield
-        # Not for long: in time, Mastergate's own questions would add up to as much.
-        if not eventually(lambda: unread_bytes(port) >= before + PADDING, patience=3):
-            pytest.skip("Mastergate has held the command back, so it was not on its way")
+        wait_until(lambda: backed_up(port, PADDING) - before, "the command has reached the frozen master")
 
     def stored(self, key, shard=None):
         """The value that the master really has."""

@@ -128,9 +128,8 @@ class Process:
         self.child.wait()
 
 
-def unread_bytes(port):
-    """How much the kernel has received for the server at this port, and the server has not read."""
+def backed_up(port, count):
+    """The peers from which the kernel has received at least `count` bytes that the server at this port has not read."""
     local = f"0100007F:{port:04X}"
     rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines() if local in line)
-    # The table is no snapshot: it can list a socket twice.
-    return sum({row[2]: int(row[4].partition(":")[2], 16) for row in rows if row[1] == local and row[3] != LISTENING}.values())
+    return {row[2] for row in rows if row[1] == local and row[3] != LISTENING and int(row[4].partition(":")[2], 16) >= count}

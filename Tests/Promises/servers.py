@@ -12,7 +12,8 @@ from processes import HOST, wait_until
 PASSWORD = "default-secret"
 # Redis does not replicate users, so every server is started with them.
 WRITER, READER, WATCHER = ("writer", "writer-secret"), ("reader", "reader-secret"), ("watcher", "watcher-secret")
-RIGHTS = {WRITER: "+@all", READER: "+@read +@connection +@transaction +@scripting", WATCHER: "+@all"}
+SETTER = ("setter", "setter-secret")
+RIGHTS = {WRITER: "+@all", SETTER: "+set +wait", READER: "+@read +@connection +@transaction +@scripting", WATCHER: "+@all"}
 
 
 @functools.cache

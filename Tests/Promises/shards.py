@@ -46,9 +46,17 @@ class Shard:
     def stop_replication(self):
         """Writes from now on are lost with the master."""
         self.settle()
-        self.master.direct.must("ACL", "SETUSER", "default", "-psync", "-sync")
+        # A replica whose login fails tries once a second. One whose SYNC is refused would try without a pause.
+        self.log_replicas_in_with("wrong")
         self.master.direct.must("CLIENT", "KILL", "TYPE", "replica")
         self.keep_data()
+
+    def allow_replication(self):
+        self.log_replicas_in_with(self.master.password or "")
+
+    def log_replicas_in_with(self, password):
+        for replica in self.replicas:
+            replica.direct.must("CONFIG", "SET", "masterauth", password)
 
     def keep_data(self):
         self.master.direct.must("SAVE")

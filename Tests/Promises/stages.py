@@ -15,6 +15,7 @@ from processes import wait_until
 class Moment(enum.Enum):
     UNREPLICATED = "what the master acknowledges now will be lost"
     FROZEN = "the master reads nothing, and Mastergate does not know"
+    KILLED = "the master's process has ended"
     DEAD = "the master is dead, and Mastergate has seen its connections end"
     REPLACED = "there is a new master, with a replica"
     LINKS_LOST = "the master has run what it was sent, and has closed its connections without a reply"
@@ -31,10 +32,12 @@ def crash(scene):
     yield Moment.FROZEN
     for shard in layout.victims:
         shard.master.kill()
+    yield Moment.KILLED
     for gate in scene.gates.values():
         gate.catch_up()
     yield Moment.DEAD
     for shard in layout.victims:
+        shard.allow_replication()
         shard.replace_master()
     for shard in layout.victims:
         shard.await_master()

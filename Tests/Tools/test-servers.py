@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the promise matrix on servers from conda-forge.
 
-Exit status: 0 if it passed on all of them, 1 if tests failed, 2 if it could not run on one.
+Exit status: 0 if it passed on all of them, 1 if tests or pytest itself failed, 2 if a server or a tool is missing.
 """
 
 import argparse
@@ -30,7 +30,7 @@ def run_matrix(name: str, program: Path, workers: int) -> tuple[int, str]:
     start = time.monotonic()
     status = subprocess.run(command, env=os.environ | {"REDIS_SERVER": str(server)}).returncode
     if status not in (PASSED, FAILED):
-        return COULD_NOT_RUN, f"{version}: could not run: pytest ended with status {status}"
+        return FAILED, f"{version}: FAILED: pytest ended with status {status}"
     return status, f"{version}: {'passed' if status == PASSED else 'FAILED'} in {time.monotonic() - start:.0f} s"
 
 
