@@ -4,8 +4,8 @@ import LocalCluster
 import RESP
 import Testing
 
-/// The parent of all suites that start real servers. They run one after another, because sentinels measure time: two failovers at
-/// once on two cores would make them report failures that never happened.
+/// The parent of all suites that start real servers. Within a process they run one after another: they block their thread, and share
+/// its environment and its alarm. `Tests/Tools/run-tests.py` runs several processes side by side.
 @Suite("Real servers", .serialized, .endedIfItHangs) struct RealServers {}
 
 /// The program under test, built next to the tests.

@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""Runs every test that `swift build --build-tests` has built, and the suites in Python, side by side.
+
+    Tests/Tools/run-tests.py                     # all of them
+    Tests/Tools/run-tests.py Unseen Promises     # the jobs whose names contain one of these words
+    Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
+
+Tests with servers mostly wait, so several processes of them run at once. Tests that only compute run in processes of their own at
+the lowest priority: they take the time that is left, and delay no test that depends on a clock. Jobs that keep every core busy, or
+need one for themselves, run before the others with servers, one at a time.
+"""
+
+import argparse
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from pathlib import Path
+from xml.etree import ElementTree
+
+ROOT = Path(__file__).resolve().parents[2]
+SERVER_TARGET = "IntegrationTests"
+# These use sockets and timers, though no server.
+TIMED_TARGETS = {"EventLoopTests", "MastergateTests"}
+# BigAndSlow measures how long a client waits. Visits needs a tenth of a core, below which no client moves to another thread.
+SOLITARY_SUITES = {"BigAndSlow", "Visits"}
+# A larger suite is divided, so that no process is left to run alone at the end.
+TESTS_PER_JOB = 6
+JOB_SECONDS_MAX = 1200
+
+
+class Kind(Enum):
+    COMPUTING = auto()
+    SOLITARY = auto()
+    WAITING = auto()
+
+
+@dataclass(frozen=True)
+class Job:
+    name: str
+    command: list[str]
+    # The option that names the file for the report.
+    report_option: str
+    kind: Kind
+    # How many tests it must report; None if that is not known before.
+    test_count: int | None = None
+
+
+@dataclass
+class Result:
+    job: Job
+    output: str
+    seconds: float
+    cpu_seconds: float
+    counts: Counter[str] = field(default_factory=Counter)
+    skipped: list[str] = field(default_factory=list)
+    # Why it has failed; empty if it has not.
+    failure: str = ""
+
+
+def swift_job(name: str, runner: list[str], patterns: Iterable[str], test_count: int, kind: Kind) -> Job:
+    filters = [word for pattern in patterns for word in ("--filter", "^" + re.escape(pattern))]
+    return Job(name, runner + filters, "--xunit-output", kind, test_count)
+
+
+def swift_jobs(build: Path) -> list[Job]:
+    runner = [str(build / "mastergatePackageTests.xctest"), "--testing-library", "swift-testing"]
+    listed = subprocess.run([*runner, "--list-tests"], check=True, capture_output=True, text=True).stdout.splitlines()
+    groups: dict[str, list[str]] = defaultdict(list)
+    for test in listed:
+        target = test.partition(".")[0]
+        groups[test.rpartition("/")[0] if target == SERVER_TARGET else target].append(test)
+    jobs = []
+    # The longest first.
+    for group, tests in sorted(groups.items(), key=lambda item: item[0] != "SimulationTests"):
+        if not group.startswith(SERVER_TARGET):
+            jobs.append(swift_job(group, runner, [group + "."], len(tests), Kind.WAITING if group in TIMED_TARGETS else Kind.COMPUTING))
+            continue
+        suite = re.split("[./]", group)[-1]
+        kind = Kind.SOLITARY if suite in SOLITARY_SUITES else Kind.WAITING
+        part_count = -(-len(tests) // TESTS_PER_JOB)
+        for part in range(part_count):
+            name = suite + (f" {part + 1}/{part_count}" if part_count > 1 else "")
+            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), kind))
+    return jobs
+
+
+def python_jobs(build: Path) -> list[Job]:
+    program = [f"--program={build / 'mastergate'}"]
+    return [
+        Job("Promises", ["pytest-3", "Tests/Promises", "-n", "3", *program], "--junitxml", Kind.SOLITARY),
+        Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
+    ]
+
+
+def read_report(path: Path, result: Result) -> None:
+    for case in ElementTree.parse(path).iter("testcase"):
+        skipped = case.find("skipped")
+        if case.find("failure") is not None or case.find("error") is not None:
+            result.counts["failed"] += 1
+        elif skipped is None:
+            result.counts["passed"] += 1
+        elif skipped.get("type") == "pytest.xfail":
+            result.counts["known issues"] += 1
+        else:
+            result.counts["skipped"] += 1
+            result.skipped.append(skipped.get("message") or skipped.text or f"{case.get('name')}: no reason given")
+
+
+def run(job: Job) -> Result:
+    with tempfile.TemporaryDirectory(prefix="mastergate-tests-") as folder:
+        report, log = Path(folder, "report.xml"), Path(folder, "output")
+        priority = ["nice", "-n", "19"] if job.kind is Kind.COMPUTING else []
+        # Without --foreground the tests would leave the terminal's process group, and Ctrl-C would not reach them.
+        command = [*priority, "timeout", "--foreground", str(JOB_SECONDS_MAX), *job.command, job.report_option, str(report)]
+        start = time.monotonic()
+        with log.open("wb") as output:
+            process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        result = Result(job, log.read_text(errors="replace"), time.monotonic() - start, usage.ru_utime + usage.ru_stime)
+        try:
+            read_report(report, result)
+        except (OSError, ElementTree.ParseError):
+            result.failure = f"it ended with status {process.returncode} before its report was written"
+    reported = result.counts.total()
+    if not result.failure and process.returncode != 0:
+        result.failure = f"status {process.returncode}"
+    if not result.failure and reported != (job.test_count or max(1, reported)):
+        result.failure = f"{reported} tests were reported, not {job.test_count or 'one or more'}"
+    if result.failure and not result.counts["failed"]:
+        result.counts["failed"] = 1
+    return result
+
+
+def show(result: Result, with_cpu_time: bool) -> None:
+    counts = ", ".join(f"{count} {kind}" for kind, count in result.counts.items())
+    cpu = f", {result.cpu_seconds:.1f} s of CPU" if with_cpu_time else ""
+    print(f"{'FAILED' if result.failure else 'ok':6} {result.job.name}: {counts} ({result.seconds:.1f} s{cpu})")
+    if result.failure:
+        print(f"{result.output.rstrip()}\n{result.job.name}: {result.failure}\n")
+    sys.stdout.flush()
+
+
+def run_all(jobs: list[Job], width: int, with_cpu_time: bool) -> list[Result]:
+    results = []
+    computing = ThreadPoolExecutor(min(width, len(os.sched_getaffinity(0))))
+    with_servers = ThreadPoolExecutor(width)
+    try:
+        pending = {computing.submit(run, job) for job in jobs if job.kind is Kind.COMPUTING}
+        rounds = [[job] for job in jobs if job.kind is Kind.SOLITARY] + [[job for job in jobs if job.kind is Kind.WAITING]]
+        current: set[Future[Result]] = set()
+        while pending or rounds:
+            if rounds and not current & pending:
+                current = {with_servers.submit(run, job) for job in rounds.pop(0)}
+                pending |= current
+            done, pending = wait(pending, return_when=FIRST_COMPLETED)
+            for future in done:
+                results.append(future.result())
+                show(results[-1], with_cpu_time)
+    finally:
+        for executor in (computing, with_servers):
+            executor.shutdown(wait=False, cancel_futures=True)
+    return results
+
+
+def positive(text: str) -> int:
+    if not text.isdigit() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 1 on")
+    return int(text)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("words", nargs="*", help="run only the jobs whose names contain one of these, in any case")
+    parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
+    parser.add_argument("--build", type=Path, default=ROOT / ".build/debug", help="the folder with the program and the tests")
+    parser.add_argument("--times", action="store_true", help="show the CPU time of each job")
+    options = parser.parse_args()
+    build = options.build.resolve()
+    if not (build / "mastergatePackageTests.xctest").exists():
+        parser.error(f"there are no tests in {build}; `make test` builds and runs them")
+    jobs = python_jobs(build) + swift_jobs(build)
+    for word in options.words:
+        if not any(word.lower() in job.name.lower() for job in jobs):
+            parser.error(f"no job has {word!r} in its name; there are: {', '.join(dict.fromkeys(job.name.split()[0] for job in jobs))}")
+    jobs = [job for job in jobs if not options.words or any(word.lower() in job.name.lower() for word in options.words)]
+
+    start = time.monotonic()
+    results = run_all(jobs, options.jobs, options.times)
+    totals = sum((result.counts for result in results), Counter[str]())
+    for reason, count in Counter(reason for result in results for reason in result.skipped).items():
+        print(f"skipped {count}: {reason}")
+    failed = [result.job.name for result in results if result.failure]
+    if failed:
+        print("failed:", ", ".join(failed))
+    print(f"{len(results)} jobs in {time.monotonic() - start:.0f} s; known issues: {totals['known issues']}")
+    print(f"{totals['passed']} passed, {totals['failed']} failed, {totals['skipped']} skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
