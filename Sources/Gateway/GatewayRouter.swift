@@ -28,7 +28,7 @@ public enum GatewayPlan {
 /// |---|---|
 /// | GET, HEAD | the path: `/SET/key/value`, `/7/GET/key.txt` |
 /// | PUT | the path, with the body as the last argument |
-/// | POST to `/` | the body, written like a path |
+/// | POST to `/`, or to a path that names no command (``PostedCommand``) | the body, written like a path |
 /// | POST | the path, with the body, if any, as the last argument; in Webdis's dialect the body alone, and the path is ignored |
 /// | OPTIONS | none |
 public struct GatewayRouter {
@@ -109,7 +109,7 @@ public struct GatewayRouter {
         let answer =
             switch head.method {
             // A question mark ends the path in the body too, but the text after it is ignored.
-            case .post where rules.isWebdis || path.count < 2:
+            case .post where rules.isWebdis || path.count < 2 || PostedCommand.isBody(body, besides: path):
                 CommandPath.read(
                     body.extracting(first: ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count),
                     body: nil, plusIsSpace: rules.isWebdis, into: &command)

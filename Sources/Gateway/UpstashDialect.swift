@@ -48,13 +48,21 @@ struct UpstashDialect {
     private static func form(_ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules)
         -> Form?
     {
-        if head.method == .post {
-            // Errors of these requests are in this dialect too.
-            if path.spells("/pipeline") { return .pipeline }
-            if path.spells("/multi-exec") { return .transaction }
-            if BasePath.isRoot(path, rules), isJSON(head, bytes) || (hasToken && firstByte(body) == UInt8(ascii: "[")) { return .command }
+        guard head.method == .post, let form = formOfJSON(head, path: path, body: body, bytes, hasToken: hasToken, rules) else {
+            return hasToken ? .path : nil
         }
-        return hasToken ? .path : nil
+        // Without a token, the body may also be a command that is written like a path.
+        return hasToken || firstByte(body) == UInt8(ascii: "[") || !PostedCommand.isSpelled(by: body) ? form : nil
+    }
+
+    /// Errors of these requests are in this dialect too.
+    private static func formOfJSON(
+        _ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules
+    ) -> Form? {
+        if path.spells("/pipeline") { return .pipeline }
+        if path.spells("/multi-exec") { return .transaction }
+        guard BasePath.isRoot(path, rules) else { return nil }
+        return isJSON(head, bytes) || (hasToken && firstByte(body) == UInt8(ascii: "[")) ? .command : nil
     }
 
     /// Returns whether errors of a request should be in this dialect, judging by its head.
