@@ -112,7 +112,7 @@ let package = Package(
             dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Forwarding", "RESP", "Bytes"],
             path: "Tests/Benchmarks", exclude: ["CMeasurement"], swiftSettings: hot),
 
-        tests("BytesTests", ["Bytes"]),
+        tests("BytesTests", ["Bytes", "TestSupport"]),
         tests("RESPTests", ["RESP", "Bytes", "TestSupport"]),
         tests("HTTP1Tests", ["HTTP1", "Bytes"]),
         tests("HTTP2Tests", ["HTTP2", "HTTP2Peer", "Bytes"]),
@@ -122,14 +122,14 @@ let package = Package(
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
         tests("ForwardingTests", ["Forwarding", "RESP", "Access", "Bytes"]),
         tests("ClusterTests", ["Cluster", "Forwarding", "RESP", "Bytes", "TestSupport"]),
-        tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes"]),
+        tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes"], exclude: ["earlier-configurations.txt"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
         tests("WatchTests", ["Watch", "Sentinel", "RESP"]),
         tests("SimulationTests", ["Sentinel", "Cluster", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests(
-            "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes"],
+            "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes", "TestSupport"],
             exclude: ["Webdis/corpus.jsonl", "Webdis/configs"]),
         tests("ArchitectureTests", []),
         tests(

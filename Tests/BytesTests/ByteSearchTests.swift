@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Bytes
@@ -23,7 +24,7 @@ import Testing
 
     @Test("the search finds the same as comparing each byte")
     func eachByte() {
-        var random = SystemRandomNumberGenerator()
+        var random = SeededGenerator(seed: 1)
         for sought in [0, 0x0A, 0x2F, 0x7F, 0x80, 0xFF] as [UInt8] {
             for count in 0...40 {
                 for _ in 0..<20 {

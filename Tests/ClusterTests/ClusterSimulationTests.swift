@@ -46,7 +46,7 @@ import Testing
 
     @Test("every rule holds in the worlds that have shown a fault before") func earlierFaults() { _ = counts([276, 2853, 17733]) }
 
-    @Test("every rule holds in new random worlds")
+    @Test("every rule holds in new random worlds", .enabled(if: Soak.isOn, "new seeds are drawn by make soak"))
     func random() {
         let base = UInt64.random(in: 0 ... .max)
         #expect(counts((0..<200).map { base &+ $0 })["MOVED", default: 0] > 10, "base seed \(base)")

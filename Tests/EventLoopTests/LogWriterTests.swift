@@ -75,7 +75,7 @@ import Testing
     }
 }
 
-@Suite("Files opened as root", .enabled(if: geteuid() == 0)) struct GuardedFileTests {
+@Suite("Files opened as root", .enabled(if: geteuid() == 0, "it needs root")) struct GuardedFileTests {
     private let folder: TemporaryFolder
     private let precious: String
 

@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import HTTP1
+import TestSupport
 import Testing
 
 @testable import Gateway
@@ -168,9 +169,10 @@ private func taken(_ request: String, _ rules: GatewayRules, from peer: String?,
         let targets = ["/GET/k", "http://evil.example/GET/k", "http://localhost/GET/k", "http://user@localhost/GET/k"]
         var memo = FieldMemo()
         var statuses: Set<Int?> = []
+        var random = SeededGenerator(seed: 1)
         for _ in 0..<3000 {
-            let request = "GET \(targets.randomElement() ?? "") HTTP/1.1\r\n\(fields.randomElement() ?? "")\r\n\r\n"
-            let peer = ["127.0.0.1", "::1", "10.1.2.3", nil].randomElement() ?? nil
+            let request = "GET \(targets.randomElement(using: &random) ?? "") HTTP/1.1\r\n\(fields.randomElement(using: &random) ?? "")\r\n\r\n"
+            let peer = ["127.0.0.1", "::1", "10.1.2.3", nil].randomElement(using: &random) ?? nil
             let alone = taken(request, rules, from: peer)
             #expect(taken(request, rules, from: peer, &memo) == alone, "\(request) from \(peer ?? "a Unix socket")")
             statuses.insert(alone)

@@ -32,7 +32,8 @@ extension RealServers {
         @Test("a client that sends too many commands is refused, never within a transaction, and other users are not")
         func rateLimits() throws {
             let redis = try RedisServer()
-            let limits = ["--client-rate-per-address", "20", "--client-rate-burst", "500ms"]
+            // So low a rate that no command is earned while the test runs.
+            let limits = ["--client-rate-per-address", "1", "--client-rate-burst", "10s"]
             let proxy = try redis.mastergate(limits)
             let client = try proxy.resp()
             for _ in 0..<100 { try client.send("INCR", "n") }
@@ -56,7 +57,9 @@ extension RealServers {
             #expect(try redis.client().command("GET", "m") == .bulk("30"))
 
             // Each login has a rate of its own.
-            let other = try redis.mastergate(["--client-rate-per-user", "5", "--http-acl", "auth=ann:a +ping", "--http-acl", "auth=bob:b +ping"])
+            let other = try redis.mastergate([
+                "--client-rate-per-user", "1", "--client-rate-burst", "5s", "--http-acl", "auth=ann:a +ping", "--http-acl", "auth=bob:b +ping",
+            ])
             let http = try other.http()
             func statuses(_ login: String) throws -> [Int] {
                 try (0..<10).map { _ in try http.request("GET", "/PING", fields: ["Authorization": "Basic \(login)"]).status }

@@ -2,6 +2,7 @@ import EventLoop
 import Foundation
 import LocalCluster
 import RESP
+import TestSupport
 import Testing
 
 extension RealServers {
@@ -38,7 +39,7 @@ extension RealServers {
 
         @Test("large values can be written and read") func largeValuesCanBeWrittenAndRead() throws {
             let front = try SecureFront()
-            var generator = SystemRandomNumberGenerator()
+            var generator = SeededGenerator(seed: 1)
             let value = (0..<(3 << 20)).map { _ in UInt8.random(in: 0...255, using: &generator) }
             let client = try front.client()
             #expect(try client.command([Array("SET".utf8), Array("k".utf8), value]) == .ok)

@@ -101,8 +101,8 @@ extension RealServers {
             #expect(open < 200)
         }
 
-        @Test("with --group alone the process drops all its other groups") func withGroupAloneTheProcessDropsAllItsOtherGroups() throws {
-            guard getuid() == 0 else { return }
+        @Test("with --group alone the process drops all its other groups", .enabled(if: getuid() == 0, "it needs root"))
+        func withGroupAloneTheProcessDropsAllItsOtherGroups() throws {
             let redis = try RedisServer()
             let proxy = try MastergateProcess(
                 executable: Program.path, ["--upstream", "127.0.0.1:\(redis.port)", "--group", "nogroup"], in: redis.folder,

@@ -1,5 +1,6 @@
 import Foundation
 import Sentinel
+import TestSupport
 import Testing
 
 /// Hundreds of seeded worlds in which sentinels and servers misbehave. ``WatchSimulation`` and ``HoldJudge`` have the rules that must
@@ -64,7 +65,7 @@ import Testing
         for reason in HoldPolicy.Reason.allCases { #expect(sum.holds[reason, default: 0] > 20, "\(reason)") }
     }
 
-    @Test("every rule holds in new random worlds")
+    @Test("every rule holds in new random worlds", .enabled(if: Soak.isOn, "new seeds are drawn by make soak"))
     func random() {
         let base = UInt64.random(in: 0 ... .max)
         #expect(totals((0..<50).map { base &+ $0 }).adoptions > 25, "base seed \(base)")

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Thousands of seeded failovers. ``FailoverSimulation`` has the rules that must hold. `SCHEDULES=100000` runs more of them.
@@ -33,7 +34,7 @@ import Testing
     @Test("every rule holds in worlds that broke one before", arguments: [4941, 4972] as [UInt64])
     func known(seed: UInt64) { #expect(counts([seed])["failovers", default: 0] > 0) }
 
-    @Test("every rule holds in new random worlds")
+    @Test("every rule holds in new random worlds", .enabled(if: Soak.isOn, "new seeds are drawn by make soak"))
     func random() {
         let base = UInt64.random(in: 0 ... .max)
         #expect(counts((0..<400).map { base &+ $0 })["failovers", default: 0] > 100, "base seed \(base)")

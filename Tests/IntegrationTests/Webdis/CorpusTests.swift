@@ -30,7 +30,7 @@ extension RealServers {
         @Test(
             "every recorded case gets the expected responses",
             arguments: [
-                "base", "ws", "acl", "acl-ip", "acl-any", "acl-star", "acl-prefix", "auth-pass", "auth-user", "auth-bad", "db3", "down", "env",
+                "base", "ws", "acl", "acl-ip", "acl-any", "acl-prefix", "auth-pass", "auth-user", "auth-bad", "db3", "down", "env",
                 "limits",
                 "multi", "root", "unix",
             ])
@@ -40,7 +40,7 @@ extension RealServers {
             var gateway = try start(configuration, redis)
             defer { gateway.stop() }
             let cases = try Self.cases().filter { $0.config == configuration && !Self.leftOut.contains($0.id) && (!$0.isBug || $0.fixed != nil) }
-            #expect(!cases.isEmpty || configuration == "acl-star")
+            #expect(!cases.isEmpty)
             for one in cases {
                 let difference = try one.difference(gateway: gateway.httpPort, redis: redis.port, password: server?.password, in: redis.folder)
                 #expect(difference == nil, "\(one.id)")
@@ -50,6 +50,13 @@ extension RealServers {
                     continue
                 }
             }
+        }
+
+        /// The only recorded case of this configuration shows a bug of Webdis, and has no corrected response.
+        @Test("a name that begins with a star does not stand for all commands") func aclStar() throws {
+            let redis = try RedisServer()
+            let gateway = try start("acl-star", redis)
+            #expect(try gateway.http().get("/PING").text == #"{"PING":[true,"PONG"]}"#)
         }
 
         /// Starts Mastergate with the recorded configuration, adapted to the ports and paths of this run.
