@@ -15,16 +15,22 @@ public protocol ClusterLinks: AnyObject {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
     /// Whether any client runs MONITOR.
     var isMonitored: Bool { get }
-    /// Hides `count` of the next commands to `node` from MONITOR: no client has sent them.
-    func hideFromMonitors(_ count: Int, at node: ClusterMap.Node)
     /// Passes a part of a reply, or several, to the client.
     func answer(_ bytes: UnsafeRawBufferPointer)
     /// The rest of a reply, or the fate of a transaction, is lost: the client must be told by losing its link.
     func answerIsLost()
+    /// Whether the client's frontend answers in its own way for a request without a reply, and so needs a ``SealedVerdict``.
+    var wantsSealedVerdicts: Bool { get }
+    /// Returns whether the client has written to `node`, over whatever links.
+    func hasWritten(to node: ClusterMap.Node) -> Bool
+    /// Returns whether the link to `node` has nothing in flight, not even a part of a message.
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool
+    /// Sends a WAIT or WAITAOF that covers the client's writes. The link must be between replies.
+    func sendWait(_ request: [UInt8], to node: ClusterMap.Node)
     /// Sends `count` whole requests to another pool as well, whose replies nobody gets.
     ///
     /// - Parameter comparison: gets the reply to the only request; nil if nobody does.
-    func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
     /// Returns what compares the replies to the command `name` with those of the mirror `pool`; nil if they say nothing.
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison?
     /// Counts what has become of a request, or of a part of one, that its node has not answered.
@@ -41,10 +47,13 @@ public protocol ClusterLinks: AnyObject {
 
 extension ClusterLinks {
     public var isMonitored: Bool { false }
-    public func hideFromMonitors(_ count: Int, at node: ClusterMap.Node) {}
     public func count(_ verdict: ReturnedRequest) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
-    public func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
+    public var wantsSealedVerdicts: Bool { false }
+    public func hasWritten(to node: ClusterMap.Node) -> Bool { false }
+    public func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
+    public func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }
+    public func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
     public func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
     public var mayAskReplicas: Bool { false }
     public func readServers(of master: ClusterMap.Node) -> ReadServers? { nil }

@@ -1,56 +1,39 @@
 import Bytes
+import Forwarding
 import RESP
 
 /// Commands that other pools get as well, whose answers nobody sees.
 extension ClusterSession {
-    /// Sends a command that has just been submitted to the mirrors of its keys.
+    /// Whether the mirrors may get more once the answers are in.
+    public var hasCopies: Bool { !copies.isEmpty }
+
+    /// Keeps a command that has just been submitted for the mirrors of its keys.
     ///
     /// - Parameter split: how many arguments belong to each key, if the command can be divided; nil if not.
     func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
-        guard pools.hasMirrors, attempt == .first, Self.isMirrored(name, traits) else { return }
+        guard pools.hasMirrors, Self.isMirrored(name, traits) else { return }
         if BlockingEffect.isKnown(name), let effect = BlockingEffect(RequestArguments.all(of: request)) {
-            let place = nextPlace - 1
-            gathered[place]?.effect = effect
-            return
+            return keep(.blocking(effect), for: mirrors(of: pools.route(of: effect.key.span), isRead: false))
         }
-        let sent = traits.isReadOnly ? nil : Self.withoutBlocking(request, name)
         if let split {
             let arguments = RequestArguments.all(of: request)
             for part in CommandSplit(arguments, step: split, slot: { pools.place(of: $0) }).parts {
-                mirror(part.request, to: pools.route(at: part.slot), isRead: traits.isReadOnly, pools)
+                keep(.command(part.request), for: mirrors(of: pools.route(at: part.slot), isRead: traits.isReadOnly))
             }
-        } else {
-            let key = CommandKeys.all(of: request, in: .options)?.first
-            let route = key.map { pools.route(of: request.extracting($0)) } ?? pools.route(of: Span())
-            mirror(sent ?? [UInt8](request), to: route, isRead: traits.isReadOnly, pools, compared: name)
+            return
         }
+        let key = CommandKeys.all(of: request, in: .options)?.first
+        let mirrors = mirrors(of: key.map { pools.route(of: request.extracting($0)) } ?? pools.route(of: Span()), isRead: traits.isReadOnly)
+        guard !mirrors.isEmpty else { return }
+        let sent = Self.withoutBlocking(request, name) ?? [UInt8](request)
+        let callsScript = CommandKinds.standard.kind(of: name, second: Span()).callsScript
+        keep(callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [])
     }
 
-    /// - Parameter compared: the name of the command whose answer comes at the last place; empty for none.
-    func mirror(
-        _ request: [UInt8], count: Int = 1, to route: KeyRoutes.Route?, isRead: Bool, _ pools: KeyRoutes, compared name: Span<UInt8> = Span()
-    ) {
-        guard let route, !route.mirrors.isEmpty else { return }
-        let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(request.span, pools) : nil
-        for mirror in route.mirrors where !(isRead && mirror.excludesReads) && dice.draw() < mirror.frequency {
-            let answer = mirror.comparesReplies && name.count > 0 ? gathered[nextPlace - 1] : nil
-            let comparison = answer == nil ? nil : links.comparison(of: name, at: mirror.pool)
-            if let comparison { answer?.comparisons.append(comparison) }
-            links.mirror(short ?? request, count: count, to: mirror.pool, comparison)
-        }
-    }
-
-    /// Sends what a blocking command has done, once it has been answered.
-    func mirrorEffect(of answer: GatheredAnswer) {
-        guard let effect = answer.effect, let pools = map.routes, let done = effect.request(for: answer.reply) else { return }
-        answer.effect = nil
-        mirror(done, to: pools.route(of: effect.key.span), isRead: false, pools)
-    }
-
-    /// Sends a transaction that has run.
-    func mirror(_ unit: SentTransaction) {
-        guard let pools = map.routes, pools.hasMirrors, let key = unit.firstKey else { return }
-        mirror(unit.requests, count: unit.count, to: pools.route(of: key.span), isRead: unit.isRead, pools)
+    /// Keeps a transaction that has just been submitted.
+    func mirror(_ transaction: ClusterTransaction, _ requests: [UInt8]) {
+        guard let pools = map.routes, pools.hasMirrors, let key = transaction.firstKey else { return }
+        keep(.transaction(requests), for: mirrors(of: pools.route(of: key.span), isRead: transaction.isRead))
     }
 
     /// Lets all mirrors have the scripts and functions that later commands call.
@@ -59,7 +42,36 @@ extension ClusterSession {
             let word = RequestArguments.all(of: request).dropFirst().first,
             ["LOAD", "FLUSH", "DELETE", "RESTORE"].contains(where: { CommandWord.equals(word, $0) })
         else { return }
-        for mirror in pools.mirrors { links.mirror([UInt8](request), count: 1, to: mirror, nil) }
+        keep(.command([UInt8](request)), for: pools.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) })
+    }
+
+    /// Draws the mirrors that get a command.
+    private func mirrors(of route: KeyRoutes.Route?, isRead: Bool) -> [KeyRoutes.Mirror] {
+        route?.mirrors.filter { !(isRead && $0.excludesReads) && dice.draw() < $0.frequency } ?? []
+    }
+
+    /// Keeps a copy until the last request has its answer.
+    private func keep(_ content: MirrorCopy.Content, for mirrors: [KeyRoutes.Mirror], comparedName: [UInt8] = []) {
+        let place = nextPlace - 1
+        // What is answered already was refused.
+        guard !mirrors.isEmpty, place >= head else { return }
+        if gathered[place] == nil { gathered[place] = GatheredAnswer(place: place) }
+        copies.append(MirrorCopy(place: place, content: content, sender: sender, mirrors: mirrors, comparedName: comparedName))
+    }
+
+    /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
+    func sendCopies(of answer: GatheredAnswer) {
+        while let copy = copies.first, copy.place <= answer.place {
+            copies.dropFirst()
+            guard copy.place == answer.place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
+            let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools) : nil
+            for mirror in copy.mirrors {
+                let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
+                let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil
+                comparison?.answered(answer.reply)
+                links.mirror(short ?? requests, count: count, of: copy.sender, to: mirror.pool, comparison)
+            }
+        }
     }
 
     /// Returns whether a mirror gets the command: it has keys, or may write.

@@ -104,12 +104,6 @@ extension ClusterSession {
         guard answer.isComplete, !repeatsTransaction(answer) else { return }
         if !waiting.isEmpty { settleFollowers(of: answer) }
         if !units.isEmpty { noteOutcome(answer) }
-        if answer.effect != nil { mirrorEffect(of: answer) }
-        if !answer.comparisons.isEmpty {
-            let reply = answer.reply
-            for comparison in answer.comparisons { comparison.answered(reply) }
-            answer.comparisons = []
-        }
         if answer.place == head { passOnReady() }
     }
 
@@ -130,6 +124,7 @@ extension ClusterSession {
                 // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
                 guard answer.isComplete, !isHeldBack(answer) else { return }
                 gathered[head] = nil
+                if !copies.isEmpty { sendCopies(of: answer) }
                 if !units.isEmpty { units[head] = nil }
                 if !patience.isEmpty { patience[head] = nil }
                 if silentPlaces.isEmpty || silentPlaces.remove(head) == nil {
@@ -172,6 +167,8 @@ extension ClusterSession {
         lane.awaited.dropFirst()
         guard next.place >= head else { return noteRefusalInTransaction(error, lane) }
         guard next.slot != ReplyLane.bound else { return endBound(next) }
+        // No other master knows the writes that it is about.
+        guard next.place != waitPlace else { return failed(next.place, Int(next.part), .unknown) }
         if isOfReplica(next, from: node) { return readRefused(request, next, lane) }
         unsettledUntil = nextPlace
         if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
@@ -208,7 +205,7 @@ extension ClusterSession {
             }
             lane.awaited.dropFirst()
             guard next.place >= head else { continue }
-            if next.slot == ReplyLane.bound { endBound(next) } else { returned(request, next) }
+            if next.slot == ReplyLane.bound { endBound(next) } else { returned(next.place == waitPlace ? .unknown : request, next) }
         }
         pump(now: now)
     }

@@ -34,11 +34,7 @@ extension ClusterSession {
     private func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int, _ pools: KeyRoutes) {
         guard slot != ClusterMap.noSlot else { return answer(ClusterReply.noRoute) }
         guard slot >= 0 else { return sendToOneMaster(request) }
-        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools) else {
-            guard pools.comparesReplies || pools.hasMirrors && BlockingEffect.isKnown(name) else { return send(request, slot: slot) }
-            // What a blocking command does is known from its answer.
-            return wait(WaitingRequest(place: expectGathered(), slot: slot, request: [UInt8](request), target: .owner))
-        }
+        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools) else { return send(request, slot: slot) }
         guard RoutedKeys.namesKeys(name) else { return send(short.span, slot: slot) }
         let place = expectGathered(.named(RoutedKeys.names(in: request, pools)))
         wait(WaitingRequest(place: place, slot: slot, request: short, target: .owner))

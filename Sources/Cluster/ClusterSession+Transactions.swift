@@ -34,9 +34,6 @@ struct SentTransaction {
     var watch: WatchedSlot?
     /// See ``ClusterTransaction/names``.
     var names: [Int: [[UInt8]: [UInt8]]] = [:]
-    /// For mirrors: its first key, and whether it only reads.
-    var firstKey: [UInt8]?
-    var isRead = true
     /// Whether it ends with DISCARD.
     var isTrial: Bool { answerIndex + 1 < count }
     /// The transaction whose command is tried out.
@@ -138,7 +135,6 @@ extension ClusterSession {
     /// Notes that a command was refused that was tried out.
     func noteOutcome(_ answer: GatheredAnswer) {
         guard let unit = units[answer.place] else { return }
-        if unit.firstKey != nil, answer.reply.first == UInt8(ascii: "*"), !answer.reply.starts(with: ClusterReply.nullArray) { mirror(unit) }
         guard unit.isTrial, unit.triedFor == transaction?.number, answer.reply.first == UInt8(ascii: "-") else { return }
         transaction?.isAborted = true
     }
@@ -161,10 +157,9 @@ extension ClusterSession {
 
     /// Lets one master say what it thinks of a command in a transaction, without running it.
     private func tryOut(_ request: Span<UInt8>, slot: Int) {
-        // Spelled as no library does, so that MONITOR can tell them from a client's.
-        var requests = CommandWriter.encode("Multi")
+        var requests = OwnCommand.encode("MULTI")
         requests.append(request)
-        requests += CommandWriter.encode("Discard")
+        requests += OwnCommand.encode("DISCARD")
         submit(SentTransaction(slot: slot, requests: requests, count: 3, answerIndex: 1, triedFor: transaction?.number))
     }
 
@@ -180,8 +175,9 @@ extension ClusterSession {
         var requests = sent.requests
         requests.append(exec)
         var unit = SentTransaction(slot: sent.slot ?? -1, requests: requests, count: sent.count + 1, answerIndex: sent.count, watch: former)
-        (unit.firstKey, unit.isRead, unit.names) = (sent.firstKey, sent.isRead, sent.names)
+        unit.names = sent.names
         let place = submit(unit)
+        mirror(sent, requests)
         for request in sent.companions {
             let own = expectGathered()
             silentPlaces.insert(own)
@@ -209,8 +205,6 @@ extension ClusterSession {
     func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
         units[answer.place]?.refusal = nil
         endWatchOfOthers(at: lane.node, except: answer.place)
-        // MULTI and DISCARD: the command between them does not run.
-        if unit.isTrial { links.hideFromMonitors(2, at: lane.node) }
         lane.outgoing.append(unit.requests)
         lane.outgoingCount += unit.count
         lane.noteWrite(answer.place)

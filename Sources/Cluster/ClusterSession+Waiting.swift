@@ -12,6 +12,8 @@ struct WaitingRequest {
         case oneMaster
         case channelMaster
         case every(CommandRoute)
+        /// The masters to which the client has written, with a WAIT.
+        case written
         /// The owner, with a whole transaction.
         case transaction
     }
@@ -40,7 +42,12 @@ struct WaitingRequest {
     var mayAskReplica = false
 
     /// Whether it concerns all keys, so that nothing may overtake it.
-    var isForAll: Bool { if case .every = target { true } else { false } }
+    var isForAll: Bool {
+        switch target {
+        case .every, .written: true
+        default: false
+        }
+    }
 
     /// How long to wait where nothing tells when the slot is ready, in milliseconds.
     private static let pauseMilliseconds = 10
@@ -176,6 +183,7 @@ extension ClusterSession {
             return true
         }
         if case .every(let route) = request.target { return spread(request, route) }
+        if case .written = request.target { return startWait(request) }
         if request.mayAskReplica, let isSent = startRead(request) { return isSent }
         guard let node = node(for: request) else { return false }
         if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
@@ -241,8 +249,24 @@ extension ClusterSession {
         case .node(let node), .ask(let node): node
         case .oneMaster: oneMaster
         case .channelMaster: channelMaster
-        case .every: nil
+        case .every, .written: nil
         }
+    }
+
+    /// Sends a WAIT to the masters that the client has written to. If there are none, it may have written over another connection, and
+    /// all are asked.
+    private func startWait(_ request: WaitingRequest) -> Bool {
+        let written = map.masters.filter(links.hasWritten)
+        let targets = written.isEmpty ? map.masters : written
+        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
+        guard targets.allSatisfy({ awaitedCount(of: $0) == 0 && links.isBetweenReplies($0) }) else { return false }
+        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, .least, changesData: false)
+        (lonePlace, waitPlace) = (request.place, request.place)
+        for (index, node) in targets.enumerated() {
+            lane(of: node).awaited.append(ReplyLane.Awaited(place: request.place, part: Int32(index), slot: -1))
+            links.sendWait(request.request, to: node)
+        }
+        return true
     }
 
     /// Sends a request to all masters, or all nodes, once each of them can take it.
@@ -265,7 +289,6 @@ extension ClusterSession {
         if request.runsAlone { lonePlace = request.place }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1
-            if patience[request.place] != nil { links.hideFromMonitors(1, at: node) }
             lane(of: node).append(
                 sent.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
         }

@@ -75,6 +75,13 @@ public final class ClusterSession {
     /// Transactions in flight, by the place of their EXEC.
     var units: [Int: SentTransaction] = [:]
 
+    /// The place of the last WAIT.
+    var waitPlace = -1
+    /// What the mirrors get of the unanswered requests if these run, in the order of their places.
+    var copies = FirstInFirstOut<MirrorCopy>()
+    /// Who sends the next request.
+    public var sender = MirrorCopy.Sender()
+
     /// Which replies the client wants.
     public enum Silence { case none, next, all }
 
@@ -141,6 +148,10 @@ public final class ClusterSession {
         case .unwatch where watch != nil:
             endWatch()
             return answer(ClusterReply.ok)
+        case .waitsForReplicas:
+            var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .written)
+            waiting.runsAlone = true
+            return wait(waiting)
         default: break
         }
         if map.hasReplicas { considerReplicas(at: tablePlace) }

@@ -4,7 +4,7 @@ import Forwarding
 /// A reply that is not passed on as it comes: made of several nodes' replies, or repeated after a redirection.
 final class GatheredAnswer {
     /// What became of a part that has no reply.
-    enum Failure { case unknown, notExecuted }
+    typealias Failure = SealedVerdict
 
     let place: Int
     /// The node that gave the last reply.
@@ -16,10 +16,6 @@ final class GatheredAnswer {
     /// How long it is held back once it is complete, and until when, in monotonic milliseconds; 0 before that is known.
     var delayMilliseconds = 0
     var heldUntil = 0
-    /// What a mirror gets once the answer is complete; nil for nothing.
-    var effect: BlockingEffect?
-    /// The mirrors whose replies are compared with this answer.
-    var comparisons: [ReplyComparison] = []
     private let merge: ReplyMerge
     private let keyPlaces: [[Int]]
     private let request: [UInt8]
@@ -105,17 +101,31 @@ final class GatheredAnswer {
 
     /// Passes on the whole answer, once it is complete.
     func pass(to links: any ClusterLinks) {
+        if links.wantsSealedVerdicts, let verdict { return verdict.reply.withUnsafeBytes { links.answer($0) } }
         if case .values = merge, keyPlaces.isEmpty, failures.isEmpty, replies.passElementsInOrder(to: links.answer) { return }
         reply.withUnsafeBytes { links.answer($0) }
     }
 
+    /// Whether the server has answered every part, and none with an error.
+    var isSuccess: Bool { failures.isEmpty && !isTooLarge && !(0..<replies.count).contains(where: isError) }
+
+    private func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
+
+    /// What the client must be told in place of a reply; nil if every part has one. A pool that is a cluster has verdicts of its own.
+    private var verdict: SealedVerdict? {
+        let sealed = (0..<replies.count).lazy.filter(isError).compactMap { [replies] in
+            let reply = Array(replies[$0])
+            return SealedVerdict(reply.span)
+        }
+        guard !failures.isEmpty || !sealed.isEmpty else { return nil }
+        // If one part ran, "not executed" would be a lie.
+        let answeredCount = (0..<replies.count).count { !replies[$0].isEmpty } - sealed.count
+        return failures.contains(.unknown) || sealed.contains(.unknown) || changesData && answeredCount > 0 ? .unknown : .notExecuted
+    }
+
     /// The whole answer, once it is complete.
     var reply: [UInt8] {
-        guard failures.isEmpty else {
-            // If one part ran, "not executed" would be a lie.
-            let ranNot = !failures.contains(.unknown) && (!changesData || replies.isEmpty)
-            return ranNot ? Self.notExecuted : ReturnedRequest.unknownReply
-        }
+        if let verdict { return verdict == .unknown ? ReturnedRequest.unknownReply : Self.notExecuted }
         if isTooLarge { return Self.tooLarge }
         if changesData, replies.count > 1, merge != .oneSucceeded, let error = refusalOfPart { return error }
         if replies.count == 1, merge == .succeeded { return Array(replies[0]) }
@@ -124,7 +134,6 @@ final class GatheredAnswer {
 
     /// The error for a write of which a part ran and another was refused; nil if all parts have the same fate.
     private var refusalOfPart: [UInt8]? {
-        let isError = { [replies] (part: Int) in replies[part].first == UInt8(ascii: "-") }
         let parts = 0..<replies.count
         guard let refused = parts.first(where: isError), !parts.allSatisfy(isError) else { return nil }
         return Array("-UNKNOWN a part of the command was executed, and another refused: ".utf8) + replies[refused].dropFirst()

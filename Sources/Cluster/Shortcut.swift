@@ -7,15 +7,13 @@ public struct Shortcut {
     /// What has happened to a request before a ``ClusterSession`` gets it.
     public enum Attempt: Sendable {
         case first
-        /// It took a shortcut and did not run. Mirrors have it already.
+        /// It took a shortcut and did not run.
         case afterRefusal
         /// The same, but it is a read that has lost its link, and may have caused that.
         case afterLoss
     }
 
     public let node: ClusterMap.Node
-    /// The pools that get a copy of all of the requests.
-    public private(set) var mirrors: [KeyRoutes.Mirror] = []
     /// The place of their route; nil if they have several.
     private(set) var onlyRoute: Int?
 
@@ -50,9 +48,8 @@ public struct Shortcut {
             return
         }
         guard let route = map.routes?.route(at: first), !route.removesPrefix else { return nil }
+        // A mirror gets only what has run, and a shortcut does not read the replies.
+        guard route.mirrors.allSatisfy({ $0.excludesReads && reads == count }) else { return nil }
         node = route.pool
-        if reads == count, route.mirrors.allSatisfy(\.excludesReads) { return }
-        guard route.mirrors.allSatisfy({ $0.frequency >= Dice.sides && !$0.comparesReplies && (reads == 0 || !$0.excludesReads) }) else { return nil }
-        mirrors = route.mirrors
     }
 }

@@ -22,18 +22,14 @@ public final class ClientLibrary: Sendable, Hashable {
         var (bytes, count): ([UInt8], Int) = ([], 0)
         for (word, before, after) in [("LIB-NAME", shown?.name ?? [], wanted?.name ?? []), ("LIB-VER", shown?.version ?? [], wanted?.version ?? [])]
         where before != after {
-            CommandWriter.append([Array("CLIENT".utf8), Array("SETINFO".utf8), Array(word.utf8), after], to: &bytes)
+            bytes += OwnCommand.encode("CLIENT", [Array("SETINFO".utf8), Array(word.utf8), after])
             count += 1
         }
         return (bytes, count)
     }
 
     /// Returns whether the server that sent this reply to HELLO supports CLIENT SETINFO: Redis and Valkey do since 7.2.
-    public static func isKnown(byServer facts: ReplyValue) -> Bool {
-        let numbers = (facts.fields?["version"] ?? "").split(separator: ".").prefix(2).map { Int($0) ?? 0 }
-        guard let major = numbers.first else { return false }
-        return major > 7 || major == 7 && numbers.count > 1 && numbers[1] >= 2
-    }
+    public static func isKnown(byServer facts: ReplyValue) -> Bool { ServerVersion(facts).map { $0 >= ServerVersion(7, 2) } ?? false }
 }
 
 /// The libraries of the clients that share ``SessionRules``.

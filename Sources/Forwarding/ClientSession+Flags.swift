@@ -2,7 +2,7 @@ import Bytes
 
 /// The truth values, which share a byte.
 extension ClientSession {
-    enum Flag: UInt8 { case isAuthenticated, hasLostScans, isRerunning, serverIsPaused, isOverdue, keepsLink, needsLinkForLogin }
+    enum Flag: UInt8 { case isAuthenticated, hasLostScans, isRerunning, serverIsPaused, isOverdue, keepsLink, needsLinkForLogin, isMessageBegun }
 
     public internal(set) var isAuthenticated: Bool {
         get { flags[.isAuthenticated] }
@@ -31,6 +31,12 @@ extension ClientSession {
     public var isOverdue: Bool {
         get { flags[.isOverdue] }
         set { flags[.isOverdue] = newValue }
+    }
+
+    /// Whether only a part of a message has arrived on the own link.
+    public var isMessageBegun: Bool {
+        get { flags[.isMessageBegun] }
+        set { flags[.isMessageBegun] = newValue }
     }
 
     /// Whether the client knows its own link's id (CLIENT ID), so that it must keep that link.

@@ -62,7 +62,7 @@ extension ClientSession {
         return returned
     }
 
-    /// Refuses the complete request of the last ``Step/needLink(end:afterWrites:)`` for lack of a master. Returns the reply to
+    /// Refuses the complete request of the last ``Step/needLink(end:)`` for lack of a master. Returns the reply to
     /// the client, usually `refusal`.
     ///
     /// MULTI succeeds nevertheless, to be aborted by its EXEC: otherwise the commands after it would run outside a transaction. A

@@ -16,7 +16,9 @@ extension ClientSession {
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
             let kind = kinds.kind(of: rest.extracting(frame.name), second: rest.extracting(frame.second))
             let request = rest.extracting(0..<frame.byteCount)
-            guard kind.translation(of: request) == nil, !isHandledHere(kind, box), !box.session.mustWait(kind) else { break }
+            guard kind.translation(of: request) == nil, kind != .waitsForReplicas, !isHandledHere(kind, box), !box.session.mustWait(kind) else {
+                break
+            }
             if kind.isReadWhole {
                 guard let whole = ClientRequest(frame, rest, kinds: kinds) else { break }
                 note(whole, request, box)
@@ -57,6 +59,9 @@ extension ClientSession {
                 if let step = answer(request, end: end, box) { return step }
             }
             if box.session.mustWait(request.kind) || box.session.awaited.count >= ownAwaitedMax { return .wait }
+            if request.kind == .waitsForReplicas, let step = waitForReplicas(request, rest.extracting(0..<frame.byteCount), end: end, box) {
+                return step
+            }
             let sent = request.redirected(rules.knownLinkIDs)
             note(sent, rest.extracting(0..<frame.byteCount), box)
             return sent.encoded.map { .forwardRewritten($0, end: end) } ?? .forward(end: end)
@@ -79,6 +84,17 @@ extension ClientSession {
         guard staysHere || (box.session.tie != .none && !isMarked) else { return .translate(translation, request.encoded, end: end) }
         if !continuesScan { hasLostScans = false }
         return isMarked || (continuesScan && hasLostScans) ? refuse(.cursor, isSilent: false, end: end, box) : nil
+    }
+
+    /// Returns the step for a WAIT; nil if the client gets no number for it, or none that the proxy can find.
+    private mutating func waitForReplicas(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ box: PinnedBox) -> Step? {
+        if box.session.isEndless || box.session.silence != .none { return nil }
+        // Only the replies tell whether a transaction is open, or the client subscribed.
+        guard box.session.awaited.isEmpty, !isMessageBegun else { return .wait }
+        if box.session.isSubscribed, state.protocolVersion == 2 { return nil }
+        let isQueued = box.session.isInTransaction
+        note(request, bytes, box)
+        return .waitForReplicas(request.encoded ?? [UInt8](bytes), isQueued: isQueued, end: end)
     }
 
     /// Returns whether the proxy checks or answers the command itself, even for a pinned client.

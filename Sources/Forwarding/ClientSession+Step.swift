@@ -10,7 +10,7 @@ extension ClientSession {
         /// Send the transaction up to `end`, from MULTI to EXEC, over the shared link in one piece, then call ``shared(_:)`` for one request.
         /// It has `count` commands, and as many replies.
         case shareTransaction(end: Int, count: Int, reads: Int)
-        /// Run the script up to `end`: as for ``share(end:count:reads:)`` if it is short, otherwise as for ``needLink(end:afterWrites:)`` once
+        /// Run the script up to `end`: as for ``share(end:count:reads:)`` if it is short, otherwise as for ``needLink(end:)`` once
         /// nothing is in flight.
         case callScript(ShortScripts.Name, CommandKind, end: Int)
         /// Send one request in this form over the shared link, then call ``shared(_:)``.
@@ -19,12 +19,15 @@ extension ClientSession {
         /// was inline, it is given in RESP.
         case translate(ReplyTranslation, [UInt8]?, end: Int)
         /// Take a link for the client alone, then call ``pinned(now:)``. `end` is the end of the request that needs it; nil if
-        /// that is incomplete. `afterWrites` means that a WAIT on the link must cover all earlier writes.
-        case needLink(end: Int?, afterWrites: Bool)
+        /// that is incomplete.
+        case needLink(end: Int?)
         /// Send the bytes up to `end` over the client's own link.
         case forward(end: Int)
         /// Send a request in this form over the client's own link.
         case forwardRewritten([UInt8], end: Int)
+        /// Send this WAIT or WAITAOF over the client's own link as a ``ReplicaWait``; nothing else is in flight. `isQueued` means that
+        /// a transaction is open.
+        case waitForReplicas([UInt8], isQueued: Bool, end: Int)
         /// The client chose this database. Once Redis has accepted it, call ``selected(_:)``.
         case select(Int, end: Int)
         /// The client chose this protocol version, and perhaps a name. Once Redis has accepted it, call ``greeted(_:name:)``.

@@ -24,7 +24,7 @@ public struct ClientSession: ~Copyable {
     var flags = Flags<Flag>()
     /// Replies to wait for until the client may use the shared link again, because one was large.
     var largeCountdown: UInt8 = 0
-    /// The kind of the command that caused the last ``Step/needLink(end:afterWrites:)``.
+    /// The kind of the command that caused the last ``Step/needLink(end:)``.
     var unsharedKind = CommandKind.plain
     private var inFlightNumber: Int32 = 0
     private var windowNumber: Int32
@@ -220,7 +220,7 @@ public struct ClientSession: ~Copyable {
                 return .callScript(name, unshareable.kind, end: end &+ unshareable.frame.byteCount)
             }
             guard inFlight == 0 else { return .wait }
-            return .needLink(end: end &+ unshareable.frame.byteCount, afterWrites: unshareable.kind == .waitsForReplicas)
+            return .needLink(end: end &+ unshareable.frame.byteCount)
         }
         return nextUnusual(bytes, from: start, unshareable?.frame)
     }
@@ -281,7 +281,7 @@ public struct ClientSession: ~Copyable {
             aftermath?.replyToSkipped = reply
             return .skip(end: start)
         }
-        return inFlight > 0 ? .wait : .needLink(end: nil, afterWrites: false)
+        return inFlight > 0 ? .wait : .needLink(end: nil)
     }
 
     /// Handles a request that cannot use the shared link, with nothing in flight before it.
@@ -295,7 +295,7 @@ public struct ClientSession: ~Copyable {
         // Redis decides what a client's own user may do.
         let isRedisToSay = state.identity != 0 && request.kind != .quit && request.kind != .reset && request.kind != .clusterQuestion
         if isRedisToSay, request.kind != .auth || rules.authentication == nil {
-            return .needLink(end: end, afterWrites: request.kind == .waitsForReplicas)
+            return .needLink(end: end)
         }
         switch request.kind {
         case .clusterQuestion: return .describeCluster(request.arguments, end: end)
@@ -303,12 +303,12 @@ public struct ClientSession: ~Copyable {
         case .reset: return request.argumentCount == 1 ? .reset(LocalReply.reset, end: end) : .answer(LocalReply.wrongCount("reset"), end: end)
         case .select:
             guard request.argumentCount == 2, let database = Decimal.parseIndex(request.arguments[1]), (0..<1 << 20).contains(database) else {
-                return .needLink(end: end, afterWrites: request.kind == .waitsForReplicas)
+                return .needLink(end: end)
             }
             return .select(database, end: end)
         case .hello: return hello(request, end: end)
         case .auth:
-            guard let authentication = rules.authentication else { return .needLink(end: end, afterWrites: request.kind == .waitsForReplicas) }
+            guard let authentication = rules.authentication else { return .needLink(end: end) }
             return verdict(authentication.auth(request.arguments), end: end)
         case .clientSetName where request.argumentCount == 3:
             guard LocalReply.isName(request.arguments[2]) else { return .answer(LocalReply.invalidName, end: end) }
@@ -319,7 +319,7 @@ public struct ClientSession: ~Copyable {
             return .answer(reply, end: end)
         case .clientSetInfo where request.argumentCount == 4:
             return .name(setInfo(request.arguments), end: end)
-        default: return .needLink(end: end, afterWrites: request.kind == .waitsForReplicas)
+        default: return .needLink(end: end)
         }
     }
 
@@ -361,7 +361,7 @@ public struct ClientSession: ~Copyable {
         let hello = HelloRequest(arguments)
         guard let version = hello.version, version == 2 || version == 3, hello.password == nil,
             arguments.count == (hello.name == nil ? 2 : 4)
-        else { return .needLink(end: end, afterWrites: request.kind == .waitsForReplicas) }
+        else { return .needLink(end: end) }
         if let name = hello.name, !LocalReply.isName(name) { return .answer(LocalReply.invalidName, end: end) }
         return .greet(version: version, name: hello.name, end: end)
     }

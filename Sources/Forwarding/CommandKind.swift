@@ -209,6 +209,20 @@ public final class CommandKinds: Sendable {
         return repeatable[place]
     }
 
+    /// Returns whether any of the whole `requests` may change data. The last one may be incomplete, and counts as a write then.
+    public func mayWrite(_ requests: Span<UInt8>) -> Bool {
+        var start = 0
+        while start < requests.count {
+            let rest = requests.extracting(start..<requests.count)
+            guard let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) else { return true }
+            let (name, second) = (rest.extracting(frame.name), rest.extracting(frame.second))
+            guard let place = table.place(of: name, second: second) else { return true }
+            if table[place].flags.contains(.write) || kinds[place].callsScript && !table[place].isReadOnly { return true }
+            start += frame.byteCount
+        }
+        return false
+    }
+
     /// Commands that Redis does not flag as read-only, but that are harmless to repeat.
     private static let harmless: Set<String> = [
         "ping", "echo", "time", "info", "lastsave", "role", "config|get", "config|help", "command", "command|count", "command|docs",

@@ -1,6 +1,3 @@
-import Bytes
-import RESP
-
 /// The requests that make a settled link carry another client's state.
 public struct LinkPreparation: Equatable {
     /// The encoded requests; empty if nothing has to change.
@@ -14,28 +11,21 @@ public struct LinkPreparation: Equatable {
     public init?(from carried: SessionState, to wanted: SessionState) {
         guard carried.identity == wanted.identity else { return nil }
         if carried.protocolVersion != wanted.protocolVersion {
-            add("HELLO", String(wanted.protocolVersion))
+            add(OwnCommand.encode("HELLO", String(wanted.protocolVersion)))
             bindingCount += 1
         }
         if carried.database != wanted.database {
-            add("SELECT", String(wanted.database))
+            add(OwnCommand.encode("SELECT", String(wanted.database)))
             bindingCount += 1
         }
-        if carried.name != wanted.name {
-            CommandWriter.append([Array("CLIENT".utf8), Array("SETNAME".utf8), wanted.name], to: &requests)
-            replyCount += 1
-        }
+        if carried.name != wanted.name { add(OwnCommand.encode("CLIENT", [Array("SETNAME".utf8), wanted.name])) }
     }
-
-    /// Adds a PING, which has one effect: a WAIT on this link then covers all writes up to now. Source:
-    /// https://redis.io/docs/latest/commands/wait/
-    public mutating func noteReplicationOffset() { add("PING") }
 
     /// Makes the link wait for the reply to everything, so that the server shows the name before the client is answered.
     public mutating func confirmName() { bindingCount = replyCount }
 
-    private mutating func add(_ words: String...) {
-        CommandWriter.append(words.map { Array($0.utf8) }, to: &requests)
+    private mutating func add(_ request: [UInt8]) {
+        requests += request
         replyCount += 1
     }
 }

@@ -11,10 +11,22 @@ public enum MonitorLine {
     private static let preparations: [StaticString] = [
         "\"SELECT\"", "\"CLIENT\" \"SETNAME\"", "\"CLIENT\" \"SETINFO\"", "\"HELLO\"", "\"PING\"", "\"ROLE\"", "\"CLIENT\" \"ID\"",
         "\"INFO\" \"server\"", "\"INFO\" \"replication\"", "\"CLUSTER\" \"NODES\"", "\"CONFIG\" \"GET\"",
-        "\"SCRIPT\" \"LOAD\"", "\"Multi\"", "\"Discard\"",
+        "\"SCRIPT\" \"LOAD\"",
     ]
     /// Bytes after the sender's address that suffice to recognize them.
-    static let preparationBytesMax = 24
+    static let preparationBytesMax = 32
+    /// The beginning of ``ReplicaWait``'s marker: a dump that has a function begins with another byte.
+    private static let marker: StaticString = "\"FUNCTION\" \"RESTORE\" \"\\n"
+
+    /// Returns whether `line` shows an ``OwnCommand``. The spelling hides nothing that could change data: a client can copy it.
+    static func showsOwnCommand(_ line: Span<UInt8>) -> Bool {
+        guard let start = parts(of: line)?.command else { return false }
+        let command = [UInt8](line.extracting(start..<min(line.count, start + preparationBytesMax)))
+        let name = Array(command.dropFirst().prefix { $0 != UInt8(ascii: "\"") })
+        guard OwnCommand.isSpelling(name) else { return false }
+        let usual = command.prefix(1) + name.map(ASCII.uppercased) + command.dropFirst(1 + name.count)
+        return (preparations + [marker, "\"AUTH\"", "\"MULTI\"", "\"DISCARD\""]).contains { usual.starts(with: "\($0)".utf8) }
+    }
 
     /// Returns whether the command in `line` may be one of those.
     static func mayPrepare(_ line: Span<UInt8>) -> Bool {

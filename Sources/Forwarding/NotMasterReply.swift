@@ -25,8 +25,11 @@ public enum NotMasterReply {
     }
 
     /// Does the same for the reply to a script, which may have written before it returned an error of its own, such as `TRYAGAIN in 5 s`.
-    /// Only the server's own words count.
-    static func isOfClusterNode(toScript reply: Span<UInt8>) -> Bool {
+    /// Only the server's own words count, and of these only the ones that a node sends on a settled link: a former master says MOVED.
+    ///
+    /// - Parameter isReplica: whether the link is for reads at a replica. Its scripts cannot have written.
+    static func isOfClusterNode(toScript reply: Span<UInt8>, isReplica: Bool) -> Bool {
+        if isReplica, matches(reply) { return true }
         guard reply.begins(with: "-MOVED ") || reply.begins(with: "-ASK ") else { return wordsOfNodes.contains { reply.spells($0) } }
         let words = [UInt8](reply).split(separator: UInt8(ascii: " "))
         return words.count == 3 && words[1].allSatisfy(ASCII.isDigit) && words[2].contains(UInt8(ascii: ":"))
@@ -34,10 +37,7 @@ public enum NotMasterReply {
 
     private static let wordsOfNodes: [StaticString] = [
         "-TRYAGAIN Multiple keys request during rehashing of slot\r\n", "-CLUSTERDOWN The cluster is down\r\n",
-        "-CLUSTERDOWN Hash slot not served\r\n",
-        "-CLUSTERDOWN The cluster is down and only accepts read commands\r\n", "-LOADING Redis is loading the dataset in memory\r\n",
-        "-LOADING Valkey is loading the dataset in memory\r\n", "-READONLY You can't write against a read only replica.\r\n",
-        "-MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.\r\n",
+        "-CLUSTERDOWN Hash slot not served\r\n", "-CLUSTERDOWN The cluster is down and only accepts read commands\r\n",
     ]
 
     /// Returns whether `reply` refuses a write for lack of replicas (`min-replicas-to-write`). A newly promoted master has none

@@ -14,8 +14,6 @@ public struct OwnTraffic: Sendable {
         var address: [UInt8]
         /// How many of its commands are the proxy's own; nil for all of them.
         var count: Int?
-        /// Whether they prepare a link for a client, with the client's commands between them.
-        let prepares: Bool
         var until: Int
     }
 
@@ -45,20 +43,11 @@ public struct OwnTraffic: Sendable {
         add(address, count: count, until: now + Self.settlingMilliseconds)
     }
 
-    /// Hides `count` more commands from `address` that prepare a link for a client, such as SELECT.
-    public mutating func hidePreparation(from address: [UInt8], count: Int, now: Int) {
-        if let index = sources.firstIndex(where: { $0.address == address && $0.prepares }), let before = sources[index].count {
-            (sources[index].count, sources[index].until) = (before + count, now + Self.settlingMilliseconds)
-        } else {
-            add(address, count: count, until: now + Self.settlingMilliseconds, prepares: true)
-        }
-    }
-
-    private mutating func add(_ address: [UInt8], count: Int?, until: Int, prepares: Bool = false) {
+    private mutating func add(_ address: [UInt8], count: Int?, until: Int) {
         // Sources without an end, like the watch, are kept.
         if sources.count >= Self.countMax { sources.remove(at: sources.firstIndex { $0.until < .max } ?? 0) }
         lastNumber += 1
-        sources.append(Source(number: lastNumber, address: address, count: count, prepares: prepares, until: until))
+        sources.append(Source(number: lastNumber, address: address, count: count, until: until))
     }
 
     /// Returns the view of a monitor that starts now.
@@ -67,6 +56,7 @@ public struct OwnTraffic: Sendable {
     /// Returns whether `line` of MONITOR, or its beginning, shows the proxy's own command. Call it once for each line sent to the
     /// monitor with this view.
     public func isShown(by line: Span<UInt8>, now: Int, in view: inout View) -> Bool {
+        if MonitorLine.showsOwnCommand(line) { return true }
         let sender = MonitorLine.sender(of: line)
         guard !sender.isEmpty else { return false }
         // AUTH is not counted, because not every server shows it.

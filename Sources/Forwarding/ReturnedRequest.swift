@@ -72,7 +72,7 @@ public enum ReturnedRequest: Sendable, Equatable {
 }
 
 /// Reads consecutive requests in a buffer, all arrays of bulk strings.
-enum KeptRequest {
+public enum KeptRequest {
     /// Returns the length of the first request; of all bytes if it is incomplete.
     static func firstLength(in bytes: Span<UInt8>) -> Int { bytes.count > 0 ? frame(in: bytes)?.byteCount ?? bytes.count : 0 }
 
@@ -89,7 +89,7 @@ enum KeptRequest {
     }
 
     /// Returns a copy of each request.
-    static func all(in bytes: Span<UInt8>) -> [[UInt8]] {
+    public static func all(in bytes: Span<UInt8>) -> [[UInt8]] {
         var all: [[UInt8]] = []
         var start = 0
         while start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) {
@@ -102,7 +102,7 @@ enum KeptRequest {
     }
 
     /// Returns the kind of `request`.
-    static func kind(of request: Span<UInt8>, _ kinds: CommandKinds) -> CommandKind {
+    public static func kind(of request: Span<UInt8>, _ kinds: CommandKinds) -> CommandKind {
         frame(in: request).map { kinds.kind(of: request.extracting($0.name), second: request.extracting($0.second)) } ?? .unknown
     }
 

@@ -17,7 +17,7 @@ public struct RouteGate<Route> {
     public private(set) var isOpen = false
     private var state = State.closed { didSet { isOpen = if case .open = state { true } else { false } } }
     /// The generation that was open last, and when it replaced another.
-    private var generation: UInt64?
+    public private(set) var generation: UInt64?
     private var replacedAt: Int?
 
     public init() {}

@@ -39,13 +39,16 @@ public struct SharedLinkSession: ~Copyable {
         public var endsWaits: Bool
         /// Whether the server is a node of a cluster: then each request that it refuses goes to another node on its own.
         public var isClusterNode: Bool
+        /// Whether the link is for reads at a replica.
+        let isReplica: Bool
         /// Counts the errors that are passed on as well, if the client belongs to another pool.
         let clientTally: CommandTally?
 
         public init(
             believesDenials: Bool, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false,
-            clientTally: CommandTally? = nil
+            isReplica: Bool = false, clientTally: CommandTally? = nil
         ) {
+            self.isReplica = isReplica
             self.clientTally = clientTally
             self.isClusterNode = isClusterNode
             self.believesDenials = believesDenials
@@ -280,7 +283,7 @@ public struct SharedLinkSession: ~Copyable {
     private func verdict(on error: Span<UInt8>, _ trust: () -> Trust) -> Verdict {
         let trust = trust()
         if trust.isClusterNode {
-            if nextKind.callsScript { return NotMasterReply.isOfClusterNode(toScript: error) ? .refuses : .passes }
+            if nextKind.callsScript { return NotMasterReply.isOfClusterNode(toScript: error, isReplica: trust.isReplica) ? .refuses : .passes }
             return NotMasterReply.isOfClusterNode(error) || (trust.endsWaits && NotMasterReply.isUnblocking(error)) ? .refuses : .passes
         }
         guard nextKind.isAnsweredByServer else { return .passes }

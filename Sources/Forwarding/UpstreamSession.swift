@@ -21,6 +21,9 @@ public struct UpstreamHandshake: Sendable {
     public var asksForFacts: Bool
     /// Whether to ask for the link's id if no HELLO reports it.
     public var asksForID: Bool
+    /// Whether to send a HELLO in any case, for the link's id and the server's version. CLIENT ID would be counted with the clients'
+    /// own, and a user may lack the right to it.
+    public var greets = false
     /// Whether to accept a server that does not reveal its role without a password.
     public var takesUndisclosedRole = false
     /// Whether to fail if the server requires a password.
@@ -120,6 +123,8 @@ public struct UpstreamSession: ~Copyable {
 
     /// The server's reply to HELLO; nil if it was not asked, or does not know the command.
     public private(set) var facts: ReplyValue?
+    /// Nil if the server was not asked, or has not told.
+    public private(set) var serverVersion: ServerVersion?
     /// Whether the server requires a password.
     public private(set) var demandsPassword = false
     /// The link's id at the server; nil if unknown. Source: https://redis.io/docs/latest/commands/client-id/
@@ -134,6 +139,7 @@ public struct UpstreamSession: ~Copyable {
     private var mustBeRefused = false
     private var waitsForData = false
     private var showsClientLast = false
+    private var keepsFacts = false
 
     public init() {}
 
@@ -152,7 +158,8 @@ public struct UpstreamSession: ~Copyable {
         if let password = handshake.password { authenticate(handshake.user, password, &output) }
         if let introducer = handshake.introducer { authenticate(introducer.user, introducer.password, &output) }
         if let client = handshake.client, showsClientFirst { authenticate(client.user, client.password, &output) }
-        if handshake.protocolVersion == 3 || handshake.asksForFacts {
+        keepsFacts = handshake.protocolVersion == 3 || handshake.asksForFacts
+        if keepsFacts || handshake.greets {
             CommandWriter.append("HELLO", String(handshake.protocolVersion), to: &output)
             awaited.append(.greeting(isNeeded: handshake.protocolVersion == 3))
         } else if handshake.asksForID {
@@ -234,8 +241,9 @@ public struct UpstreamSession: ~Copyable {
         case (.authentication, .error(let text)): return .failed(.authentication(ErrorText.withoutArguments(text)))
         case (.database, .error(let text)), (.greeting(isNeeded: true), .error(let text)): return .failed(.refused(text))
         case (.greeting, .map), (.greeting, .array):
-            facts = reply
-            clientID = Self.id(in: reply)
+            if keepsFacts { facts = reply }
+            (clientID, serverVersion) = (Self.id(in: reply), ServerVersion(reply))
+        case (.greeting, .error(let text)) where text.hasPrefix("ERR unknown command"): serverVersion = .beforeHello
         case (.identity, .integer(let id)): clientID = Int(exactly: id)
         case (.data, .error(let text)) where Self.isWithoutData(text), (.sign, .error(let text)) where waitsForData && Self.isWithoutData(text):
             return .failed(.notMaster(text))

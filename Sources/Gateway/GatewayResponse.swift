@@ -34,7 +34,8 @@ public enum GatewayResponse {
     static func appendAny(_ shown: ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, to output: inout [UInt8]) -> Int {
         if let upstash = shown.options?.values.upstash { return appendUpstash(shown, upstash, reply: reply, rules, to: &output) }
         if !rules.isWebdis, ErrorReply.isError(reply) {
-            return appendWhole(shown.ofError(), status: rules.mapsErrors ? ErrorReply.status(reply) : 200, reply: reply, rules, to: &output)
+            let status = rules.mapsErrors ? shown.withName { ErrorReply.status(reply, ofCommand: $0) } : 200
+            return appendWhole(shown.ofError(), status: status, reply: reply, rules, to: &output)
         }
         if case .range(let range)? = shown.options?.values.preface?.question {
             return RangeResponse.append(shown, range, reply: reply, rules, to: &output)

@@ -59,8 +59,8 @@ extension HTTPConnection {
     private func render(_ reply: UnsafeRawBufferPointer) {
         let shown = inFlight.removeFirst()
         if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) }
-        if reply.first == UInt8(ascii: "-"), pool.cluster != nil, let answer = Self.outcome(in: reply.bindMemory(to: UInt8.self).span) {
-            respond(answer, shown)
+        if reply.first == UInt8(ascii: "-"), let verdict = SealedVerdict(reply.bindMemory(to: UInt8.self).span) {
+            respond(verdict == .unknown ? .outcomeUnknown : .masterUnavailable, shown)
             if shown.framing.keepAlive { continueAfterResponse(keepAlive: true) }
             return
         }
@@ -84,13 +84,6 @@ extension HTTPConnection {
         let status = GatewayResponse.append(shown, reply: span, rules, to: &http.scratch)
         addSyncToken(shown)
         answered(status, shown.format, keepAlive: shown.framing.keepAlive)
-    }
-
-    /// Returns the answer for a command that a cluster did not run, or may have run; nil for any reply of a node.
-    private static func outcome(in reply: Span<UInt8>) -> GatewayAnswer? {
-        let unknown = ReturnedRequest.unknownReply
-        if reply.isEqual(to: unknown.span) { return .outcomeUnknown }
-        return reply.begins(with: "-NOMASTER ") ? .masterUnavailable : nil
     }
 
     /// A reply is needed whole to render the response, so a large one stays on its link.

@@ -68,6 +68,7 @@ extension HTTPConnection {
     @inline(__always) private func noteSending(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
         context.counters.countHTTPCommands(1)
         pool.tally.count(kind)
+        if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: owner, to: pool) } }
         inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
     }
 
@@ -104,7 +105,11 @@ extension HTTPConnection {
                 return true
             }
             if isExclusive, pool.keepsClients, let event = ScriptEvent(kind, request) { context.noteScriptEvent(event, pool) }
-            submit(command.arguments, count: 1, link)
+            if kind == .waitsForReplicas {
+                command.arguments.withUnsafeBytes { link.submitWait($0, about: owner, for: owner) }
+            } else {
+                submit(command.arguments, count: 1, link)
+            }
             return true
         }
     }
@@ -154,6 +159,7 @@ extension HTTPConnection {
         case .ready(let link):
             heedSyncToken(batch.answer.presentation)
             context.counters.countHTTPCommands(count)
+            requests.withUnsafeBytes { context.writes.sent($0, of: owner, to: pool) }
             var shown = batch.answer.presentation
             shown.belong(to: batch.answer)
             if isShared {
@@ -166,7 +172,8 @@ extension HTTPConnection {
             if !batch.allCommands({ !context.kinds.kind(of: $0, second: $1).mayForgeReplies }) { link.noteScripts(inTransaction: true) }
             for _ in 0..<count { inFlight.append(shown) }
             begunWork.sentAt = context.loop.nowMilliseconds
-            submit(requests, count: count, link)
+            let hasWait = !batch.allCommands { context.kinds.kind(of: $0, second: $1) != .waitsForReplicas }
+            submit(hasWait && !link.mayQueueWait(of: owner) ? ReplicaWait.replaced(in: requests.span, context.kinds) : requests, count: count, link)
             return true
         }
     }
@@ -244,7 +251,7 @@ extension HTTPConnection {
     private func ownLink(carrying state: SessionState, isRerun: Bool, _ translation: ReplyTranslation?) -> SharedLink? {
         if isRerun { return pool.rerunLink(carrying: state, translation) }
         if let translation { return pool.translatingLink(carrying: state, translation) }
-        return pool.exclusiveLink(identity: state.identity, database: state.database, afterWrites: true)
+        return pool.exclusiveLink(identity: state.identity, database: state.database)
     }
 
     func dropLink() {

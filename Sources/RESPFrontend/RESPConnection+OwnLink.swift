@@ -7,22 +7,21 @@ import Upstream
 /// Replies on a client's own link, and the link's end.
 extension RESPConnection {
     /// Switches to the client's own link. Returns false if there is none, or none yet.
-    func takeOwnLink(afterWrites: Bool = false) -> Bool {
+    func takeOwnLink() -> Bool {
         // A link that is held for the client's name may still have its former user.
         if let link = own?.link, link.carried.identity != session.state.identity, !session.isPinned { dropOwnLink() }
         // A link that is still settling has the state that the client wanted when it was opened.
         if let link = own?.link, !link.isReady, link.carried != session.state, !session.needsLinkForLogin { dropOwnLink() }
         if let link = own?.link {
-            guard var preparation = LinkPreparation(from: link.carried, to: session.state) else {
+            guard let preparation = LinkPreparation(from: link.carried, to: session.state) else {
                 link.abandon("it is another user's")
                 return false
             }
-            if afterWrites { preparation.noteReplicationOffset() }
             link.prepare(session.state, preparation)
         } else {
             guard mayTakeOwnLink() else { return false }
             let wanted = session.needsLinkForLogin ? stateForLogin : session.state
-            guard let link = pool.link(carrying: wanted, afterWrites: afterWrites, for: self) else { return false }
+            guard let link = pool.link(carrying: wanted, for: self) else { return false }
             own = OwnLink(link: link, replies: pool.ownReplies.take(nestingDepthMax: pool.nestingDepthMax))
         }
         session.pinned(now: context.loop.nowMilliseconds)

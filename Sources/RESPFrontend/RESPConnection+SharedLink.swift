@@ -104,6 +104,7 @@ extension RESPConnection {
         if isWaiting { stopWaiting() }
         context.counters.commands &+= count
         pool.tally.sentRun(count, reads: reads)
+        if reads < count { context.writes.sent(requests, of: owner, to: link.pool) }
         link.submit(requests, count: count, isTransaction: isTransaction, for: owner)
         session.shared(isTransaction ? 1 : count)
         if !session.isProven { context.newcomers.noteQueue(link.session.ledger.count) }

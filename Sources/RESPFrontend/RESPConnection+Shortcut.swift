@@ -31,7 +31,6 @@ extension RESPConnection {
         cluster.routeTally.count(requests.bindMemory(to: UInt8.self).span, count: count, by: shortcut)
         link.pool.tally.sentRun(count, reads: reads)
         submit(requests, count, reads: reads, to: link)
-        for mirror in shortcut.mirrors { cluster.mirror(requests, count: count, to: mirror.pool, database: session.state.database, nil) }
         return true
     }
 

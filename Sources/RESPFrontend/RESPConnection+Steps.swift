@@ -11,9 +11,21 @@ extension RESPConnection {
     /// - Parameter atOnce: whether they are sent now, not at the end of the loop's turn.
     func forward(_ bytes: UnsafeRawBufferPointer, atOnce: Bool) -> StepResult {
         context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in own?.touched.insert(key) }
+        context.writes.sent(bytes, of: owner, to: pool)
         if atOnce { own?.link.sendNow(bytes) } else { own?.link.send(bytes) }
         if atOnce, session.isMonitoring { own?.replies.monitorFilter?.turnOff() }
         for event in session.takeScripts() { context.noteScriptEvent(event, pool) }
+        return .done
+    }
+
+    /// Sends a WAIT or WAITAOF over the client's own link.
+    func waitForReplicas(_ request: [UInt8], isQueued: Bool) -> StepResult {
+        guard let link = own?.link else { return .done }
+        if isQueued {
+            link.send(link.mayQueueWait(of: owner) ? request : ReplicaWait.standIn(for: request.span) ?? request)
+        } else {
+            request.withUnsafeBytes { link.sendWait($0, about: owner) }
+        }
         return .done
     }
 
@@ -22,7 +34,7 @@ extension RESPConnection {
         let before = session.inFlight
         let isShared = refusalInProgress == nil && pool.mayShare(script, as: session.state.identity)
         guard isShared || before == 0 else { return .waits }
-        let result = isShared ? share(request, 1, reads: 0) : useOwnLink(endsHere: true, afterWrites: false)
+        let result = isShared ? share(request, 1, reads: 0) : useOwnLink(endsHere: true)
         if session.inFlight > before { pool.tally.recountWrite(as: kind) }
         if session.inFlight > before || session.isPinned { pool.shortScripts.called(script, by: owner, after: before, now: context.loop.turnStamp) }
         return result
@@ -31,12 +43,12 @@ extension RESPConnection {
     /// Takes a link of the client's own for the next request, or refuses the request.
     ///
     /// - Parameter endsHere: whether the request has arrived whole.
-    func useOwnLink(endsHere: Bool, afterWrites: Bool) -> StepResult {
+    func useOwnLink(endsHere: Bool) -> StepResult {
         if let linkRefusal = refusalInProgress?.reply, !session.needsLinkForLogin {
             refuse(linkRefusal, endsHere: endsHere)
             return .done
         }
-        if !isRefusing, takeOwnLink(afterWrites: afterWrites) { return .again }
+        if !isRefusing, takeOwnLink() { return .again }
         guard isRefusing else {
             waitForLink()
             return .waits

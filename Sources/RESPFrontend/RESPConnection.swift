@@ -147,6 +147,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         let span = bytes.bindMemory(to: UInt8.self).span
         var offset = 0
         (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, isRefusing)
+        session.isMessageBegun = own?.replies.isClean == false
         session.timePassed(now: context.loop.nowMilliseconds)
         let ownBefore = session.ownAwaitedCount
         defer { processed(ownBefore: ownBefore) }
@@ -175,13 +176,12 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
             case .forwardRewritten(let request, let end):
                 next = end
                 progress = request.withUnsafeBytes { forward($0, atOnce: false) }
-            case .needLink(let end, let afterWrites):
+            case .needLink(let end):
                 next = end ?? offset
-                progress = useOwnLink(endsHere: end != nil, afterWrites: afterWrites)
-            case .select(let database, let end):
-                (next, progress) = (end, answerSelect(database))
-            case .greet(let version, let name, let end):
-                (next, progress) = (end, answerHello(version, name))
+                progress = useOwnLink(endsHere: end != nil)
+            case .waitForReplicas(let request, let isQueued, let end): (next, progress) = (end, waitForReplicas(request, isQueued: isQueued))
+            case .select(let database, let end): (next, progress) = (end, answerSelect(database))
+            case .greet(let version, let name, let end): (next, progress) = (end, answerHello(version, name))
             case .answer(let reply, let end):
                 next = end
                 progress = answer(reply, to: span.extracting(offset..<end))

@@ -10,7 +10,8 @@ import RESP
 public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
     private unowned let pool: UpstreamPool
     private unowned let context: LoopContext
-    private let state: SessionState
+    /// What the next link must have.
+    var state: SessionState
     private var link: UpstreamLink?
     private var isWanted = false
     private var framer = ReplyFramer(nestingDepthMax: PersistentLink.nestingDepthMax)
@@ -28,6 +29,8 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
     var readingEnded: () -> Void = {}
     /// Called when the link was lost. Another one is being opened.
     var lost: () -> Void = {}
+    /// Called before ``lost`` if the server has refused the user.
+    var loginRefused: () -> Void = {}
     /// Called when there was no master for too long. Nothing more arrives before the next ``start()``.
     public var gaveUp: () -> Void = {}
 
@@ -134,6 +137,7 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
         guard link === self.link else { return }
         self.link = nil
         guard isWanted else { return }
+        if case .handshake(.authentication) = reason { loginRefused() }
         wait()
         lost()
     }

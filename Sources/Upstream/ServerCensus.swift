@@ -5,6 +5,7 @@ public final class ServerCensus: Sendable {
     private let clients = Atomic<Int>(0)
     private let links = Atomic<Int>(0)
     private let monitors = Atomic<Int>(0)
+    private let restartCount = Atomic<UInt32>(0)
     /// The watch has one connection to ask the master for its role.
     fileprivate static let watchLinks = 1
 
@@ -14,6 +15,11 @@ public final class ServerCensus: Sendable {
     /// The links to the server now.
     public var linkCount: Int { links.load(ordering: .relaxed) }
     func addLinks(_ difference: Int) { links.wrappingAdd(difference, ordering: .relaxed) }
+
+    /// How often the server seems to have started again.
+    var restarts: UInt32 { restartCount.load(ordering: .relaxed) }
+    /// Counts the restart that followed `count` others, once for all loops that notice it.
+    func noteRestart(after count: UInt32) { _ = restartCount.compareExchange(expected: count, desired: count &+ 1, ordering: .relaxed) }
 
     fileprivate func addMonitors(_ difference: Int) { monitors.wrappingAdd(difference, ordering: .relaxed) }
 

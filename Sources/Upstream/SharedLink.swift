@@ -116,7 +116,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Returns nil while there is no master.
     init?(
-        _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, afterWrites: Bool = false, mayCallScripts: Bool = false,
+        _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
         isForNewcomers: Bool = false, isForRerun: Bool = false, isOwn: Bool = false, translation: ReplyTranslation? = nil
     ) {
         self.isOwn = isOwn
@@ -133,7 +133,7 @@ public final class SharedLink: UpstreamLinkOwner {
         session = SharedLinkSession(
             kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.nestingDepthMax, discardedBytesMax: pool.largeReplyBytes)
         waitingSince = loop.nowMilliseconds
-        link = pool.link(carrying: state, afterWrites: afterWrites, mayCallScripts: mayCallScripts, isNew: isForRerun, for: self)
+        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isForRerun, for: self)
         if link == nil { return nil }
         if translation == .cursor { link?.identifyServer() }
     }
@@ -179,6 +179,18 @@ public final class SharedLink: UpstreamLinkOwner {
         }
         link?.send(requests)
     }
+
+    /// Sends a WAIT or WAITAOF, whose reply goes to `owner`. The link must be ready, used by `owner` only, and between replies.
+    ///
+    /// - Parameter client: whose writes it is about.
+    public func submitWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner, for owner: RequestLedger.Owner) {
+        waitingSince = loop.nowMilliseconds
+        session.ledger.append(owner, request, count: 1, at: waitingSince)
+        link?.sendWait(request, about: client)
+    }
+
+    /// Returns whether the server's own answer to a WAIT of `client` within a transaction is true.
+    public func mayQueueWait(of client: RequestLedger.Owner) -> Bool { link?.mayQueueWait(of: client) ?? false }
 
     /// Makes sure that no other client ever gets the link.
     public func spend() { link?.isSpent = true }
@@ -291,7 +303,7 @@ public final class SharedLink: UpstreamLinkOwner {
     private func trust(for user: (any FrontConnection)?) -> SharedLinkSession.Trust {
         SharedLinkSession.Trust(
             believesDenials: pool.believesDenials, awaitsReplicas: pool.awaitsReplicas, endsWaits: link?.isUnblocking == true,
-            isClusterNode: pool.settings.isClusterNode, clientTally: otherPool(of: user)?.tally)
+            isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, clientTally: otherPool(of: user)?.tally)
     }
 
     /// Returns the pool of a client that has come by a ``Shortcut``, whose metrics count its commands as well; nil for any other.

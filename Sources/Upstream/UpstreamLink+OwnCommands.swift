@@ -8,18 +8,9 @@ extension UpstreamLink {
         let (requests, count) = ClientLibrary.requests(from: library, to: wanted)
         library = wanted
         repliesToDiscard += count
-        if count > 0 { tellMonitors(count) }
         socket?.send(requests)
     }
 
     /// Sends a request of the proxy's own.
-    func ask(_ request: [UInt8]) {
-        tellMonitors(1)
-        send(request)
-    }
-
-    /// Hides `count` more commands on the link from clients' MONITOR: they are the proxy's own.
-    func tellMonitors(_ count: Int) {
-        if pool.census.isMonitored, let address = socket?.localAddress { pool.context.linkIsPrepared(from: Array("\(address)".utf8), count: count) }
-    }
+    func ask(_ request: [UInt8]) { send(OwnCommand.respelled(request)) }
 }

@@ -69,6 +69,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var discardFramer: ReplyFramer?
     /// Which of these replies must be successes: how many come before them, and how many they are.
     private var binding = (before: 0, count: 0)
+    /// The WAIT in flight; nil for none.
+    private var wait: WaitInFlight?
 
     init(_ pool: UpstreamPool, _ route: MasterRoute, _ handshake: UpstreamHandshake, carrying state: SessionState, owner: any UpstreamLinkOwner) {
         self.pool = pool
@@ -119,7 +121,6 @@ public final class UpstreamLink: StreamSocketDelegate {
         guard isReady else { return }
         carried = state
         guard preparation.replyCount > 0 else { return }
-        tellMonitors(preparation.replyCount)
         binding = (repliesToDiscard, preparation.bindingCount)
         repliesToDiscard += preparation.replyCount
         if trail != nil { preparation.requests.withUnsafeBytes { trail?.note($0) } }
@@ -146,8 +147,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
         phase = .identifying
         identification = ReplyStream(bytesMax: 64 << 10)
-        tellMonitors(1)
-        socket?.send(CommandWriter.encode("INFO", "server"))
+        socket?.send(OwnCommand.encode("INFO", "server"))
         startSettleDeadline("the server")
     }
 
@@ -176,6 +176,29 @@ public final class UpstreamLink: StreamSocketDelegate {
         isSpent = true
         knownID = (id, number)
         pool.context.noteLinkID(id, as: number, pool: pool.index)
+    }
+
+    /// Sends a WAIT or WAITAOF that covers the writes of `client` on all links. Nothing of the owner may be in flight.
+    public func sendWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner) {
+        // The links to the real servers do the rest.
+        guard pool.cluster == nil else { return send(request) }
+        let wait = WaitInFlight(request, of: client, pool, version: session.serverVersion)
+        self.wait = wait
+        send(wait.requests)
+    }
+
+    /// Returns whether the server's own answer to a WAIT of `client` within a transaction is true.
+    public func mayQueueWait(of client: RequestLedger.Owner) -> Bool {
+        pool.cluster != nil || ReplicaWait.followsAnyCommand(session.serverVersion) && pool.context.writes.waited(client)
+    }
+
+    /// Passes replies to the owner.
+    @inline(__always) private func deliver(_ bytes: UnsafeRawBufferPointer) {
+        guard let wait else { return owner?.link(self, received: bytes) ?? () }
+        wait.received(bytes, on: self) { output, isOver in
+            if isOver { self.wait = nil }
+            owner?.link(self, received: output)
+        }
     }
 
     /// Holds what is to be sent until ``resumeWriting()``.
@@ -255,13 +278,15 @@ public final class UpstreamLink: StreamSocketDelegate {
     public func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         switch phase {
         case .settling: settle(bytes)
-        case .ready, .preparing: if repliesToDiscard == 0 { owner?.link(self, received: bytes) } else { discardReplies(bytes) }
+        case .ready, .preparing: if repliesToDiscard == 0 { deliver(bytes) } else { discardReplies(bytes) }
         case .identifying: readIdentification(bytes)
         case .over: break
         }
     }
 
-    public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? { isReady && repliesToDiscard == 0 ? owner?.spliceTarget(of: self) : nil }
+    public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? {
+        isReady && repliesToDiscard == 0 && wait == nil ? owner?.spliceTarget(of: self) : nil
+    }
 
     public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }
 
@@ -280,6 +305,7 @@ public final class UpstreamLink: StreamSocketDelegate {
             idleSince = pool.loop.nowMilliseconds
             if session.demandsPassword { pool.noteRequiredPassword() } else { pool.served(self) }
             if let facts = session.facts { pool.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
+            pool.linkSettled(self)
             pool.settlingEnded(inSuccess: true)
             becomeReady()
         case .failed(let failure): end(.handshake(failure))
@@ -316,7 +342,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         discardFramer = nil
         guard repliesToDiscard == 0 else { return }
         if case .preparing = phase { becomeReady() }
-        if start < bytes.count { owner?.link(self, received: UnsafeRawBufferPointer(rebasing: bytes[start...])) }
+        if start < bytes.count { deliver(UnsafeRawBufferPointer(rebasing: bytes[start...])) }
     }
 
     /// Returns an error's text, without marker and line end.

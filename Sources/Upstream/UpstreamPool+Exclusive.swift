@@ -13,9 +13,9 @@ extension UpstreamPool {
     private static var rerunLinksMax: Int { 32 }
 
     /// Returns a link for one request of a client without connection state; nil while there is no master.
-    public func exclusiveLink(identity: Int, database: Int, afterWrites: Bool) -> SharedLink? {
+    public func exclusiveLink(identity: Int, database: Int) -> SharedLink? {
         let state = SessionState(identity: identity, database: database, name: settings.sharedLinkName)
-        return SharedLink(self, context, state: state, afterWrites: afterWrites, mayCallScripts: true)
+        return SharedLink(self, context, state: state, mayCallScripts: true)
     }
 
     /// Returns a link for one request whose reply is translated; nil while there is no master.

@@ -2,6 +2,11 @@ import Access
 import Forwarding
 
 extension UpstreamPool {
+    /// Notes that `link` has settled, perhaps with a server that has started again.
+    func linkSettled(_ link: UpstreamLink) {
+        term.linkSettled(census) { [links] time in links.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
+    }
+
     /// Draws conclusions from the end of a link.
     func linkEnded(_ link: UpstreamLink, _ reason: LinkEnd) {
         if link.isUnblocking { return }
@@ -31,7 +36,7 @@ extension UpstreamPool {
             if link.isForAccessCheck { accessCheckFailed() }
             return context.boundReached("maxclients of Redis", "links to it wait for room")
         case .handshake, .unreachable: counters.linksFailed += 1
-        case .lost: break
+        case .lost: term.linkLost(now: loop.nowMilliseconds, census)
         }
         isLost = true
         context.linkFailed(self, "\(reason)")

@@ -162,6 +162,8 @@ public final class UpstreamPool {
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }
     var route: MasterRoute? { gate.route }
+    var term = MasterTerm()
+    var master: WriteHistory.Master { .init(pool: index, term: term.number(census)) }
 
     /// Whether a link was lost, or could not be opened, and none has settled since.
     var isLost = false
@@ -229,6 +231,7 @@ public final class UpstreamPool {
 
     /// Allows links to `route`, and resumes those that were suspended in the same generation.
     public func open(_ route: MasterRoute) {
+        if gate.generation != route.generation { term.masterChanged() }
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         isLost = false
         serversID = route.serversID
@@ -293,17 +296,16 @@ public final class UpstreamPool {
     /// try again.
     ///
     /// - Parameters:
-    ///   - afterWrites: whether a WAIT on it must cover all writes that were answered until now.
     ///   - mayCallScripts: whether scripts may be called on it, so that a new master must have them first.
     ///   - isNew: whether it must be a new one, which shows that the server answers.
     ///   - confirmsName: whether it is ready only when the server shows the name of `state`.
     public func link(
-        carrying state: SessionState, afterWrites: Bool = false, mayCallScripts: Bool = true, isNew: Bool = false, confirmsName: Bool = false,
+        carrying state: SessionState, mayCallScripts: Bool = true, isNew: Bool = false, confirmsName: Bool = false,
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
         guard hasRoute, !mayCallScripts || !scripts.isLoading else { return nil }
         guard !isNew, let link = idle.take(carrying: state) else { return newLink(carrying: state, for: owner) }
-        if link.carried == state, !afterWrites {
+        if link.carried == state {
             link.lend(to: owner)
             return link
         }
@@ -311,7 +313,6 @@ public final class UpstreamPool {
             link.release()
             return nil
         }
-        if afterWrites { preparation.noteReplicationOffset() }
         if confirmsName { preparation.confirmName() }
         link.lend(to: owner, state, preparation)
         return link
@@ -334,6 +335,7 @@ public final class UpstreamPool {
             clientComesFirst: demandsPassword, database: state.database, protocolVersion: state.protocolVersion, clientName: state.name,
             asksForFacts: facts[state.protocolVersion]?.told == nil, asksForID: settings.keepsClients && !isForAccessCheck,
             verifiesRole: settings.verifiesRole)
+        handshake.greets = cluster == nil && !isForAccessCheck
         handshake.isForReplica = settings.isReplica
         handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
         handshake.mustBeServed = state.identity == 0 && lacksPassword

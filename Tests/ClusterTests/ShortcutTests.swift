@@ -26,10 +26,10 @@ import Testing
         #expect(shortcut(lines, ClusterMap(routes, hasReplicas: true)) == nil)
     }
 
-    @Test("a mirror must get all of the requests or none") func mirrors() {
+    @Test("there is none for what a mirror may get, because that depends on the reply") func mirrors() {
         let map = { (frequency: Int) in ClusterMap(KeyRoutes([route("", 1, mirrors: [.init(pool: 2, frequency: frequency, excludesReads: true)])])) }
-        #expect(shortcut(["SET a 1", "INCR b"], map(1_000_000))?.mirrors.map(\.pool) == [2])
-        #expect(shortcut(["GET a"], map(500_000))?.mirrors == [])
+        #expect(shortcut(["SET a 1", "INCR b"], map(1_000_000)) == nil)
+        #expect(shortcut(["GET a"], map(500_000))?.node == 1)
         #expect(shortcut(["SET a 1", "GET a"], map(1_000_000)) == nil)
         #expect(shortcut(["SET a 1"], map(500_000)) == nil)
     }

@@ -21,7 +21,7 @@ import Testing
         var session = session()
         for _ in 0..<3 { #expect(session.next(input) == .share(end: input.count, count: 2, reads: 1)) }
         #expect(session.inFlight == 0)
-        for _ in 0..<3 { #expect(session.next(request("BLPOP a 0")) == .needLink(end: request("BLPOP a 0").count, afterWrites: false)) }
+        for _ in 0..<3 { #expect(session.next(request("BLPOP a 0")) == .needLink(end: request("BLPOP a 0").count)) }
     }
 
     @Test("the number of commands in flight on the shared link is limited")
@@ -135,7 +135,7 @@ import Testing
         let input = (0..<100).flatMap { _ in one }
         var session = session()
         session.sawLargeReply()
-        #expect(session.next(input) == .needLink(end: one.count, afterWrites: false))
+        #expect(session.next(input) == .needLink(end: one.count))
         session.pinned()
         #expect(session.next(input) == .forward(end: 4 * one.count))
         #expect(session.next(input, from: 4 * one.count) == .wait)
@@ -172,7 +172,7 @@ import Testing
         session.shared(1)
         #expect(session.next(input, from: first) == .wait)
         session.repliesArrived(1)
-        #expect(session.next(input, from: first) == .needLink(end: input.count, afterWrites: false))
+        #expect(session.next(input, from: first) == .needLink(end: input.count))
         session.pinned()
         #expect(session.next(input, from: first) == .forward(end: input.count))
         expect(session.isBlocking)
@@ -216,8 +216,14 @@ import Testing
     @Test("WAIT covers everything that the client has written, on either link")
     func wait() {
         var session = session()
-        #expect(session.next(request("WAIT 1 0")) == .needLink(end: request("WAIT 1 0").count, afterWrites: true))
-        #expect(session.next(request("WAITAOF 1 0 0")) == .needLink(end: request("WAITAOF 1 0 0").count, afterWrites: true))
+        #expect(session.next(request("WAIT 1 0")) == .needLink(end: request("WAIT 1 0").count))
+        #expect(session.next(request("WAITAOF 1 0 0")) == .needLink(end: request("WAITAOF 1 0 0").count))
+        session.pinned()
+        let wait = request("WAIT 1 0")
+        session.isMessageBegun = true
+        #expect(session.next(wait) == .wait)
+        session.isMessageBegun = false
+        #expect(session.next(wait) == .waitForReplicas(wait, isQueued: false, end: wait.count))
     }
 
     @Test("inline requests are forwarded as arrays")

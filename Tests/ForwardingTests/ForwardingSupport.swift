@@ -42,7 +42,8 @@ extension ClientSession {
             }
             pinned()
         }
-        #expect(next(input) == .forward(end: input.count), "\(line)", sourceLocation: sourceLocation)
+        let expected: Step = line.hasPrefix("WAIT") ? .waitForReplicas(input, isQueued: false, end: input.count) : .forward(end: input.count)
+        #expect(next(input) == expected, "\(line)", sourceLocation: sourceLocation)
     }
 
     /// Passes a reply of the own link to the session.
@@ -133,7 +134,7 @@ struct ClientRun: Equatable {
                     upstream += rest[..<stepEnd]
                     own += rest[..<stepEnd]
                     start += stepEnd
-                case .forwardRewritten(let request, let stepEnd):
+                case .forwardRewritten(let request, let stepEnd), .waitForReplicas(let request, _, let stepEnd):
                     upstream += request
                     own += request
                     start += stepEnd

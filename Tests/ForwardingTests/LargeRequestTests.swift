@@ -34,7 +34,7 @@ import Testing
         var session = session()
         #expect(session.next(Array(input[..<65_535])) == .needInput)
         expect(!session.isMidRequest)
-        #expect(session.next(Array(input[..<65_536])) == .needLink(end: nil, afterWrites: false))
+        #expect(session.next(Array(input[..<65_536])) == .needLink(end: nil))
         session.pinned()
         #expect(session.next(Array(input[..<65_536])) == .forward(end: 65_536))
         expect(session.isMidRequest)
@@ -56,7 +56,7 @@ import Testing
         let rest = Array(input.dropFirst(request("GET a").count))
         #expect(session.next(rest) == .wait)
         session.repliesArrived(1)
-        #expect(session.next(rest) == .needLink(end: nil, afterWrites: false))
+        #expect(session.next(rest) == .needLink(end: nil))
     }
 
     @Test("nothing is streamed before authentication")
@@ -81,7 +81,7 @@ import Testing
         var session = session()
         #expect(input.count > 100_000)
         let part = Array(input[..<80_000])
-        #expect(session.next(part) == .needLink(end: nil, afterWrites: false))
+        #expect(session.next(part) == .needLink(end: nil))
         session.pinned()
         guard case .forward = session.next(part) else { return #expect(Bool(false)) }
         #expect(session.replyReading == .all)

@@ -195,7 +195,7 @@ extension ClientSession {
         var session = session()
         let whole = request("SET k " + String(repeating: "x", count: 200_000))
         let first = Array(whole[..<100_000])
-        guard case .needLink(nil, _) = session.next(first) else {
+        guard case .needLink(nil) = session.next(first) else {
             Issue.record("a large request needs a link")
             return
         }

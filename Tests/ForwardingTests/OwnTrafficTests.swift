@@ -61,9 +61,7 @@ import Testing
     func preparations() {
         let monitor = Monitor()
         monitor.traffic.hideSetup(from: bytes("10.0.0.1:2"), count: 1, now: 1000)
-        monitor.traffic.hidePreparation(from: bytes("10.0.0.1:2"), count: 1, now: 1000)
-        monitor.traffic.hidePreparation(from: bytes("10.0.0.1:2"), count: 2, now: 1001)
-        let shown = ["ROLE", "SELECT 9", "MULTI", "GET k", "EXEC", "SELECT 0", "CLIENT SETNAME x", "MULTI", "select 3", "SELECT 4"].filter { line in
+        let shown = ["ROLE", "SelecT 9", "MULTI", "GET k", "EXEC", "SelecT 0", "ClienT SETNAME x", "MULTI", "select 3", "SELECT 4"].filter { line in
             !monitor.hides("10.0.0.1:2", line.split(separator: " ").map { "\"\($0)\"" }.joined(separator: " "), 1002)
         }
         #expect(shown == ["MULTI", "GET k", "EXEC", "MULTI", "select 3", "SELECT 4"])

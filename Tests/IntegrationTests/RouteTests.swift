@@ -102,7 +102,8 @@ extension RealServers {
             for _ in 0..<2 { _ = try client.command("INCR", "n") }
             _ = try main.command("REPLICAOF", "127.0.0.1", "1")
             try client.send("INCR", "n")
-            try Patience.wait("the copy") { try Int(mirror.command("GET", "n").text ?? "") ?? 0 >= 3 }
+            try Patience.wait("the refusal") { try main.command("INFO", "errorstats").text?.contains("errorstat_READONLY") == true }
+            #expect(try mirror.command("GET", "n") != .bulk("3"))
             try client.send("SET", "last", "1")
             _ = try main.command("REPLICAOF", "NO", "ONE")
             #expect(try [client.reply(), client.reply()] == [.integer(3), .ok])

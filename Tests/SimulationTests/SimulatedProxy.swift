@@ -287,7 +287,7 @@ final class SimulatedProxy {
             case .translate(_, nil, let end):
                 guard share(client, Array(bytes[offset..<end]), 1) else { return offset }
                 offset = end
-            case .needLink(let end, _):
+            case .needLink(let end):
                 if !isRefusing, let link = makeLink(loops[client.loop]) {
                     client.own = link
                     client.session.pinned()
@@ -299,7 +299,7 @@ final class SimulatedProxy {
             case .forward(let end):
                 forward(client, Array(bytes[offset..<end]))
                 offset = end
-            case .forwardRewritten(let request, let end):
+            case .forwardRewritten(let request, let end), .waitForReplicas(let request, _, let end):
                 forward(client, request)
                 offset = end
             case .answer(let reply, let end), .name(let reply, let end), .reset(let reply, let end):

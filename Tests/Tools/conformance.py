@@ -22,12 +22,12 @@ SUITE_SECONDS_MAX = 20 * 60
 # a hash table of a shape that an external server gets by luck only.
 SELECTION = ['--tags', '-slow -needs:debug', '--skiptest', 'SRANDMEMBER with a dict containing long chain']
 # Left out of other suites with a proxy that shares connections: they look in CLIENT LIST for the last command of a connection that its
-# client has given back by then, or for the buffers of one that it has only when it asks, count the CLIENT ID of new connections,
+# client has given back by then, or for the buffers of one that it has only when it asks,
 # or kill a connection of the server and expect that its client notices.
 SHARED_CONNECTIONS = [
     'CLIENT KILL SKIPME YES/NO will kill all clients',
     'PUBLISH/SUBSCRIBE after UNSUBSCRIBE without arguments', 'PUBLISH/PSUBSCRIBE after PUNSUBSCRIBE without arguments',
-    'LATENCY HISTOGRAM sub commands', 'valkey-cli make sure selected db survives connection drops', 'BRPOPLPUSH does not affect WATCH while still blocked',
+    'valkey-cli make sure selected db survives connection drops', 'BRPOPLPUSH does not affect WATCH while still blocked',
     'CLIENT INFO', 'Client executes small argv commands using reusable query buffer', 'Client executes small argv commands using shared query buffer',
 ]
 # Left out with a proxy that shares connections: it kills every connection of the server and then wants to count three,

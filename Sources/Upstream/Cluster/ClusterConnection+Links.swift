@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import EventLoop
 import Forwarding
+import Observability
 import RESP
 
 /// The link that a ``ClusterConnection`` uses to one node.
@@ -76,7 +77,7 @@ extension ClusterConnection: ClusterLinks {
     private func newLink(to pool: UpstreamPool) -> SharedLink? {
         guard let state = state(at: pool), pool.hasRoute else { return nil }
         if usesOwnLinks {
-            let link = SharedLink(pool, context, state: state, afterWrites: isWaitingForReplicas, mayCallScripts: true, isOwn: true)
+            let link = SharedLink(pool, context, state: state, mayCallScripts: true, isOwn: true)
             if !tracking.isEmpty || session.protocolVersion == 3 { link?.listener = owner }
             return link
         }
@@ -100,15 +101,30 @@ extension ClusterConnection: ClusterLinks {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
         guard let link = place(of: node).map({ nodeLinks[$0].link }), link.isReady else { return answerIsLost() }
         context.pools[node].tally.sentRun(count, reads: 0)
+        if mayWrite, let client { context.writes.sent(requests, of: client, to: link.pool) }
         link.submit(requests, count: count, for: owner)
+    }
+
+    var wantsSealedVerdicts: Bool { client.flatMap { context.clients[$0]?.front } == .http }
+
+    func hasWritten(to node: ClusterMap.Node) -> Bool {
+        guard let client, context.pools.indices.contains(node) else { return false }
+        let servers = context.pools[node].cluster?.map.masters ?? [node]
+        return context.writes[client].pools.contains(where: servers.contains)
+    }
+
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { place(of: node).map { nodeLinks[$0].link.session.isBetweenReplies } ?? false }
+
+    func sendWait(_ request: [UInt8], to node: ClusterMap.Node) {
+        guard let link = place(of: node).map({ nodeLinks[$0].link }), link.isReady, let client else { return answerIsLost() }
+        link.pool.tally.sentRun(1, reads: 0)
+        request.withUnsafeBytes { link.submitWait($0, about: client, for: owner) }
     }
 
     var isMonitored: Bool { pool.census.isMonitored }
 
-    func hideFromMonitors(_ count: Int, at node: ClusterMap.Node) { place(of: node).flatMap { nodeLinks[$0].link.link }?.tellMonitors(count) }
-
-    func mirror(_ requests: [UInt8], count: Int, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
-        requests.withUnsafeBytes { server.mirror($0, count: count, to: pool, database: database, comparison) }
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
+        server.mirror(requests, count: count, of: sender, to: pool, comparison)
     }
 
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? {
@@ -184,12 +200,15 @@ extension ClusterConnection: ClusterLinks {
         // The time of the turn may be from before the master ran what it has answered.
         if server.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
         guard count > 0 else { return }
+        guard socket != nil else { return endUnlessMirrorsWait() }
         if session.isWaiting { proceed() }
         releaseOwnLinks()
     }
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
         guard let node = node(of: link) else { return }
+        // Nothing runs again for a client that has left.
+        guard socket != nil else { return end() }
         session.refused(request, by: error.span, from: node, now: context.loop.nowMilliseconds)
         sent()
     }
@@ -197,6 +216,7 @@ extension ClusterConnection: ClusterLinks {
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard let node = node(of: link) else { return }
         nodeLinks.removeAll { $0.link === link }
+        guard socket != nil else { return end() }
         // A write may have run although its reply is lost.
         if server.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
         if !tracking.isEmpty { trackingWasLost() }
@@ -206,4 +226,22 @@ extension ClusterConnection: ClusterLinks {
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
+}
+
+extension ClusterConnection: FrontConnection {
+    var front: Front? { nil }
+    var hasEnded: Bool { socket == nil }
+    var service: Int { .max }
+    func sweep(now: Int) {
+        if socket != nil { subscriptions.follow() } else if now - busySince > pool.holdMilliseconds { end() }
+    }
+    func drain() {}
+    var inFlightWhileHeld: Int { 0 }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] {
+        nodeLinks.filter { !$0.link.pool.hasRoute && !($0.isOwn && $0.link.session.mayBeBlocked) }.map {
+            ($0.node, session.awaitedCount(of: $0.node))
+        }
+    }
+    var bufferedBytes: Int { 0 }
+    func evict() { socket?.carrierReachedEnd() }
 }

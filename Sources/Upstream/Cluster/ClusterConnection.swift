@@ -37,12 +37,14 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     var leavesTraces = false
     /// Whether it has sent scripts over them, and whether in a transaction.
     var sentScripts = (any: false, inTransaction: false)
-    /// Whether new links must know the writes up to now, for WAIT.
-    var isWaitingForReplicas = false
+    /// Whether anything but reads was submitted since the session was idle.
+    var mayWrite = false
     /// What the client has logged in with; nil for the proxy's own user. Links of the former user are not used any longer.
-    var credentials: UpstreamHandshake.Client? { didSet { stateNumber += 1 } }
+    var credentials: UpstreamHandshake.Client? {
+        didSet { (stateNumber, session.sender.credentials) = (stateNumber + 1, credentials) }
+    }
     /// The database of its keys. A Redis Cluster has only one.
-    var database = 0
+    var database = 0 { didSet { session.sender.database = database } }
     /// Changes with the user, the protocol and the database that links must have.
     var stateNumber = 0
     var name: [UInt8] = []
@@ -83,7 +85,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// Whether the link has more than was taken.
     private var mustReportRoom = false
     /// Since when any request has been unanswered, in monotonic milliseconds.
-    private var busySince = 0
+    private(set) var busySince = 0
     private var retryTimer: LoopTimer?
 
     init(_ server: ClusterServer, _ pool: UpstreamPool, _ context: LoopContext, number: Int) {
@@ -96,7 +98,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     }
 
     /// The client that has sent last. If that is a connection to several pools, one of which is this cluster, it is the client of that.
-    private var client: RequestLedger.Owner? {
+    var client: RequestLedger.Owner? {
         guard let client = link?.client, let connection = context.clients[client] else { return nil }
         return connection.front == nil ? (connection as? ClusterConnection)?.client : client
     }
@@ -109,7 +111,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             mustReportRoom = true
             return 0
         }
-        if session.unansweredCount == 0 { busySince = context.loop.nowMilliseconds }
+        if session.unansweredCount == 0 { (busySince, mayWrite) = (context.loop.nowMilliseconds, false) }
         if server.map.hasReplicas, let client { session.reads = server.reads(of: client) }
         session.attempt = link?.client.flatMap { context.clients[$0]?.attempt } ?? .first
         if input.isEmpty, !isHeldUp {
@@ -122,6 +124,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         sent()
         return bytes.count
     }
+
+    var heldBytes: Int { session.waitingBytes + session.heldReplyBytes + output.count + input.count }
 
     /// Whether so much waits that no more is taken. An incomplete request, however long, must be taken up to its end.
     private var isFull: Bool { session.waitingBytes + (isHeldUp ? input.count : 0) > pool.bufferBytes }
@@ -166,6 +170,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         if frame.byteCount > Self.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
         if kind == .plain, pool.serverIsPaused { usesOwnLinks = true }
         lastPlace = place
+        if kind != .read { mayWrite = true }
         if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place) }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
@@ -184,7 +189,10 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         if !tracking.isEmpty, !session.isInTransaction, decidesCaching(request, frame) { return }
         if !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
         if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || session.isInTransaction) }
-        isWaitingForReplicas = kind == .waitsForReplicas
+        // It would ask only the pool of the transaction.
+        if kind == .waitsForReplicas, session.isInTransaction, server.map.isAcrossPools, let standIn = ReplicaWait.standIn(for: request) {
+            return standIn.withUnsafeBytes { _ = process($0) }
+        }
         if !kind.leavesLinkClean { (usesOwnLinks, leavesTraces) = (true, true) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: request) != nil { loadEverywhere(request.extracting(frame.second)) }
@@ -229,9 +237,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private func loadEverywhere(_ script: Span<UInt8>) {
         let copy = [UInt8](script)
         guard server.isNew(copy) else { return }
-        var request: [UInt8] = []
-        CommandWriter.append([Array("SCRIPT".utf8), Array("LOAD".utf8), copy], to: &request)
-        session.submitSilently(request, now: context.loop.nowMilliseconds)
+        session.submitSilently(OwnCommand.encode("SCRIPT", [Array("LOAD".utf8), copy]), now: context.loop.nowMilliseconds)
     }
 
     /// Continues after something has changed that requests may wait for.
@@ -289,6 +295,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     /// Passes on replies at the end of the turn, all in one.
     func answer(_ bytes: UnsafeRawBufferPointer) {
+        guard socket != nil else { return }
         if let first = bytes.first, first == UInt8(ascii: "-") || first == UInt8(ascii: ">") { isOutputPlain = false }
         output.append(bytes, &context.loop.outputReserve)
         outputIsDue()
@@ -365,6 +372,18 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         unfinished = nil
         subscriptions.stop()
         relay = nil
+        endUnlessMirrorsWait()
+    }
+
+    /// Ends a connection whose client has left, once the replies are in that tell what the mirrors get.
+    func endUnlessMirrorsWait() {
+        let mayBeBlocked = nodeLinks.contains { $0.isOwn && $0.link.session.mayBeBlocked }
+        guard !session.hasCopies || session.holdsRequests || mayBeBlocked else { return }
+        end()
+    }
+
+    func end() {
+        guard context.clients[owner] != nil else { return }
         for place in nodeLinks { release(place) }
         nodeLinks = []
         stopWaiting()
@@ -372,21 +391,4 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         // The caller may be the session itself.
         context.loop.atTurnEnd { [self] in server.closed(self) }
     }
-}
-
-extension ClusterConnection: FrontConnection {
-    var front: Front? { nil }
-    var hasEnded: Bool { socket == nil }
-    var service: Int { .max }
-    func sweep(now: Int) { subscriptions.follow() }
-    func drain() {}
-    var inFlightWhileHeld: Int { 0 }
-    var inFlightAtHeldPools: [(pool: Int, count: Int)] {
-        nodeLinks.filter { !$0.link.pool.hasRoute && !($0.isOwn && $0.link.session.mayBeBlocked) }.map {
-            ($0.node, session.awaitedCount(of: $0.node))
-        }
-    }
-    var bufferedBytes: Int { 0 }
-    var heldBytes: Int { session.waitingBytes + session.heldReplyBytes + output.count + input.count }
-    func evict() { socket?.carrierReachedEnd() }
 }

@@ -20,8 +20,8 @@ public final class ClusterServer {
     var spareReaders: [SplitReader] = []
     /// Where they put their replies together; empty between two uses.
     var splitReply = ByteBuffer()
-    /// Links to the pools that get a copy of the clients' commands, by their numbers.
-    private var mirrors: [Int: MirrorLink] = [:]
+    /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
+    private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
     /// What each client has read and written, by its slot in the loop's table.
     private var reads: [UInt32: (generation: UInt32, history: ReadHistory)] = [:]
     /// The scripts that this loop has loaded into all masters.
@@ -61,10 +61,22 @@ public final class ClusterServer {
     }
 
     /// Sends `count` requests to the mirror `node`.
-    public func mirror(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node, database: Int, _ comparison: ReplyComparison?) {
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
         guard context.pools.indices.contains(node) else { return }
-        if mirrors[node] == nil { mirrors[node] = MirrorLink(context.pools[node], context) }
-        mirrors[node]?.send(requests, count: count, database: database, comparison)
+        let mirror = context.pools[node]
+        guard let identity = sender.credentials.map({ mirror.identity(user: $0.user, password: $0.password) }) ?? 0 else {
+            mirror.counters.mirrorDropped += count
+            return
+        }
+        if mirrors[node]?[identity] == nil {
+            // The pool bounds its users, and so the links.
+            for (former, link) in mirrors[node] ?? [:] where !mirror.identities.isKnown(former) {
+                link.stop()
+                mirrors[node]?[former] = nil
+            }
+            mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity)
+        }
+        mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }
 
     func connection(_ number: Int) -> ClusterConnection? { connections[number] }
@@ -75,8 +87,9 @@ public final class ClusterServer {
     public func mapChanged(_ map: ClusterMap) {
         let former = Set(self.map.masters)
         let mirrored = map.routes?.mirrors ?? []
-        for (node, link) in mirrors where !mirrored.contains(node) {
-            link.stop()
+        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) { context.pools[node].term.masterChanged() }
+        for (node, links) in mirrors where !mirrored.contains(node) {
+            for link in links.values { link.stop() }
             mirrors[node] = nil
         }
         self.map = map

@@ -6,6 +6,9 @@ import RESP
 
 /// One loop's link to a mirror: a pool that gets a copy of a service's commands. Whatever happens to the mirror, clients do not feel it:
 /// what does not fit into the buffer is dropped whole.
+///
+/// It logs in as the client has, because a script can try more than its user may, and hide the refusal. If the mirror does not know that
+/// user, the link has the proxy's own, and carries no scripts.
 final class MirrorLink {
     private let pool: UpstreamPool
     private let context: LoopContext
@@ -16,6 +19,8 @@ final class MirrorLink {
     /// The database of the last command.
     private var database = 0
     private var isWanted = false
+    /// Whether the mirror has refused the client's user.
+    private var dropsScripts = false
     /// The scripts that were sent, which a server that was restarted no longer has.
     private var scripts = ScriptCache(bytesMax: 4 << 20)
     /// What gets each awaited reply, for as long as any is compared; nil for nobody.
@@ -27,9 +32,15 @@ final class MirrorLink {
     /// More replies are not compared at a time.
     private static let comparisonsMax = 10_000
 
-    init(_ pool: UpstreamPool, _ context: LoopContext) {
+    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int) {
         (self.pool, self.context) = (pool, context)
-        link = PersistentLink(pool, context)
+        link = PersistentLink(pool, context, state: SessionState(identity: identity))
+        link.loginRefused = { [unowned self] in
+            guard link.state.identity != 0 else { return }
+            (link.state, dropsScripts) = (SessionState(), true)
+            let (rest, droppedCount) = withoutScripts(queue)
+            (queue, queuedCount, queuedReplyCount) = (rest, queuedCount - droppedCount, queuedReplyCount - droppedCount)
+        }
         link.greeting = { [unowned self] in
             pool.counters.mirrored += queuedCount
             awaitedCount = queuedReplyCount + scripts.scripts.count
@@ -43,7 +54,7 @@ final class MirrorLink {
         }
         // What was sent and not answered may be lost. The next link begins in database 0.
         link.lost = { [unowned self] in
-            database = 0
+            if queue.isEmpty { database = 0 }
             (comparisons, comparisonCount, awaitedCount) = (FirstInFirstOut(), 0, 0)
         }
         link.gaveUp = { [unowned self] in
@@ -55,12 +66,24 @@ final class MirrorLink {
     /// Sends `count` whole requests about `database`, or drops them.
     ///
     /// - Parameter comparison: gets the reply to the only request.
-    func send(_ requests: UnsafeRawBufferPointer, count: Int, database: Int, _ comparison: ReplyComparison? = nil) {
+    func send(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
+        let (kept, droppedCount) = dropsScripts ? withoutScripts(requests) : (requests, 0)
+        if droppedCount < count { sendAll(kept, count: count - droppedCount, database: database, comparison) }
+    }
+
+    private func withoutScripts(_ requests: [UInt8]) -> (requests: [UInt8], droppedCount: Int) {
+        let all = KeptRequest.all(in: requests.span)
+        let kept = all.filter { !KeptRequest.kind(of: $0.span, context.kinds).callsScript }
+        pool.counters.mirrorDropped += all.count - kept.count
+        return (Array(kept.joined()), all.count - kept.count)
+    }
+
+    private func sendAll(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
         guard link.unsentBytes + queue.count + requests.count <= context.settings.mirrorBufferBytes else {
             pool.counters.mirrorDropped += count
             return
         }
-        if count == 1 { noteScript(requests.bindMemory(to: UInt8.self).span) }
+        if count == 1 { noteScript(requests.span) }
         let select = database == self.database ? [] : CommandWriter.encode("SELECT", String(database))
         let replyCount = count + (select.isEmpty ? 0 : 1)
         self.database = database

@@ -25,12 +25,6 @@ extension LoopContext {
         tellOthers { $0.settles(from: address, count: count) }
     }
 
-    /// Notes on all loops that a link is prepared for a client with `count` commands.
-    func linkIsPrepared(from address: [UInt8], count: Int) {
-        ownTraffic.hidePreparation(from: address, count: count, now: loop.nowMilliseconds)
-        tellOthers { $0.ownTraffic.hidePreparation(from: address, count: count, now: $0.loop.nowMilliseconds) }
-    }
-
     private func settles(from address: [UInt8], count: Int?) {
         guard let count else { return ownTraffic.hideProbe(from: address, now: loop.nowMilliseconds) }
         ownTraffic.hideSetup(from: address, count: count, now: loop.nowMilliseconds)

@@ -71,6 +71,7 @@ extension LoopContext {
     package func depart(_ visit: Visit, of client: some Visitor, _ owner: RequestLedger.Owner, leaving link: SharedLink?) {
         let (home, host) = (Visits.Home(loop: index, owner: owner), host(of: index))
         visits.away[owner] = (host, link)
+        visit.writes = writes[owner]
         _ = tell(host) { [visit = Handoff(visit), service = client.service, pool = client.pool.index] context in
             if let visit = visit.take() { context.receive(visit, from: home, service: service, pool: pool) }
         }
@@ -89,6 +90,7 @@ extension LoopContext {
         guard let client = visitor(owner) else { return }
         guard let visit else { return client.closedElsewhere() }
         if former?.host == host(of: index) { visits.resting.insert(owner) }
+        if !visit.writes.isEmpty { writes[owner] = visit.writes }
         client.take(visit)
     }
 
@@ -105,6 +107,7 @@ extension LoopContext {
         visits.guests[owner] = home
         counters.guests += 1
         counters.visits += 1
+        if !visit.writes.isEmpty { writes[owner] = visit.writes }
         guest.take(visit)
     }
 
@@ -115,6 +118,7 @@ extension LoopContext {
         rates?.forget(owner)
         _ = clients.remove(owner)
         counters.guests -= 1
+        visit?.writes = writes[owner]
         send(visit, to: home)
         return true
     }

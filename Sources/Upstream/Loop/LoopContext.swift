@@ -65,6 +65,8 @@ public final class LoopContext {
     package internal(set) var accessLog: LinePace?
     /// Nil without limits on the rate of commands.
     public internal(set) var rates: ClientRates?
+    /// Where the clients have written.
+    public private(set) lazy var writes = ClientWrites(self)
     public var memory: MemoryBounds
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0

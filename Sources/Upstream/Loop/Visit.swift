@@ -33,6 +33,7 @@ package final class Visit {
     package var input = ByteBuffer()
     /// Whether the client has closed its side.
     package var hasEnded = false
+    var writes = WriteHistory()
 
     /// Takes `socket` off its loop, at the end of a turn. Returns nil unless it is open.
     package init?(_ socket: StreamSocket?, _ client: Client, lastActivity: ShortStamp, taking input: inout ByteBuffer) {
