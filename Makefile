@@ -1,6 +1,7 @@
 # make demo         a whole Redis with sentinels behind Mastergate on this machine, to try it out
-# make test         every test; needs nothing but a Swift toolchain and apt
-# make format       lays the code out as .swift-format says; make lint says what it would change
+# make test         every test, side by side; needs nothing but a Swift toolchain and apt (ONLY='Promises Unseen' for some of them)
+# make test-servers the promise matrix on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey' for some)
+# make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
 # make build        the optimised program, .build/release/mastergate
 # make deb          a Debian package of it, .build/debian/mastergate_….deb (PROGRAM=/path/to/mastergate packs that one); make check-deb installs,
 #                   runs, upgrades and purges it in a Debian of its own (root)
@@ -10,7 +11,8 @@
 # make sanitize     every test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
-#                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60)
+#                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
+#                   then the simulations with new seeds, and 20,000 fixed ones (SCHEDULES=100000)
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
@@ -20,18 +22,19 @@
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
 # make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
 # make job-queues   workers of rq, celery, huey, dramatiq (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed
-# make containers   the image and compose.yaml, really built and started by podman, and mistreated (root)
+# make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks
 #                   to the gateway as the JavaScript SDK of Upstash does (root, or sudo: installs it)
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 
-.PHONY: help demo test format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: help demo test test-servers format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
-PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare
-PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux
+PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
+PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux \
+    python3-pytest python3-pytest-xdist python3-yaml
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
 # Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
@@ -45,8 +48,10 @@ RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
 
-demo: build
-	@.build/release/mastergate demo $(DEMO)
+# Not optimised: that takes a third of the time to build, and `make test` goes on from there.
+demo: dependencies
+	swift build --product mastergate
+	@.build/debug/mastergate demo $(DEMO)
 
 build: dependencies
 	$(RELEASE) --product mastergate
@@ -78,15 +83,21 @@ image:
 
 test: dependencies
 	swift build --build-tests
-	swift test --skip-build
+	python3 Tests/Tools/run-tests.py $(ONLY)
+
+test-servers: dependencies
+	swift build --product mastergate
+	python3 Tests/Tools/test-servers.py $(SERVERS)
 
 SWIFT_FILES = Package.swift Sources Tests
 
 format:
 	swift format format --in-place --recursive --parallel $(SWIFT_FILES)
+	Tests/Tools/lint-python.sh --fix
 
 lint:
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
+	Tests/Tools/lint-python.sh
 
 # Fails when a hot path allocates.
 allocations: build
@@ -112,6 +123,8 @@ soak: build
 	python3 Tests/Tools/soak.py $(SOAK)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
+	swift build --build-tests
+	NEW_SEEDS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests
 
 http-clients: build
 	python3 Tests/Tools/http-clients.py
@@ -164,6 +177,7 @@ dependencies:
 	for program in $(PROGRAMS); do command -v $$program >/dev/null 2>&1 || missing="$$missing $$program"; done; \
 	if [ -z "$$missing" ]; then \
 	    for library in $(LIBRARIES); do pkg-config --exists $$library || missing="$$missing $$library"; done; \
+	    /usr/bin/python3 -c 'import xdist, yaml' 2>/dev/null || missing="$$missing xdist yaml"; \
 	fi; \
 	if [ -n "$$missing" ]; then \
 	    echo "installing what is missing:$$missing"; \
