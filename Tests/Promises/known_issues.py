@@ -21,6 +21,8 @@ class Issue:
     since: tuple = (0, 0)
     # Whether the fault is that no reply comes. The cell then waits only briefly.
     hangs: bool = False
+    # Whether it fails with Valkey too.
+    valkey: bool = True
 
 
 # Behind these, Mastergate hands commands to a server that it emulates, which has rules of its own.
@@ -29,6 +31,7 @@ DIRECT = ("single", "sentinels", "cache")
 
 UNKNOWN_COMMAND = "commands and options that Redis 7.0 does not have count as having no keys"
 NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
+NO_BUSY = "during BUSY, a script that needs a new link in another database gets no answer"
 OLD_READ = "a read that has blocked for longer than failover.hold gets UNKNOWN instead of waiting on"
 LOST_MESSAGE = "subscriptions are made in the default pool, but the message is published in the pool of the key"
 
@@ -44,6 +47,7 @@ ISSUES = [
     Issue("long_blocked_read_*", DIRECT, OLD_READ, "status=504", (HTTP,)),
     Issue("held_scan_*", ("cluster",), "a scan waits for the dead master instead of its successor", "silence", hangs=True),
     Issue("*scan_is_complete_or_fails", EMULATED, "a cursor reaches the new master unchecked, so elements are missed", "missed"),
+    Issue("busy_*_without_a_link", DIRECT, NO_BUSY, "silence", RESP, "script", hangs=True, valkey=False),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
     Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
     Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="other"),
@@ -59,6 +63,7 @@ def find(promise, topology, protocol, variants):
             and protocol in issue.protocols
             and issue.variant in (None, *variants)
             and servers.version() >= issue.since
+            and (issue.valkey or not servers.banner().startswith("Valkey"))
         ):
             return issue
     return None

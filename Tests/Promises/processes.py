@@ -4,6 +4,7 @@ import ctypes
 import os
 import signal
 import socket
+import struct
 import subprocess
 import time
 from pathlib import Path
@@ -11,7 +12,7 @@ from pathlib import Path
 # Only a failing test waits this long. It is more than the 30 s for which a starved sentinel stops acting (TILT).
 PATIENCE = 45
 
-LISTENING = "0A"
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, DUMP_REQUEST, NLMSG_DONE, TCP_ESTABLISHED = 4, 20, 0x301, 3, 1
 HOST = "127.0.0.1"
 PR_SET_PDEATHSIG = 1
 prctl = ctypes.CDLL(None).prctl
@@ -129,7 +130,23 @@ class Process:
 
 
 def backed_up(port, count):
-    """The peers from which the kernel has received at least `count` bytes that the server at this port has not read."""
-    local = f"0100007F:{port:04X}"
-    rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines() if local in line)
-    return {row[2] for row in rows if row[1] == local and row[3] != LISTENING and int(row[4].partition(":")[2], 16) >= count}
+    """The ports of the peers from which the kernel has received at least `count` bytes that the server at this port has not read.
+
+    See sock_diag(7). /proc/net/tcp says the same, but lists every closed connection too, which takes seconds on a busy machine.
+    """
+    request = struct.pack("=BBxxI", socket.AF_INET, socket.IPPROTO_TCP, 1 << TCP_ESTABLISHED) + struct.pack("!H46x", port)
+    peers = set()
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_SOCK_DIAG) as kernel:
+        kernel.send(struct.pack("=IHH8x", 16 + len(request), SOCK_DIAG_BY_FAMILY, DUMP_REQUEST) + request)
+        for _ in range(1000):
+            data = kernel.recv(65536)
+            while data:
+                length, kind = struct.unpack_from("=IH", data)
+                if kind == NLMSG_DONE:
+                    return peers
+                assert kind == SOCK_DIAG_BY_FAMILY, "the kernel does not list its sockets"
+                (local, peer), (unread,) = struct.unpack_from("!HH", data, 20), struct.unpack_from("=I", data, 72)
+                if local == port and unread >= count:
+                    peers.add(peer)
+                data = data[length:]
+    raise AssertionError("an endless list of sockets")

@@ -5,11 +5,11 @@ import time
 from clients import CLOSED, HTTP, verdict
 from matrix import expect, expect_equal, promise
 from processes import wait_until
-from stages import CRASH, Moment
+from stages import CRASH, LOST_REPLIES, Moment
 from topologies import OneServer
 
 # In seconds.
-HOLD = 2
+HOLD = 3
 
 
 def block(cell, client, *command):
@@ -35,12 +35,10 @@ def test_blocked_pop_follows_the_setting(cell, setting):
         expect_equal(client.call("LLEN", cell.key()), 1, "the jobs that nobody has taken")
 
 
-def sleep_through_the_kill(gate):
-    """A dying process can still accept a connection. A read that is sent again on that has lost two links, and is given up."""
-    yield Moment.FROZEN
-    gate.process.freeze()
-    yield Moment.KILLED
-    gate.process.thaw()
+def expect_entry(cell, client):
+    cell.home.master.direct.must("XADD", cell.key(), "1-1", "field", "awaited")
+    reply = client.receive()
+    expect(isinstance(reply, list | dict) and "awaited" in str(reply), f"XREAD: {reply}")
 
 
 @promise(CRASH)
@@ -48,25 +46,24 @@ def test_blocked_read_waits_on(cell):
     gate = cell.gate(purpose="blocked reads")
     client = cell.connect(gate)
     block(cell, client, "XREAD", "BLOCK", 0, "STREAMS", cell.key(), "0-0")
-    yield from sleep_through_the_kill(gate)
+    yield Moment.FROZEN
+    # The other cells go first, so that Mastergate stands still only briefly.
+    yield Moment.FROZEN
+    # A dying process can still accept a connection. A read that is sent again on that has lost two links, and is given up.
+    gate.process.freeze()
+    yield Moment.KILLED
+    gate.process.thaw()
     yield Moment.REPLACED
-    cell.home.master.direct.must("XADD", cell.key(), "1-1", "field", "awaited")
-    reply = client.receive()
-    expect(isinstance(reply, list | dict) and "awaited" in str(reply), f"XREAD: {reply}")
+    expect_entry(cell, client)
 
 
-@promise(CRASH)
-def test_long_blocked_read_is_held_like_any_other(cell):
-    """failover.hold counts from the loss of the master, not from when the read began to block."""
-    gate = cell.gate({"failover.hold": f"{HOLD}s"})
-    client = cell.connect(gate)
+@promise(LOST_REPLIES)
+def test_long_blocked_read_waits_on(cell):
+    """failover.hold counts from the loss of the link, not from when the read began to block."""
+    client = cell.connect(cell.gate({"failover.hold": f"{HOLD}s"}))
     block(cell, client, "XREAD", "BLOCK", 0, "STREAMS", cell.key(), "0-0")
-    old_enough = time.monotonic() + HOLD + 0.1
-    yield Moment.UNREPLICATED
+    old_enough = time.monotonic() + HOLD + 0.2
+    yield Moment.FROZEN
     time.sleep(max(0, old_enough - time.monotonic()))
-    yield from sleep_through_the_kill(gate)
-    yield Moment.REPLACED
-    cell.home.master.direct.must("XADD", cell.key(), "1-1", "field", "awaited")
-    reply = client.receive()
-    # The failover may take longer than the hold.
-    expect(verdict(reply) == "NOMASTER" or (isinstance(reply, list | dict) and "awaited" in str(reply)), f"XREAD: {reply}")
+    yield Moment.LINKS_LOST
+    expect_entry(cell, client)

@@ -5,14 +5,14 @@ from matrix import expect, expect_equal, promise
 from stages import ENDLESS_SCRIPT, Moment
 
 
-def expect_busy(cell, client):
+def expect_busy(cell, client, *command):
     yield Moment.BUSY
-    client.send("INCR", cell.key())
+    client.send(*command)
     yield Moment.BUSY
     client.patience = cell.patience
     reply = client.receive()
     del client.patience
-    expect(is_error(reply, "BUSY"), f"INCR: {reply}")
+    expect(is_error(reply, "BUSY"), f"{command[0]}: {reply}")
     yield Moment.IDLE
 
 
@@ -20,14 +20,13 @@ def expect_busy(cell, client):
 def test_busy_is_passed_on(cell):
     client = cell.connect(cell.gate(purpose="busy"))
     client.must("INCR", cell.key())
-    yield from expect_busy(cell, client)
+    yield from expect_busy(cell, client, "INCR", cell.key())
     expect_equal(client.call("INCR", cell.key()), 2, "the next INCR")
 
 
-@promise(ENDLESS_SCRIPT, where=lambda layout: layout.has_databases)
-def test_busy_is_passed_on_without_a_link(cell):
+@promise(ENDLESS_SCRIPT, where=lambda layout: layout.has_databases, request=["command", "script"])
+def test_busy_is_passed_on_without_a_link(cell, request):
     """No command has run in this database yet, so a new link is needed, and the master refuses its SELECT."""
-    gate = cell.gate(purpose="busy")
-    client = cell.connect(gate)
+    client = cell.connect(cell.gate({"redis.warm_links": 0}, purpose=request))
     client.select(5 + PROTOCOLS.index(cell.protocol))
-    yield from expect_busy(cell, client)
+    yield from expect_busy(cell, client, *(["INCR"] if request == "command" else ["EVAL", "return 1", 1]), cell.key())

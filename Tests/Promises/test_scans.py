@@ -1,24 +1,26 @@
 """A scan through a failover is complete or fails. With scan.restart, it is complete."""
 
-from clients import is_error
+from clients import NoReply, is_error
 from matrix import expect, promise
 from stages import CRASH, Moment
 
 # Each server has an order of its own. The chance that a foreign cursor misses none of so many is nil.
 COUNT = 200
-# A new link asks anew who the server is. So that a scan keeps the link it began on, there are no spare ones, and scans take turns.
-ONE_LINK = {"redis.warm_links": 0}
+# A new link asks anew who the server is. So that cursors meet links that have carried a scan before the failover, there are
+# as few spare links as can be, and more clients than these ask at the same time.
+FEW_LINKS = {"redis.warm_links": 0}
+CLIENTS = 5
 
 
 @promise(CRASH, command=["SCAN", "SSCAN"], mode=["plain", "restart"])
 def test_scan_is_complete_or_fails(cell, command, mode):
-    yield from scan(cell, cell.gate(ONE_LINK | {"scan.restart": mode == "restart"}, purpose="scans"), command, mode, Moment.REPLACED)
+    yield from scan(cell, cell.gate(FEW_LINKS | {"scan.restart": mode == "restart"}, purpose="scans"), command, mode, Moment.REPLACED)
 
 
 @promise(CRASH)
 def test_held_scan_is_complete_or_fails(cell):
     """The cursor has to wait for the new master, and cannot be judged by what Mastergate knew when it came."""
-    yield from scan(cell, cell.own_gate(ONE_LINK), "SCAN", "plain", Moment.DEAD)
+    yield from scan(cell, cell.own_gate(FEW_LINKS), "SCAN", "plain", Moment.DEAD)
 
 
 def scan(cell, gate, command, mode, resumed):
@@ -28,34 +30,55 @@ def scan(cell, gate, command, mode, resumed):
         cell.home.master.direct.must("MSET", *(word for name in names for word in (name, 1)))
     else:
         cell.home.master.direct.must("SADD", cell.key(), *names)
-    client = cell.connect(gate)
+    clients = [cell.connect(gate) for _ in range(CLIENTS)]
 
-    def ask(cursor, count):
+    def ask(client, cursor, count):
         words = ["SCAN", cursor, "MATCH", cell.key("*")] if command == "SCAN" else ["SSCAN", cell.key(), cursor]
         client.send(*words, "COUNT", count)
 
-    cursor, seen = "0", set()
+    def ask_together(cursor, count):
+        gate.process.freeze()
+        try:
+            for client in clients:
+                ask(client, cursor, count)
+        finally:
+            gate.process.thaw()
+
+    def receive(client):
+        client.patience = cell.patience
+        reply = client.receive()
+        expect(not isinstance(reply, NoReply), f"{command}: {reply}")
+        return reply
+
+    def finish(client, reply, found):
+        for _ in range(1000):
+            if mode == "plain" and is_error(reply) and "cursor" in reply.text:
+                return
+            expect(isinstance(reply, list), f"{command}: {reply}")
+            cursor, page = reply
+            found.update(page)
+            if cursor == "0":
+                break
+            ask(client, cursor, 10_000)
+            reply = receive(client)
+        expect(cursor == "0", "the scan does not end")
+        expect(found == names, f"the scan has missed {len(names - found)} of {COUNT} without an error")
+
+    ask_together("0", 1)
+    cursor, page = [client.receive() for client in clients][-1]
+    seen = set(page)
     for _ in range(1000):
-        ask(cursor, COUNT // 5)
-        cursor, page = client.receive()
+        ask(clients[0], cursor, COUNT // 5)
+        cursor, page = clients[0].receive()
         seen.update(page)
         assert cursor != "0" and seen != names, "the scan has ended before the failover"
         if len(seen) >= COUNT // 3:
             break
     yield resumed
-    ask(cursor, 1000)
+    # A cursor belongs to no connection, so each client can go on from here.
+    ask_together(cursor, 10_000)
     if resumed != Moment.REPLACED:
         yield Moment.REPLACED
-    client.patience = cell.patience
-    for _ in range(1000):
-        reply = client.receive()
-        if mode == "plain" and is_error(reply) and "cursor" in reply.text:
-            return
-        expect(isinstance(reply, list), f"{command}: {reply}")
-        cursor, page = reply
-        seen.update(page)
-        if cursor == "0":
-            break
-        ask(cursor, 1000)
-    expect(cursor == "0", "the scan does not end")
-    expect(seen == names, f"the scan has missed {len(names - seen)} of {COUNT} without an error")
+    # All replies come first, so that the links are free again for the next cell, however this one ends.
+    for client, reply in [(client, receive(client)) for client in clients]:
+        finish(client, reply, set(seen))
