@@ -14,7 +14,10 @@ CLIENTS = 5
 
 @promise(CRASH, command=["SCAN", "SSCAN"], mode=["plain", "restart"])
 def test_scan_is_complete_or_fails(cell, command, mode):
-    yield from scan(cell, cell.gate(FEW_LINKS | {"scan.restart": mode == "restart"}, purpose="scans"), command, mode, Moment.REPLACED)
+    # Replica reads always keep a spare link. Once an earlier cell has used it on the new master, it can refuse all cursors in a row.
+    alone = mode == "plain" and "redis.read_policy" in cell.scene.topology.settings
+    gate = cell.gate(FEW_LINKS | {"scan.restart": mode == "restart"}, purpose=cell.name if alone else "scans")
+    yield from scan(cell, gate, command, mode, Moment.REPLACED)
 
 
 @promise(CRASH)
