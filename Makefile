@@ -34,7 +34,7 @@
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
 PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux \
-    python3-pytest python3-pytest-xdist python3-yaml
+    python3-pytest python3-pytest-xdist python3-yaml python3-venv
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
 # Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
@@ -48,7 +48,7 @@ RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
 
-# Not optimised: that takes a third of the time to build, and `make test` goes on from there.
+# Not optimised, which would take most of the time.
 demo: dependencies
 	swift build --product mastergate
 	@.build/debug/mastergate demo $(DEMO)
@@ -91,11 +91,11 @@ test-servers: dependencies
 
 SWIFT_FILES = Package.swift Sources Tests
 
-format:
+format: dependencies
 	swift format format --in-place --recursive --parallel $(SWIFT_FILES)
 	Tests/Tools/lint-python.sh --fix
 
-lint:
+lint: dependencies
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 	Tests/Tools/lint-python.sh
 
@@ -177,7 +177,7 @@ dependencies:
 	for program in $(PROGRAMS); do command -v $$program >/dev/null 2>&1 || missing="$$missing $$program"; done; \
 	if [ -z "$$missing" ]; then \
 	    for library in $(LIBRARIES); do pkg-config --exists $$library || missing="$$missing $$library"; done; \
-	    /usr/bin/python3 -c 'import xdist, yaml' 2>/dev/null || missing="$$missing xdist yaml"; \
+	    /usr/bin/python3 -c 'import ensurepip, xdist, yaml' 2>/dev/null || missing="$$missing python3-modules"; \
 	fi; \
 	if [ -n "$$missing" ]; then \
 	    echo "installing what is missing:$$missing"; \

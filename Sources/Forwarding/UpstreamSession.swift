@@ -139,6 +139,7 @@ public struct UpstreamSession: ~Copyable {
     private var mustBeRefused = false
     private var waitsForData = false
     private var showsClientLast = false
+    private var lastLogin: UpstreamHandshake.Client?
     private var keepsFacts = false
 
     public init() {}
@@ -187,8 +188,17 @@ public struct UpstreamSession: ~Copyable {
         CommandWriter.append(handshake.verifiesRole ? "ROLE" : "PING", to: &output)
         awaited.append(handshake.verifiesRole ? .role : .sign)
         // Last, because the client's user may not be permitted to run the rest.
-        if let client = handshake.client, showsClientLast { authenticate(client.user, client.password, &output) }
+        if showsClientLast { lastLogin = handshake.client }
         return output
+    }
+
+    /// Returns the outcome once all else is answered. Only then is the client's AUTH sent: from 7.2 on, a server that has replies to send
+    /// gives none to an AUTH that fails (`addAuthErrReply` in `acl.c`).
+    private mutating func finished() -> Outcome {
+        guard let client = lastLogin.take() else { return .ready }
+        var output: [UInt8] = []
+        authenticate(client.user, client.password, &output)
+        return .ask(output)
     }
 
     private mutating func authenticate(_ user: [UInt8]?, _ password: [UInt8], _ output: inout [UInt8]) {
@@ -213,8 +223,8 @@ public struct UpstreamSession: ~Copyable {
                 }
                 let outcome = settle(awaited.removeFirst(), reply)
                 // The link is ready only once nothing is awaited.
-                if outcome == .ready, !awaited.isEmpty { hasPassed = true } else if outcome != .settling { return outcome }
-                if hasPassed, awaited.isEmpty { return .ready }
+                if outcome == .ready { hasPassed = true } else if outcome != .settling { return outcome }
+                if hasPassed, awaited.isEmpty { return finished() }
             }
         } catch {
             return .failed(.malformed("\(error.kind)"))

@@ -22,6 +22,14 @@ import Testing
         return expected
     }
 
+    @Test("a client's login is sent alone, after all other replies", arguments: ["+OK", "-WRONGPASS no"]) func lastLogin(reply: String) {
+        var session = UpstreamSession()
+        #expect(session.opened(UpstreamHandshake(client: .init(user: bytes("u"), password: bytes("p")))) == request("ROLE"))
+        #expect(bytes(Self.master).withUnsafeBytes { session.received($0) } == .ask(request("AUTH u p")))
+        #expect(
+            bytes(reply + "\r\n").withUnsafeBytes { session.received($0) } == (reply == "+OK" ? .ready : .failed(.authentication("WRONGPASS no"))))
+    }
+
     private static let master = "*3\r\n$6\r\nmaster\r\n:3129659\r\n*1\r\n*3\r\n$9\r\n127.0.0.1\r\n$4\r\n9001\r\n$7\r\n3129242\r\n"
     private static let replica = "*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:9000\r\n$9\r\nconnected\r\n:3167038\r\n"
 
