@@ -12,7 +12,7 @@
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
-#                   then the simulations with new seeds, and 20,000 fixed ones (SCHEDULES=100000)
+#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000)
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
@@ -124,7 +124,7 @@ soak: build
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
 	swift build --build-tests
-	NEW_SEEDS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests
+	LONG_TESTS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
 
 http-clients: build
 	python3 Tests/Tools/http-clients.py

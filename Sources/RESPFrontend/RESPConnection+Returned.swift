@@ -94,6 +94,9 @@ extension RESPConnection {
 
     /// Sends one request that runs again, on a link that no other client uses.
     func shareAlone(_ request: UnsafeRawBufferPointer, reads: Int) -> StepResult {
+        // Otherwise a link that the server refuses would be opened again at once, without end.
+        if pool.accessChanged(for: session.state.identity) { return adoptChangedAccess() }
+        if let text = pool.refusal(of: session.state) { return refuse(1, text) }
         if shared?.isForRerun != true || shared?.isGone != false { shared = pool.rerunLink(carrying: session.state) }
         guard let shared, shared.isReady else { return refuseIfOverdue(1) }
         submit(request, 1, reads: reads, to: shared)

@@ -80,13 +80,13 @@ extension RESPConnection {
 
     /// Treats the client like one that connects now, because Redis has changed how it treats clients without a password, and has
     /// closed the older links.
-    private func adoptChangedAccess() -> StepResult {
+    func adoptChangedAccess() -> StepResult {
         session.state.identity = session.state.identity == 0 ? SessionState.unauthenticated : 0
         return .again
     }
 
     /// Answers `count` commands with Redis's error text for such a link.
-    private func refuse(_ count: Int, _ text: String) -> StepResult {
+    func refuse(_ count: Int, _ text: String) -> StepResult {
         stopWaiting()
         let reply = Array("-\(text)\r\n".utf8)
         if ClientAuthentication.isRefusal(reply) { noteRefusal(reply, of: Span()) }

@@ -34,7 +34,13 @@ extension UpstreamPool {
         return .ready(link)
     }
 
-    /// Does the same for the next command of a client that may still await replies.
+    /// Returns the error with which Redis has recently refused a link with `state`; nil if it has not.
+    public func refusal(of state: SessionState) -> String? {
+        let refusal = groups.first { $0.state == state.shared }?.refusal
+        return refusal.flatMap { loop.nowMilliseconds - $0.at < Self.refusalMilliseconds ? $0.text : nil }
+    }
+
+    /// Returns the shared link for the next command of a client that may still await replies.
     ///
     /// - Parameters:
     ///   - current: the link over which they come.

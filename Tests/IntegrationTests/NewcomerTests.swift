@@ -1,4 +1,5 @@
 import EventLoop
+import Foundation
 import Glibc
 import LocalCluster
 import RESP
@@ -117,6 +118,31 @@ extension RealServers {
                     #expect(isNoAuth(try newcomer.command(request.map { Array($0.utf8) })))
                 }
             }
+        }
+
+        @Test("a read that has lost its link is answered if Redis now treats its user differently", arguments: [false, true])
+        func aLostReadMeetsChangedAccess(hasUser: Bool) throws {
+            let redis = try RedisServer()
+            let direct = try redis.client()
+            try direct.command("SET", "k", "v")
+            try direct.command("ACL", "SETUSER", "ann", "on", ">old", "~*", "+@all")
+            if !hasUser { try direct.command("CONFIG", "SET", "requirepass", "pw") }
+            let proxy = try redis.mastergate(["--threads", "1"])
+            let client = try proxy.resp()
+            if hasUser { #expect(try client.command("AUTH", "ann", "old") == .ok) }
+            #expect(try client.command("GET", "k") == (hasUser ? .bulk("v") : Self.noAuth))
+            // The read reaches Redis, which closes its link first.
+            redis.process.signal(SIGSTOP)
+            let status = "/proc/\(redis.process.processID)/status"
+            try Patience.wait("Redis to stop") { try String(contentsOfFile: status, encoding: .utf8).contains("T (stopped)") }
+            let changes = "CONFIG SET requirepass \"\"\r\nACL SETUSER ann resetpass >new\r\nCLIENT KILL TYPE normal SKIPME yes\r\n"
+            try direct.stream.write(Array(changes.utf8))
+            let sent = try proxy.metric("mastergate_commands_total") ?? 0
+            try client.send("GET", "k")
+            try proxy.awaitCommands(sent + 1)
+            redis.process.signal(SIGCONT)
+            let reply = try client.reply()
+            #expect(hasUser ? "\(reply)".contains("WRONGPASS") : reply == .bulk("v"), "\(reply)")
         }
 
         @Test("a client with a name has to log in when its other links are lost")

@@ -51,7 +51,7 @@ import Testing
     @Test("a random reply is valid in every format and layout, and pure ASCII with strings in base64")
     func shapes() throws {
         var generator = SeededGenerator(seed: 7)
-        for round in 0..<1500 {
+        for round in 0..<Soak.share(of: 1500) {
             let value = Self.streamLike(&generator, depth: 4)
             var wire: [UInt8] = []
             ReplyWriter.append(value, protocolVersion: Int.random(in: 2...3, using: &generator), to: &wire)

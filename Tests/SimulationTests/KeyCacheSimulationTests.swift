@@ -265,7 +265,7 @@ private struct CacheWorld {
     func nothingIsOutdated() {
         let versions = KeyVersions()
         var (hits, failovers, reloads) = (0, 0, 0)
-        for seed in 0..<2000 as Range<UInt64> {
+        for seed in 0..<UInt64(Soak.share(of: 2000)) {
             var world = CacheWorld(seed: seed, versions)
             world.run(steps: 300)
             (hits, failovers, reloads) = (hits + world.seen.hits, failovers + world.seen.failovers, reloads + world.seen.reloads)
@@ -274,6 +274,8 @@ private struct CacheWorld {
                 return
             }
         }
-        #expect(hits > 100_000 && failovers > 1000 && reloads > 10_000, "\(hits) hits, \(failovers) failovers, \(reloads) reloads")
+        #expect(
+            hits > Soak.share(of: 100_000) && failovers > Soak.share(of: 1000) && reloads > Soak.share(of: 10_000),
+            "\(hits) hits, \(failovers) failovers, \(reloads) reloads")
     }
 }

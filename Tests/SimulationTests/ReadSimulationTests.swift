@@ -141,7 +141,7 @@ private struct ReadWorld {
     @Test("a client never misses what it has written, however replicas lag, restart and are promoted")
     func ownWrites() {
         var counts: [String: Int] = [:]
-        for seed in 0..<300 as Range<UInt64> {
+        for seed in 0..<UInt64(Soak.share(of: 300)) {
             var world = ReadWorld(seed: seed)
             world.run(steps: 2000)
             #expect(world.violations.isEmpty, "seed \(seed): \(world.violations.prefix(3))")

@@ -1,6 +1,9 @@
 import Glibc
 
-/// Tests that draw new seeds each time. They can fail without any change to the code, so only `make soak` runs them.
+/// What only `make soak` runs: random tests at their full length, and those with new seeds, which can fail without a change to the code.
 public enum Soak {
-    public static var isOn: Bool { getenv("NEW_SEEDS") != nil }
+    public static var isOn: Bool { getenv("LONG_TESTS") != nil }
+
+    /// Returns how many of `count` random cases run: all of them, or the first fifth.
+    public static func share(of count: Int) -> Int { isOn ? count : count / 5 }
 }
