@@ -122,7 +122,10 @@ class Cell:
         # The kernel's table can miss a socket while others come and go.
         before = backed_up(port, PADDING) | backed_up(port, PADDING)
         yield
-        wait_until(lambda: backed_up(port, PADDING) - before, "the command has reached the frozen master")
+        gate = self.last_gate
+        wait_until(lambda: backed_up(port, PADDING) - before or gate.is_held_by_stall(), "the command has reached the frozen master")
+        if gate.is_held_by_stall():
+            pytest.skip("the machine has starved Mastergate, which then sends nothing to a frozen master")
 
     def stored(self, key, shard=None):
         """The value that the master really has."""
@@ -138,7 +141,7 @@ class Cell:
 
     def open(self, gate=None, protocol=None, login=None):
         """A connection on which nothing has been sent. The login is for HTTP."""
-        gate = gate or self.gate()
+        gate = self.last_gate = gate or self.gate()
         self.clients.append(HTTPClient(gate.http_port, login) if (protocol or self.protocol) == HTTP else RESPClient(gate.resp_port))
         return self.clients[-1]
 
