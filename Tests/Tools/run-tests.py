@@ -29,8 +29,6 @@ ROOT = Path(__file__).resolve().parents[2]
 SERVER_TARGET = "IntegrationTests"
 # These use sockets and timers, though no server.
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests"}
-# BigAndSlow measures how long a client waits. Visits needs a tenth of a core, below which no client moves to another thread.
-SOLITARY_SUITES = {"BigAndSlow", "Visits"}
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = 1200
@@ -38,8 +36,16 @@ JOB_SECONDS_MAX = 1200
 
 class Kind(Enum):
     COMPUTING = auto()
+    # Nothing runs beside it.
+    EXCLUSIVE = auto()
+    # Only computing jobs run beside it.
     SOLITARY = auto()
     WAITING = auto()
+
+
+# BigAndSlow compares how long clients wait while 512 MB are copied, which even work at the lowest priority slows down. Visits needs a
+# tenth of a core, below which no client moves to another thread.
+SUITE_KINDS = {"BigAndSlow": Kind.EXCLUSIVE, "Visits": Kind.SOLITARY}
 
 
 @dataclass(frozen=True)
@@ -84,7 +90,7 @@ def swift_jobs(build: Path) -> list[Job]:
             jobs.append(swift_job(group, runner, [group + "."], len(tests), Kind.WAITING if group in TIMED_TARGETS else Kind.COMPUTING))
             continue
         suite = re.split("[./]", group)[-1]
-        kind = Kind.SOLITARY if suite in SOLITARY_SUITES else Kind.WAITING
+        kind = SUITE_KINDS.get(suite, Kind.WAITING)
         part_count = -(-len(tests) // TESTS_PER_JOB)
         for part in range(part_count):
             name = suite + (f" {part + 1}/{part_count}" if part_count > 1 else "")
@@ -151,6 +157,10 @@ def show(result: Result, with_cpu_time: bool) -> None:
 
 def run_all(jobs: list[Job], width: int, with_cpu_time: bool) -> list[Result]:
     results = []
+    for job in jobs:
+        if job.kind is Kind.EXCLUSIVE:
+            results.append(run(job))
+            show(results[-1], with_cpu_time)
     computing = ThreadPoolExecutor(min(width, len(os.sched_getaffinity(0))))
     with_servers = ThreadPoolExecutor(width)
     try:
