@@ -16,6 +16,8 @@ package struct UpstreamTLSContexts: Sendable {
 package struct TLSContexts: Sendable {
     /// By the pool's name.
     private var pools: [String: UpstreamTLSContexts] = [:]
+    /// The legs whose files the last ``reread(_:_:)`` could use.
+    package private(set) var renewedLegs: [String] = []
     private var listen: TLSServerContext?
     private var http: TLSServerContext?
 
@@ -58,6 +60,7 @@ package struct TLSContexts: Sendable {
 
     /// Reads every file again, and returns an error for each group whose files cannot be used. Such a group keeps its old context.
     package mutating func reread(_ settings: Settings, _ log: Logger) -> [String] {
+        renewedLegs = []
         let legs = Self.upstreamLegs(settings)
         guard legs.contains(where: { $0.redis != nil || $0.sentinel != nil }) || listen != nil || http != nil else {
             log.notice("no TLS files to read again")
@@ -73,19 +76,22 @@ package struct TLSContexts: Sendable {
             if leg.redis == nil { contexts.redis = nil }
             if leg.sentinel == nil { contexts.sentinel = nil }
             if leg.redis != nil {
-                problems.append(Self.renew("\(leg.name)redis", &contexts.redis, log) { () throws(IOError) in try Self.upstream(leg.redis) })
+                problems.append(
+                    Self.renew("\(leg.name)redis", &contexts.redis, &renewedLegs, log) { () throws(IOError) in try Self.upstream(leg.redis) })
             }
             if leg.sentinel != nil {
-                problems.append(Self.renew("\(leg.name)sentinel", &contexts.sentinel, log) { () throws(IOError) in try Self.upstream(leg.sentinel) })
+                problems.append(
+                    Self.renew("\(leg.name)sentinel", &contexts.sentinel, &renewedLegs, log) { () throws(IOError) in try Self.upstream(leg.sentinel) }
+                )
             }
             for name in leg.pools { pools[name] = contexts }
         }
         if listen != nil {
-            problems.append(Self.renew("listen", &listen, log) { () throws(IOError) in try Self.front(settings.listen.tls, settings) })
+            problems.append(Self.renew("listen", &listen, &renewedLegs, log) { () throws(IOError) in try Self.front(settings.listen.tls, settings) })
         }
         if http != nil {
             problems.append(
-                Self.renew("http", &http, log) { () throws(IOError) in
+                Self.renew("http", &http, &renewedLegs, log) { () throws(IOError) in
                     try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2)
                 })
         }
@@ -95,11 +101,11 @@ package struct TLSContexts: Sendable {
 
     /// Replaces `context` with the result of `read`. Returns the error if the files cannot be used.
     private static func renew<Context>(
-        _ leg: String, _ context: inout Context?, _ log: Logger, _ read: () throws(IOError) -> Context?
+        _ leg: String, _ context: inout Context?, _ renewed: inout [String], _ log: Logger, _ read: () throws(IOError) -> Context?
     ) -> String? {
         do throws(IOError) {
             context = try read()
-            log.notice("TLS files read again", metadata: ["leg": "\(leg)"])
+            renewed.append(leg)
             return nil
         } catch {
             log.error("TLS files not usable; those read before stay in force", metadata: ["leg": "\(leg)", "error": "\(error)"])

@@ -88,8 +88,7 @@ extension RealServers {
                 authorityFile: nil,
                 identity: TLSIdentity(certificateFile: front.certificates.certificate("strange"), keyFile: front.certificates.key("strange")),
                 verifiesPeer: false)
-            // The workers get the files a moment after they were read.
-            try Patience.wait("the new authority") { try RESPClient(port: front.respPort, tls: context).command("PING") == Self.pong }
+            #expect(try RESPClient(port: front.respPort, tls: context).command("PING") == Self.pong)
             #expect(try old.command("PING") == Self.pong)
         }
 

@@ -59,6 +59,15 @@ extension ControlPlane {
             return contexts.lacksTLS(of: fresh) ? problems : []
         }
         var problems: [String] = []
+        if case .refused(let errors) = outcome {
+            problems = errors
+            // Certificates are renewed independently of the configuration, so they are read again even if it is refused.
+            var contexts = tls
+            renewed = (contexts, contexts.reread(settings, log))
+        }
+        // The workers get it before the log tells of it, so whoever acts on the log finds it in force.
+        if let renewed { settingsChanged(renewed.contexts) }
+        for leg in renewed?.contexts.renewedLegs ?? [] { log.notice("TLS files read again", metadata: ["leg": "\(leg)"]) }
         switch outcome {
         case .unchanged: log.notice("configuration read again: nothing has changed")
         case .changed(let keys):
@@ -66,17 +75,10 @@ extension ControlPlane {
             for warning in settings.serviceWarnings { log.warning("\(warning)") }
         case .refused(let errors):
             for error in errors { log.error("the new configuration is refused whole; the one in force stays", metadata: ["error": "\(error)"]) }
-            problems = errors
-            // Certificates are renewed independently of the configuration, so they are read again even if it is refused.
-            var contexts = tls
-            renewed = (contexts, contexts.reread(settings, log))
         }
         noteDocumentProblems(since: formerProblems)
         if problems.isEmpty { configuration.applyLogLevel() }
-        if let renewed {
-            problems += renewed.problems.filter { !problems.contains($0) }
-            settingsChanged(renewed.contexts)
-        }
+        problems += renewed?.problems.filter { !problems.contains($0) } ?? []
         return problems.isEmpty ? nil : problems.joined(separator: "\n")
     }
 
