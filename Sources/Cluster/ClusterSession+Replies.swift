@@ -95,6 +95,7 @@ extension ClusterSession {
         }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
+        if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
         if !answer.hasFailed, !silentPlaces.contains(place) { links.count(failure == .unknown ? .unknown : .notExecuted) }
         answer.failed(max(0, part), failure)
         ended(answer)
@@ -102,6 +103,7 @@ extension ClusterSession {
 
     private func ended(_ answer: GatheredAnswer) {
         guard answer.isComplete, !repeatsTransaction(answer) else { return }
+        if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
         if !waiting.isEmpty { settleFollowers(of: answer) }
         if !units.isEmpty { noteOutcome(answer) }
         if answer.place == head { passOnReady() }
@@ -177,6 +179,7 @@ extension ClusterSession {
         let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
         gathered[next.place] = answer
         if answer.refusedSince == 0 { answer.refusedSince = now }
+        if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next) { return probe(script, lane) }
         // However often it is repeated, it is given up in time.
         again.since = answer.refusedSince
         again.isWatch = next.isWatch
@@ -184,8 +187,36 @@ extension ClusterSession {
         if next.isWatch { watchWasRefused() }
         again.redirect(Redirection(error), map, by: node, now: now)
         if case .ask = again.target {} else { links.mapIsDoubted() }
+        refusedScripts[next.place]?.target = again.target
         insert(again)
         pump(now: now)
+    }
+
+    /// Sends the probe of a script ahead of all that waits: it must find the node as the script did.
+    private func probe(_ script: RefusedScript, _ lane: ReplyLane) {
+        refusedScripts[script.awaited.place] = script
+        if links.canSend(to: lane.node) {
+            if script.awaited.isAsking { prepare(lane.node, by: ClusterReply.asking) }
+            lane.append(script.probe.span, script.awaited)
+        } else {
+            let target: WaitingRequest.Target = script.awaited.isAsking ? .ask(lane.node) : .node(lane.node)
+            insert(WaitingRequest(place: script.awaited.place, slot: Int(script.awaited.slot), request: script.probe, target: target))
+        }
+        pump(now: now)
+    }
+
+    /// Sends a script again if its refusal is proved. Otherwise its client gets the error.
+    private func probeEnded(_ answer: GatheredAnswer, isAnswered: Bool) {
+        guard let script = refusedScripts.removeValue(forKey: answer.place) else { return }
+        answer.reopen()
+        guard let target = script.target else {
+            script.error.withUnsafeBytes { answer.append($0, to: 0) }
+            return completed(answer.place, 0)
+        }
+        var again = WaitingRequest(place: answer.place, slot: Int(script.awaited.slot), request: script.request, target: isAnswered ? target : .owner)
+        again.since = answer.refusedSince
+        again.mayAskReplica = script.awaited.isRead
+        insert(again)
     }
 
     /// Handles the loss of the link to `node`, with the verdicts on all requests in flight there.

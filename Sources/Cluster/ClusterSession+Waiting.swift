@@ -199,6 +199,7 @@ extension ClusterSession {
         awaited.isWatch = request.isWatch
         awaited.isRead = request.mayAskReplica
         if case .ask = request.target {
+            awaited.isAsking = true
             let asking = ClusterReply.asking
             lane.append(asking.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
         }

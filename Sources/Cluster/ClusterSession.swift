@@ -64,6 +64,8 @@ public final class ClusterSession {
     var unsettledUntil = 0
     /// Slots of which a node has refused a request since the last reply. One request at a time finds out who serves them.
     var refusedSlots: Set<Int> = []
+    /// Scripts whose probes are on their way, by place.
+    var refusedScripts: [Int: RefusedScript] = [:]
     /// The place of the last request about all keys that was sent.
     var lonePlace = -1
     var transaction: ClusterTransaction?
@@ -238,7 +240,10 @@ public final class ClusterSession {
         return unsettledUntil > head && isInFlight(slot, elsewhereThan: node)
     }
 
-    func isProbed(_ slot: Int) -> Bool { !refusedSlots.isEmpty && refusedSlots.contains(slot) && isInFlight(slot, elsewhereThan: -1) }
+    func isProbed(_ slot: Int) -> Bool {
+        guard !refusedSlots.isEmpty || !refusedScripts.isEmpty else { return false }
+        return (refusedSlots.contains(slot) || refusedScripts.values.contains { $0.awaited.slot == slot }) && isInFlight(slot, elsewhereThan: -1)
+    }
 
     func isInFlight(_ slot: Int, elsewhereThan node: ClusterMap.Node) -> Bool { lanes.contains { $0.node != node && $0.awaits(slot: slot) } }
 

@@ -74,6 +74,12 @@ final class GatheredAnswer {
         if !isComplete { replies.remove(part) }
     }
 
+    /// Forgets the only reply, to take another one.
+    func reopen() {
+        replies = ReplyParts(count: 1)
+        missingCount = 1
+    }
+
     func completed(_ part: Int) {
         guard isAnsweredByFirst else {
             missingCount -= 1

@@ -13,6 +13,8 @@ final class ReplyLane {
         var isRerun = false
         /// Whether it is a WATCH.
         var isWatch = false
+        /// Whether it follows an ASKING.
+        var isAsking = false
         /// Whether it is a read that a replica may answer.
         var isRead = false
         /// Bytes of its reply in ``held``.

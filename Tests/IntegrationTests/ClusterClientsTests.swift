@@ -83,11 +83,49 @@ extension RealServers {
 
         @Test("a script that writes and then returns an error like a node's runs once") func errorsOfScripts() throws {
             let client = try proxy.resp()
-            let texts = ["TRYAGAIN in 5 s", "MOVED to the archive", "ASK somebody", "LOADING the cart", "CLUSTERDOWN here"]
+            let texts = ["TRYAGAIN in 5 s", "MOVED to the archive", "ASK somebody", "LOADING the cart", "CLUSTERDOWN Hash slot not served"]
             for text in texts {
                 #expect(try client.command("EVAL", "redis.call('incr', KEYS[1]) return {err = ARGV[1]}", "1", "runs", text) == .error(text))
             }
             #expect(try client.command("GET", "runs") == .bulk("\(texts.count)"))
+        }
+
+        @Test("scripts follow a moving slot in their order, and an error of their own still ends them") func scriptsFollowASlot() throws {
+            let (key, old, new) = (try cluster.key(of: 0), try cluster.client(0), try cluster.client(1))
+            guard case .integer(let slot) = try old.command("CLUSTER", "KEYSLOT", key) else {
+                throw IOError("CLUSTER KEYSLOT", detail: "a wrong reply")
+            }
+            // This user may call nothing else that has keys.
+            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            try client.command("ACL", "SETUSER", "ann", "on", ">secret", "~*", "+eval", "+append", "+mset", "+asking")
+            try client.command("AUTH", "ann", "secret")
+            try client.command("MSET", key, "", key + "2", "")
+            let words = "TRYAGAIN Multiple keys request during rehashing of slot"
+            func sendRound() throws {
+                try client.send("EVAL", "return redis.call('append', KEYS[1], 'a')", "2", key, key + "2")
+                try client.send("EVAL", "redis.call('append', KEYS[1], 'b') return {err = ARGV[1]}", "2", key, key + "2", words)
+                try client.send("EVAL", "return redis.call('append', KEYS[1], 'c')", "2", key, key + "2")
+            }
+            func expectRound(after length: Int64) throws {
+                #expect(try (0..<3).map { _ in try client.reply() } == [.integer(length + 1), .error(words), .integer(length + 3)])
+            }
+            func move(_ key: String) throws {
+                #expect(try old.command("MIGRATE", "127.0.0.1", "\(cluster.nodes[1].port)", key, "0", "5000") == .ok)
+            }
+            #expect(try new.command("CLUSTER", "SETSLOT", "\(slot)", "IMPORTING", cluster.id(0)) == .ok)
+            #expect(try old.command("CLUSTER", "SETSLOT", "\(slot)", "MIGRATING", cluster.id(1)) == .ok)
+            try move(key)
+            try sendRound()
+            // Up to Redis 6.2 it is the new node that says TRYAGAIN.
+            try Patience.wait("several refusals") {
+                try [old, new].contains { try $0.command("INFO", "errorstats").text?.contains(#/TRYAGAIN:count=\d\d/#) == true }
+            }
+            try move(key + "2")
+            try expectRound(after: 0)
+            for node in [new, old] { #expect(try node.command("CLUSTER", "SETSLOT", "\(slot)", "NODE", cluster.id(1)) == .ok) }
+            try sendRound()
+            try expectRound(after: 3)
+            #expect(try new.command("GET", key) == .bulk("abcabc"))
         }
 
         @Test("MONITOR shows neither how a script is loaded everywhere nor how a queued command is tried out") func monitor() throws {

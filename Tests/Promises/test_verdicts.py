@@ -8,19 +8,18 @@ from stages import CALM, CRASH, LOST_REPLIES, Moment
 COUNT = "return redis.call('INCR', KEYS[1])"
 WRITES = {"command": lambda key: ["INCR", key], "script": lambda key: ["EVAL", COUNT, 1, key]}
 
-# The first five are word for word what Mastergate and the servers say. With the exact words of a cluster's node, a script runs
-# again: the guide names that as a limit.
+# Word for word what Mastergate and the servers say.
 SCRIPT_ERRORS = {
     "NOMASTER": "the master does not answer; the command was not executed",
     "UNKNOWN": "the link to the master was lost before the reply came; the command may have been executed",
     "READONLY": "You can't write against a read only replica.",
     "LOADING": "Redis is loading the dataset in memory",
     "MASTERDOWN": "Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
-    "MOVED": "to another shelf",
-    "ASK": "somebody else",
-    "TRYAGAIN": "tomorrow",
-    "CLUSTERDOWN": "for the holidays",
-    "NOSCRIPT": "for this play",
+    "MOVED": "3999 127.0.0.1:6381",
+    "ASK": "3999 127.0.0.1:6381",
+    "TRYAGAIN": "Multiple keys request during rehashing of slot",
+    "CLUSTERDOWN": "The cluster is down",
+    "NOSCRIPT": "No matching script. Please use EVAL.",
 }
 
 
