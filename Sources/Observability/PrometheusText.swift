@@ -1,3 +1,5 @@
+import Bytes
+
 /// Builds a page in the Prometheus text format.
 package struct PrometheusText {
     package enum Kind: String, Sendable { case counter, gauge, histogram }
@@ -53,12 +55,14 @@ package struct PrometheusText {
         labels.isEmpty ? "" : "{" + labels.map { "\($0.0)=\"\(escaped($0.1))\"" }.joined(separator: ",") + "}"
     }
 
+    /// The format has three escapes. Other control characters are spelled out first, and their backslash is then escaped like any other.
     private static func escaped(_ value: String) -> String {
-        value.escaped { character in
+        VisibleText.escaped(value, keepingLines: true).escaped { character in
             switch character {
             case "\\": "\\\\"
             case "\"": "\\\""
             case "\n": "\\n"
+            case "\r": "\\\\u000D"
             default: nil
             }
         }

@@ -30,7 +30,7 @@ import Testing
         "label values are escaped as the format requires",
         arguments: [
             (#"a"b"#, #"a\"b"#), (#"a\b"#, #"a\\b"#), ("a\nb", #"a\nb"#), ("\\\"\n", #"\\\"\n"#), ("\\n", #"\\n"#), ("é{},=", "é{},="), ("", ""),
-            ("a\r\nb", "a\r\\nb"),
+            ("a\r\nb", #"a\\u000D\nb"#), ("a\u{1F}\tb", #"a\\u001F\#tb"#),
         ])
     func escaping(value: String, escaped: String) {
         var page = PrometheusText()
