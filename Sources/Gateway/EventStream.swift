@@ -73,11 +73,9 @@ public struct EventStream: Equatable {
     private static func joinedLines(_ event: [UInt8]) -> [UInt8] {
         guard event.contains(where: { $0 == ASCII.lineFeed || $0 == ASCII.carriageReturn }) else { return event }
         var joined: [UInt8] = []
-        for (index, line) in event.split(omittingEmptySubsequences: false, whereSeparator: { $0 == ASCII.lineFeed || $0 == ASCII.carriageReturn })
-            .enumerated()
-        {
-            if index > 0 { joined.append("\ndata: " as StaticString) }
-            joined += line
+        for (index, byte) in event.enumerated() {
+            if byte == ASCII.lineFeed, index > 0, event[index - 1] == ASCII.carriageReturn { continue }
+            if byte == ASCII.lineFeed || byte == ASCII.carriageReturn { joined.append("\ndata: " as StaticString) } else { joined.append(byte) }
         }
         return joined
     }
