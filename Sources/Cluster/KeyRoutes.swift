@@ -24,7 +24,8 @@ public final class KeyRoutes: Sendable, Equatable {
             (self.ignoresCase, name) = (ignoresCase, prefix)
         }
 
-        func isLike(_ other: Route) -> Bool { pool == other.pool && removesPrefix == other.removesPrefix && mirrors == other.mirrors }
+        /// What it does with its keys.
+        fileprivate var way: Way { Way(pool: pool, removesPrefix: removesPrefix, mirrors: mirrors) }
 
         /// The route for keys that begin with the other case of the prefix's first letter; nil if there are none.
         var alias: Route? {
@@ -37,7 +38,13 @@ public final class KeyRoutes: Sendable, Equatable {
         }
     }
 
-    public struct Mirror: Sendable, Equatable {
+    fileprivate struct Way: Hashable {
+        let pool: Int
+        let removesPrefix: Bool
+        let mirrors: [Mirror]
+    }
+
+    public struct Mirror: Sendable, Hashable {
         public let pool: Int
         /// How many commands it gets, in millionths.
         public let frequency: Int
@@ -81,10 +88,10 @@ public final class KeyRoutes: Sendable, Equatable {
         starts = (0...256).map { byte in UInt16(clamping: prefixed.firstIndex { Int($0.prefix[0]) >= byte } ?? prefixed.count) }
         let otherwise = routes.first(where: \.prefix.isEmpty)
         self.otherwise = otherwise
-        ways = prefixed.map { otherwise?.isLike($0) == true ? -1 : prefixed.firstIndex(where: $0.isLike) ?? -1 }
-        var pools: [Int] = []
-        for route in (otherwise.map { [$0] } ?? []) + routes where !pools.contains(route.pool) { pools.append(route.pool) }
-        self.pools = pools
+        let firsts = Dictionary(prefixed.indices.map { (prefixed[$0].way, $0) }) { first, _ in first }
+        ways = prefixed.map { $0.way == otherwise?.way ? -1 : firsts[$0.way] ?? -1 }
+        var seen: Set<Int> = []
+        pools = ((otherwise.map { [$0] } ?? []) + routes).map(\.pool).filter { seen.insert($0).inserted }
         removesPrefixes = routes.contains(where: \.removesPrefix)
         mirrors = Set(routes.flatMap { $0.mirrors.map(\.pool) })
         hasMirrors = routes.contains { !$0.mirrors.isEmpty }

@@ -73,6 +73,8 @@ package final class WatchedPool {
 /// All current and former pools with their watches, by index.
 package final class WatchedPools {
     package private(set) var all: [WatchedPool] = []
+    /// The index of each pool that is no node of another, by name.
+    private var indices: [String: Int] = [:]
     private let makeContext: (_ index: Int, _ pool: Settings.Pool, _ settings: Settings, _ tls: UpstreamTLSContexts) -> WatchContext
 
     package init(_ makeContext: @escaping (_ index: Int, _ pool: Settings.Pool, _ settings: Settings, _ tls: UpstreamTLSContexts) -> WatchContext) {
@@ -82,7 +84,7 @@ package final class WatchedPools {
     /// The pools in the current configuration.
     package var current: [WatchedPool] { all.filter { !$0.isGone && $0.cluster == nil } }
 
-    func index(of name: String) -> Int? { all.firstIndex { $0.name == name && !$0.isGone } }
+    func index(of name: String) -> Int? { indices[name].flatMap { all[$0].isGone ? nil : $0 } }
 
     /// Applies new settings: watches new pools, restarts the watches of pools that have moved, and ends those of removed pools.
     package func apply(_ settings: Settings, _ tls: TLSContexts) {
@@ -90,7 +92,7 @@ package final class WatchedPools {
         if !common.isEmpty { add(common, settings, tls) }
         for pool in settings.pools {
             // A pool that returns gets its old index, so that reloads don't make the tables grow.
-            guard let known = all.first(where: { $0.name == pool.name }) else {
+            guard let known = indices[pool.name].map({ all[$0] }) else {
                 add([pool], settings, tls)
                 continue
             }
@@ -111,7 +113,8 @@ package final class WatchedPools {
                 all[cluster].settings, all[cluster].context.settings, all[cluster].context.tls
             )
         }
-        for known in current where !settings.pools.contains(where: { $0.name == known.name }) {
+        let wanted = Set(settings.pools.map(\.name))
+        for known in current where !wanted.contains(known.name) {
             known.isGone = true
             end(known)
             known.context.routes.close()
@@ -134,7 +137,10 @@ package final class WatchedPools {
             makeContext(all.count + $0.offset, $0.element, settings.scoped(to: $0.element), tls[pool: $0.element.name])
         }
         let (sentinels, watches) = makeWatches(pools, contexts)
-        for (index, pool) in pools.enumerated() { all.append(WatchedPool(pool, contexts[index], sentinels, watches[index])) }
+        for (index, pool) in pools.enumerated() {
+            indices[pool.name] = all.count
+            all.append(WatchedPool(pool, contexts[index], sentinels, watches[index]))
+        }
         for watch in watches { watch.start() }
         sentinels?.start()
         for pool in all.suffix(pools.count) { pool.followReplicas() }
@@ -142,8 +148,7 @@ package final class WatchedPools {
 
     private func makeWatches(_ pools: [Settings.Pool], _ contexts: [WatchContext]) -> (SentinelWatcher?, [any PoolWatch]) {
         if case .routes(let routes, let faults)? = pools.first?.source {
-            let places = Dictionary(all.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { first, _ in first })
-            return (nil, contexts.map { RoutedPools($0, routes, faults, name: pools[0].name, pools: places) })
+            return (nil, contexts.map { RoutedPools($0, routes, faults, name: pools[0].name, pools: indices) })
         }
         if case .fixed(let servers)? = pools.first?.source { return (nil, contexts.map { FixedUpstream($0, servers, name: pools[0].name) }) }
         if case .cluster(let nodes)? = pools.first?.source { return (nil, contexts.map { ClusterWatch($0, nodes, name: pools[0].name) }) }
