@@ -47,7 +47,7 @@ let package = Package(
         pure("Forwarding", ["RESP", "Access", "Bytes"]),
         pure("Cluster", ["Forwarding", "RESP", "Access", "Bytes"]),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
-        pure("Settings", ["Access", "Bytes", "CYAML"]),
+        pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
         pure("Observability", ["Bytes"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
@@ -123,7 +123,7 @@ let package = Package(
         tests("ForwardingTests", ["Forwarding", "RESP", "Access", "Bytes"]),
         tests("ClusterTests", ["Cluster", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
-        tests("SettingsTests", ["Settings", "Access", "Bytes"], exclude: ["earlier-configurations.txt"]),
+        tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
         tests("WatchTests", ["Watch", "Sentinel", "RESP"]),

@@ -33,7 +33,7 @@ public enum BoundedFile {
         return names
     }
 
-    private static func isRegular(_ path: String) -> Bool {
+    public static func isRegular(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
     }

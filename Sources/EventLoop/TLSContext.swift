@@ -63,6 +63,8 @@ struct TLSContext: Sendable {
         guard SSL_CTX_load_verify_locations(pointer, isFolder ? nil : file, isFolder ? file : nil) == 1 else {
             throw TLSConnection.error("TLS authority file \(file)")
         }
+        // What is in the file is trusted even if another authority has signed it, as in curl and Go.
+        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_PARTIAL_CHAIN))
     }
 
     /// Sets the certificate shown to the peer.

@@ -62,9 +62,9 @@ public struct CommandGate {
         let word = request.extracting(name)
         let access = rules.access
         let login = client.login.span
-        guard access.allows(word, second, to: address, login: login), !isScriptBeyondRules(word, address) else {
-            return isKnown(address) ? .forbidden : .unauthorized
-        }
+        guard access.allows(word, second, to: address, login: login) else { return isKnown(address) ? .forbidden : .unauthorized }
+        // Webdis's dialect answers 403 to a missing login too.
+        if isScriptBeyondRules(word, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : .unauthorized }
         guard access.hasRestrictions else { return nil }
         let restriction = access.restriction(of: address, login: login)
         if restriction.isNone || ConfinedCommand.isWithin(restriction, request, name: name, database: database) { return nil }

@@ -21,11 +21,15 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
 
     /// Whether it tells a browser what pages of other origins may request (https://fetch.spec.whatwg.org/#cors-preflight-fetch).
     private let isPreflight: Bool
+    /// Whether Webdis would not have refused, so that its dialect has the message too.
+    private let isOurs: Bool
 
     private init(
-        status: Int, message: StaticString, fields: StaticString, isPreflight: Bool = false, content: (type: StaticString, body: StaticString)? = nil
+        status: Int, message: StaticString, fields: StaticString, isPreflight: Bool = false, isOurs: Bool = false,
+        content: (type: StaticString, body: StaticString)? = nil
     ) {
         self.isPreflight = isPreflight
+        self.isOurs = isOurs
         self.status = status
         self.message = message
         self.fields = fields
@@ -33,7 +37,7 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
     }
 
     /// Returns the message for a WebSocket client; for Webdis it is the reason phrase of the status.
-    func webSocketText(_ rules: GatewayRules) -> StaticString { rules.isWebdis ? HTTPStatus.reason(webSocketStatus(rules)) : message }
+    func webSocketText(_ rules: GatewayRules) -> StaticString { rules.isWebdis && !isOurs ? HTTPStatus.reason(webSocketStatus(rules)) : message }
 
     func webSocketStatus(_ rules: GatewayRules) -> Int { rules.isWebdis && status == 501 ? 403 : rules.isWebdis ? webdisStatus : status }
 
@@ -139,6 +143,9 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
         fields: "WWW-Authenticate: Basic realm=\"mastergate\", charset=\"UTF-8\"\r\n")
     /// 403: the client may not run this command, or may not connect at all.
     public static let forbidden = GatewayAnswer(status: 403, message: "this is not allowed here; see http.acl")
+    /// 403: see ``ScriptCommand``.
+    static let scriptBeyondRules = GatewayAnswer(
+        status: 403, message: "scripts are refused, because they could run a command that the rules deny; see http.acl", fields: "", isOurs: true)
     /// 404: see ``BrowserFile``.
     static let noFile = GatewayAnswer(status: 404, message: "there is no such file here")
     /// 404: see ``BasePath``.
@@ -148,6 +155,8 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
     public static let ready = GatewayAnswer(status: 200, message: "", fields: "", content: ("text/plain; charset=utf-8", "ready\n"))
     public static let notReady = GatewayAnswer(
         status: 503, message: "", fields: "Retry-After: 1\r\n", content: ("text/plain; charset=utf-8", "no master at the moment\n"))
+    public static let documentsUnknown = GatewayAnswer(
+        status: 503, message: "", fields: "Retry-After: 1\r\n", content: ("text/plain; charset=utf-8", "the documents of Kubernetes are unknown\n"))
     /// 415: the request body is compressed (RFC 9110, section 15.5.16).
     static let bodyIsEncoded = GatewayAnswer(
         status: 415, message: "a request's body is taken as it is, without Content-Encoding", fields: "Accept-Encoding: identity\r\n")
@@ -208,7 +217,7 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
             if !framing.omitsBody { output.append(content.body) }
             return
         }
-        guard message.utf8CodeUnitCount > 0, !rules.isWebdis || status == 504 else {
+        guard message.utf8CodeUnitCount > 0, !rules.isWebdis || status == 504 || isOurs else {
             framing.appendConnection(isWebdis: rules.isWebdis, to: &output)
             output.append("Content-Length: 0\r\n\r\n" as StaticString)
             return

@@ -3,7 +3,7 @@ import Bytes
 import RESP
 
 /// Commands that run a script or a function, which may in turn run other commands unseen.
-enum ScriptCommand {
+package enum ScriptCommand {
     private static let names: [StaticString] = ["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO"]
 
     static func isNamed(_ name: Span<UInt8>) -> Bool {
@@ -15,6 +15,16 @@ enum ScriptCommand {
     ///
     /// - Parameter denied: nil if every command is denied that is not allowed by name.
     static func couldRun(_ denied: [CommandRule.CommandName]?) -> Bool { denied.map { $0.contains(where: isCallable) } ?? true }
+
+    /// Returns whether the rules allow every command somewhere but some that a script could run, and say nothing about scripts.
+    package static func isRefusedUnnamed(by access: CommandAccess) -> Bool {
+        let (allowed, denied) = (access.rules.flatMap(\.allowed), access.rules.flatMap(\.denied))
+        for case .named(let word, _) in allowed + denied where isNamed(word.span) { return false }
+        let allowsOthers =
+            allowed.contains(.every)
+            || access.allowsByDefault && !access.rules.contains { $0.range == nil && $0.login == nil && $0.denied.contains(.every) }
+        return allowsOthers && couldRun(denied.filter { $0 != .every })
+    }
 
     /// Returns whether a script may call any command that `name` stands for. The HELP subcommand of a container doesn't count,
     /// because it is harmless.

@@ -7,7 +7,7 @@ import Rendering
 ///
 /// | request | meaning |
 /// |---|---|
-/// | `POST /` with a JSON array | one command |
+/// | `POST /` with a JSON array, of any content type | one command |
 /// | `POST /pipeline` with an array of arrays | several commands in order, each with its own result |
 /// | `POST /multi-exec` with an array of arrays | the same as one transaction |
 /// | `/set/key/value?EX=100` with a Bearer token | one command, from the path, the body and the query, in this order |
@@ -62,7 +62,7 @@ struct UpstashDialect {
         if path.spells("/pipeline") { return .pipeline }
         if path.spells("/multi-exec") { return .transaction }
         guard BasePath.isRoot(path, rules) else { return nil }
-        return isJSON(head, bytes) || (hasToken && firstByte(body) == UInt8(ascii: "[")) ? .command : nil
+        return isJSON(head, bytes) || firstByte(body) == UInt8(ascii: "[") ? .command : nil
     }
 
     /// Returns whether errors of a request should be in this dialect, judging by its head.
@@ -80,7 +80,8 @@ struct UpstashDialect {
     }
 
     private static func firstByte(_ body: Span<UInt8>) -> UInt8? {
-        for index in 0..<body.count where body[index] > 0x20 { return body[index] }
+        let start = body.begins(with: "\u{FEFF}") ? TextEncoding.byteOrderMark.count : 0
+        for index in start..<body.count where body[index] > 0x20 { return body[index] }
         return nil
     }
 

@@ -256,7 +256,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         switch plan {
         case .respond(let answer, let framing): work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .health(let asksForMaster, let framing):
-            let answer: GatewayAnswer = !asksForMaster ? .alive : pool.isServing ? .ready : .notReady
+            let answer: GatewayAnswer = !asksForMaster ? .alive : context.awaitsDocuments ? .documentsUnknown : pool.isServing ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))
         case .reply(let reply):

@@ -19,7 +19,7 @@ package enum Server {
         let settings = loaded.settings
         let threshold = LogThreshold(Logger.Level(settings.log.level))
         let format: StructuredLogHandler.Format = settings.log.format == .json ? .json : .text
-        let file = settings.log.file.isEmpty ? nil : try LogFile(settings.log.file, syncsEachLine: settings.log.syncsEachLine)
+        let file = try logFile(settings)
         let problems = RecentProblems()
         let writer = try LogWriter(file.map { .file($0) } ?? .standardError, bytesMax: settings.log.queueBytes) { count in
             StructuredLogHandler.line(format, .warning, "log lines dropped: they are written too slowly", [("lines", "\(count)")])
@@ -36,6 +36,16 @@ package enum Server {
             try serve(configuration, file, log, version) { background.becameReady() }
         } else {
             try serve(configuration, file, log, version) {}
+        }
+    }
+
+    /// Returns nil for standard error. Webdis logs there if its file cannot be opened.
+    private static func logFile(_ settings: Settings) throws -> LogFile? {
+        guard !settings.log.file.isEmpty else { return nil }
+        do { return try LogFile(settings.log.file, syncsEachLine: settings.log.syncsEachLine) } catch {
+            guard settings.http.gateway.isWebdis else { throw error }
+            StandardStreams.writeError("warning: \(error); the log goes to standard error\n")
+            return nil
         }
     }
 
@@ -193,8 +203,7 @@ private final class ServerLife {
             if case .loopbackOnly(let reason) = exposure { log.warning("\(reason)") }
         }
         if let openness = settings.http.openness { log.warning("\(openness)") }
-        for warning in settings.serviceWarnings { log.warning("\(warning)") }
-        if let warning = UnknownRuleCommands.warning(settings) { log.warning("\(warning)") }
+        for warning in configuration.current.allWarnings { log.warning("\(warning)") }
     }
 
     /// Starts to accept connections, on the first worker loop.

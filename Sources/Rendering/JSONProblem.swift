@@ -4,4 +4,6 @@ public struct JSONProblem: Error, Sendable {
     public let offset: Int
     /// The problem, worded for the response.
     public let reason: StaticString
+
+    package init(offset: Int, reason: StaticString) { (self.offset, self.reason) = (offset, reason) }
 }

@@ -49,7 +49,7 @@ public struct JSONCommand: Equatable, Sendable {
 ///
 /// A string becomes the bytes that it represents. A number keeps its digits, even `1.50` or more than 64 bits: nothing is
 /// converted, so nothing is lost. Any other value is an error or becomes its JSON text, depending on ``JSONCommandRules``. The
-/// text must be valid JSON by RFC 8259, in UTF-8 without a byte order mark. If it is not, nothing is appended.
+/// text must be valid JSON by RFC 8259, in UTF-8. If it is not, nothing is appended.
 ///
 /// The output is at most about four times as long as the text (`1,` becomes `$1 1`), and no other memory is used.
 public enum JSONReader {
@@ -60,6 +60,7 @@ public enum JSONReader {
         let start = output.count
         var reader = JSONCommandReader(rules: rules)
         do throws(JSONProblem) {
+            try reader.begin(in: text)
             let command = try reader.command(in: text, to: &output)
             try reader.end(in: text)
             return command
@@ -76,6 +77,7 @@ public enum JSONReader {
         let start = output.count
         var reader = JSONCommandReader(rules: rules)
         do throws(JSONProblem) {
+            try reader.begin(in: text)
             let commands = try reader.commands(in: text, to: &output)
             try reader.end(in: text)
             return commands
@@ -94,6 +96,12 @@ private struct JSONCommandReader {
     init(rules: JSONCommandRules) {
         self.rules = rules
         scanner = JSONScanner(replacesHalves: rules.replacesHalfSurrogates)
+    }
+
+    mutating func begin(in text: Span<UInt8>) throws(JSONProblem) {
+        guard text.count > 1, text[0] >= 0xEF else { return }
+        guard text[0] < 0xFE || text[1] < 0xFE else { throw problem("the text is in UTF-16; send it in UTF-8") }
+        scanner.skipByteOrderMark(in: text)
     }
 
     mutating func end(in text: Span<UInt8>) throws(JSONProblem) { try scanner.end(in: text) }

@@ -3,22 +3,27 @@ import Bytes
 /// A strict scanner for JSON (RFC 8259): it accepts nothing else, and no input can cause a trap.
 ///
 /// It stores only its position. Every call must pass the same text.
-struct JSONScanner {
+package struct JSONScanner {
     /// The range of a string without its quotes, and its length in bytes after unescaping.
-    struct Text {
+    package struct Text {
         let content: Range<Int>
         let decodedCount: Int
     }
 
     /// Offset of the next byte.
-    private(set) var index = 0
+    package private(set) var index = 0
     /// Whether half of a surrogate pair becomes U+FFFD.
     private let replacesHalves: Bool
 
-    init(replacesHalves: Bool = false) { self.replacesHalves = replacesHalves }
+    package init(replacesHalves: Bool = false) { self.replacesHalves = replacesHalves }
+
+    /// Consumes the byte order mark with which some editors begin a file.
+    mutating func skipByteOrderMark(in text: Span<UInt8>) {
+        if text.begins(with: "\u{FEFF}") { index = TextEncoding.byteOrderMark.count }
+    }
 
     /// Skips white space and returns the next byte without consuming it; nil at the end.
-    mutating func peek(in text: Span<UInt8>) -> UInt8? {
+    package mutating func peek(in text: Span<UInt8>) -> UInt8? {
         while index < text.count {
             switch text[index] {
             case ASCII.space, 0x09, ASCII.lineFeed, ASCII.carriageReturn: index &+= 1
@@ -29,14 +34,14 @@ struct JSONScanner {
     }
 
     /// Consumes `byte` and any white space before it. Returns false if something else comes next.
-    mutating func take(_ byte: UInt8, in text: Span<UInt8>) -> Bool {
+    package mutating func take(_ byte: UInt8, in text: Span<UInt8>) -> Bool {
         guard peek(in: text) == byte else { return false }
         index &+= 1
         return true
     }
 
     /// Consumes the string that begins here.
-    mutating func string(in text: Span<UInt8>) throws(JSONProblem) -> Text {
+    package mutating func string(in text: Span<UInt8>) throws(JSONProblem) -> Text {
         let opening = index
         var position = opening + 1
         var decodedCount = 0
@@ -65,7 +70,7 @@ struct JSONScanner {
     }
 
     /// Appends the unescaped `string`.
-    func append(_ string: Text, in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) {
+    package func append(_ string: Text, in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) {
         let end = string.content.upperBound
         var runStart = string.content.lowerBound
         // Without escapes, both lengths are equal.
@@ -83,14 +88,14 @@ struct JSONScanner {
     }
 
     /// Consumes the number that begins here.
-    mutating func number(in text: Span<UInt8>) throws(JSONProblem) -> Range<Int> {
+    package mutating func number(in text: Span<UInt8>) throws(JSONProblem) -> Range<Int> {
         guard let end = JSONNumber.end(of: text, from: index) else { throw JSONProblem(offset: index, reason: "this is no value") }
         defer { index = end }
         return index..<end
     }
 
     /// Consumes `true`, `false` or `null`.
-    mutating func word(in text: Span<UInt8>) throws(JSONProblem) -> Range<Int> {
+    package mutating func word(in text: Span<UInt8>) throws(JSONProblem) -> Range<Int> {
         let start = index
         for word in ["true", "false", "null"] as [StaticString] {
             let end = start + word.utf8CodeUnitCount
@@ -131,14 +136,14 @@ struct JSONScanner {
     }
 
     /// Consumes the closing bracket of an array or object.
-    mutating func close(with bracket: UInt8, in text: Span<UInt8>) throws(JSONProblem) {
+    package mutating func close(with bracket: UInt8, in text: Span<UInt8>) throws(JSONProblem) {
         guard take(bracket, in: text) else {
             throw JSONProblem(offset: index, reason: index == text.count ? "the text ends early" : "a comma or a bracket is missing")
         }
     }
 
     /// Checks that only white space is left.
-    mutating func end(in text: Span<UInt8>) throws(JSONProblem) {
+    package mutating func end(in text: Span<UInt8>) throws(JSONProblem) {
         guard peek(in: text) == nil else { throw JSONProblem(offset: index, reason: "something stands behind the value") }
     }
 }

@@ -1,5 +1,4 @@
 import Access
-import Bytes
 
 extension Settings {
     /// A fault that is injected into the answers of a service.
@@ -47,15 +46,13 @@ extension Settings {
     }
 }
 
-/// Percentages with up to four digits after the point, in millionths of the whole.
+/// Percentages, in millionths of the whole.
 enum Percentage {
+    /// Further digits are dropped, so that three thirds stay below 100.
     static func parse(_ text: String) -> Int? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
-        guard parts.count <= 2, let whole = Int(parts[0]), (0...100).contains(whole), parts[0].utf8.allSatisfy(ASCII.isDigit) else { return nil }
-        let digits = parts.count > 1 ? parts[1] : ""
-        guard digits.utf8.count <= 4, digits.utf8.allSatisfy(ASCII.isDigit), parts.count == 1 || !digits.isEmpty else { return nil }
-        let value = whole * 10_000 + (Int(digits + String(repeating: "0", count: 4 - digits.utf8.count)) ?? 0)
-        return value <= 1_000_000 ? value : nil
+        let number = DecimalNumber(InputText.trimmed(text.hasSuffix("%") ? String(text.dropLast()) : text))
+        guard let (value, isExact) = number?.times(10_000), value < 1_000_000 || value == 1_000_000 && isExact else { return nil }
+        return isExact ? value : max(1, value)
     }
 
     static func text(_ millionths: Int) -> String {
@@ -67,7 +64,7 @@ enum Percentage {
 /// `faults`: a list of mappings.
 extension SettingsFile {
     /// The most faults of a service.
-    private static let faultsMax = 256
+    static let faultsMax = 256
 
     mutating func readFaults(_ node: YAMLNode, _ key: SettingKey) {
         guard case .sequence(let items) = node.content, !items.isEmpty, items.count <= Self.faultsMax else {
@@ -130,7 +127,7 @@ extension SettingsFile {
                 fault.frequency = value
                 return
             }
-            expected = "a number from 0 to 100 with at most four digits after the point"
+            expected = "a number from 0 to 100"
         case "delay":
             if let value = Quantity.duration.parse(text), SettingBounds.optionalWait.contains(value) {
                 fault.delayMilliseconds = value

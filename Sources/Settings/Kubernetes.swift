@@ -29,7 +29,9 @@ extension Settings.Kubernetes {
         }
         (self.api, folder, namespaces) = (api, values[.kubernetesFolder].text, values[.kubernetesNamespaces].texts)
         guard namespaces.isEmpty else { return }
-        do { namespaces = [String(decoding: try input.readFile("\(folder)/namespace").filter { $0 > 0x20 }, as: UTF8.self)] } catch {
+        do {
+            namespaces = [String(decoding: TextEncoding.decoded(try input.readFile("\(folder)/namespace")).filter { $0 > 0x20 }, as: UTF8.self)]
+        } catch {
             errors.append(
                 SettingsError(
                     values.source(of: .kubernetesFolder), key: SettingKey.kubernetesFolder.path, "\(folder)/namespace cannot be read: \(error)"))

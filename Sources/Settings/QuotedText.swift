@@ -3,11 +3,14 @@ enum QuotedText {
     /// Longer texts are cut in messages.
     private static let messageCharactersMax = 80
 
-    /// Returns `text` in quotes for a message: in one line, cut to a maximum length, and without anything before an `@`, where
-    /// URLs contain passwords.
+    /// Returns `text` in quotes for a message: in one line, cut to a maximum length, and without anything before an `@` or after
+    /// `password=`, where URLs and connection strings contain passwords.
     static func message(_ text: String) -> String {
         var shown = text
-        if let at = text.lastIndex(of: "@") { shown = "…" + text[at...] }
+        if let sign = text.indices.first(where: { text[$0] == "=" && text[..<$0].suffix(8).lowercased() == "password" }) {
+            shown = text[...sign] + "…"
+        }
+        if let at = shown.lastIndex(of: "@") { shown = "…" + shown[at...] }
         if shown.count > messageCharactersMax { shown = shown.prefix(messageCharactersMax) + "…" }
         return "\"" + singleLine(shown) + "\""
     }

@@ -37,15 +37,13 @@ package struct ResolvedSettings: Sendable {
             self[entryOf: entry.key] = Entry(value: value, source: entry.source)
         }
         documentedServices = input.documents.serviceNames
-        for key in allKeys where key.type == .secret || key.type == .secrets {
+        for key in allKeys where key.type.isSecret {
             let references = key.type == .secret ? [self[key].secret] : self[key].secrets
             for reference in references {
                 do throws(SettingFault) {
-                    guard let secret = try reference.resolve(environment: input.environment, readFile: input.readFile) else { continue }
-                    // A file may hold several passwords, one a line.
-                    let secrets = key.type == .secret ? [secret] : secret.lines
-                    guard !secrets.isEmpty else { throw SettingFault("\(QuotedText.message(reference.text)) holds nothing but blank lines") }
-                    self[entryOf: key]?.secrets += secrets
+                    let found = try reference.resolve(isList: key.type == .secrets, environment: input.environment, readFile: input.readFile)
+                    self[entryOf: key]?.secrets += found.secrets
+                    errors += found.doubts.map { .warning(source(of: key), key: key.path, $0) }
                 } catch {
                     errors.append(SettingsError(source(of: key), key: key.path, error.message))
                 }

@@ -2,8 +2,8 @@ extension Settings.Service {
     /// Returns the service of `routes`, then `services`, followed by one service for each remaining pool, with the pool's name.
     ///
     /// - Parameter pools: gets another pool for each service whose keys are in several.
-    static func all(_ values: ResolvedSettings, _ pools: inout [Settings.Pool]) -> [Self] {
-        let (named, given) = (pools.map(\.name), values[.routes].routes)
+    static func all(_ values: ResolvedSettings, _ pools: inout PoolList) -> [Self] {
+        let (named, given) = (pools.all.map(\.name), values[.routes].routes)
         var services: [Self] = []
         let faults = values[.faults].faults.filter { $0.frequency > 0 }
         // Without routes, the faults are those of the only pool.
@@ -49,32 +49,32 @@ extension Settings.Service {
     ///   - service: nil for the routes at the top of the file. Their pool keeps its name, and so its clients, wherever they lead.
     ///   - isDocumented: whether there must be a new one in any case, because clients stay while documents change.
     private static func place(
-        of routes: [Settings.Route], _ faults: [Settings.Fault], service: String?, isDocumented: Bool = false, _ pools: inout [Settings.Pool]
+        of routes: [Settings.Route], _ faults: [Settings.Fault], service: String?, isDocumented: Bool = false, _ pools: inout PoolList
     ) -> Int {
         var routes = routes
         for index in routes.indices {
-            routes[index].asksReplicas = pools.first { $0.name == routes[index].pool }?.isReadThroughSession == true
+            routes[index].asksReplicas = pools[routes[index].pool]?.isReadThroughSession == true
         }
         guard let first = routes.first,
             routes.count > 1 || !first.prefix.isEmpty || !first.mirrors.isEmpty || !faults.isEmpty || first.asksReplicas || isDocumented
         else {
-            return routes.first.flatMap { route in pools.firstIndex { $0.name == route.pool } } ?? 0
+            return routes.first.flatMap { pools.index(of: $0.pool) } ?? 0
         }
         let main = routes.first(where: \.prefix.isEmpty) ?? first
-        guard var pool = pools.first(where: { $0.name == main.pool }) ?? pools.first else { return 0 }
+        guard var pool = pools[main.pool] ?? pools.all.first else { return 0 }
         (pool.name, pool.source, pool.isDescribed) = (service.map { "\($0).routes" } ?? "routes.default", .routes(routes, faults: faults), true)
         pools.append(pool)
-        return pools.count - 1
+        return pools.all.count - 1
     }
 }
 
 extension Settings.Route {
     /// Returns the same route to a copy of its pool with another read policy.
-    fileprivate func reading(_ policy: Settings.Reading.Policy, service: String, _ pools: inout [Settings.Pool]) -> Self {
-        guard var copy = pools.first(where: { $0.name == pool }), copy.redis.reading.policy != policy else { return self }
+    fileprivate func reading(_ policy: Settings.Reading.Policy, service: String, _ pools: inout PoolList) -> Self {
+        guard var copy = pools[pool], copy.redis.reading.policy != policy else { return self }
         copy.sentinel.masterNames = [copy.masterName]
         (copy.name, copy.isDescribed, copy.redis.reading.policy) = ("\(service).\(pool)", true, policy)
-        if !pools.contains(where: { $0.name == copy.name }) { pools.append(copy) }
+        if pools.index(of: copy.name) == nil { pools.append(copy) }
         var route = self
         route.pool = copy.name
         return route
@@ -85,7 +85,7 @@ extension ResolvedSettings {
     /// Returns the settings of the pool for keys without a prefix, or else of the first one.
     fileprivate func ofMainPool(of routes: [Settings.Route]) -> ResolvedSettings {
         let main = (routes.first(where: \.prefix.isEmpty) ?? routes.first)?.pool ?? names(.pools).first
-        guard let main, names(.pools).contains(main) else { return self }
+        guard let main, !keys(.pools, main).isEmpty else { return self }
         return ofPool(main)
     }
 

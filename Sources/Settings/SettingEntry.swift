@@ -34,13 +34,21 @@ struct SettingEntry {
         self.source = source
         isSequence = false
         if key.type.isList {
-            let parts = texts.flatMap { text in
-                Self.trimmed(text).isEmpty ? [] : text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-            }
-            items = parts.map { Item(text: Self.trimmed($0), source: source) }
+            items = texts.flatMap { Self.parts(of: $0, key) }.map { Item(text: $0, source: source) }
         } else {
-            items = texts.suffix(1).map { Item(text: key.type == .secret ? $0 : Self.trimmed($0), source: source) }
+            items = texts.suffix(1).map { Item(text: key.type == .secret ? $0 : InputText.trimmed($0), source: source) }
         }
+    }
+
+    /// Splits a list at its commas, of which one may stand at the end.
+    private static func parts(of whole: String, _ key: SettingKey) -> [String] {
+        let text = InputText.trimmed(whole)
+        // Blanks are a secret that is missing, not a wish for none.
+        guard !text.isEmpty else { return key.type == .secrets && !whole.isEmpty ? [text] : [] }
+        // A URL has commas of its own.
+        if AddressURLs.takesURLs(key), RedisURL.isURL(text) { return [text] }
+        let parts = text.split(separator: ",", omittingEmptySubsequences: false).map { InputText.trimmed(String($0)) }
+        return parts.count > 1 && parts.last == "" ? parts.dropLast() : parts
     }
 
     /// Creates an entry from the items of a sequence, each with its own place.
@@ -48,7 +56,7 @@ struct SettingEntry {
         self.key = key
         self.source = source
         isSequence = true
-        items = sequence.map { Item(text: Self.trimmed($0.text), source: $0.source) }
+        items = sequence.map { Item(text: InputText.trimmed($0.text), source: $0.source) }
     }
 
     /// Returns the value. If it is invalid, returns nil and adds an error for each invalid item.
@@ -66,7 +74,7 @@ struct SettingEntry {
             errors.append(SettingsError(source, key: key.path, "more than \(SettingType.itemsMax) items"))
             return nil
         }
-        if type == .listeners, items.count > 1, let off = items.first(where: { $0.text == "off" }) {
+        if type == .listeners, items.count > 1, let off = items.first(where: { SettingType.isOff($0.text) }) {
             errors.append(SettingsError(off.source, key: key.path, "off cannot stand beside an address"))
             return nil
         }
@@ -75,18 +83,16 @@ struct SettingEntry {
     }
 
     private func parse(_ item: Item, _ errors: inout [SettingsError]) -> SettingValue? {
-        do throws(SettingFault) { return try key.type.parse(item.text) } catch {
-            errors.append(SettingsError(item.source, key: key.path, error.message))
+        // Secrets are checked once it is known which of them count.
+        let flaw = key.type.isSecret || item.source == .standard ? nil : InputText.flaw(of: item.text)
+        do throws(SettingFault) {
+            let value = try key.type.parse(item.text)
+            if let flaw { errors.append(.warning(item.source, key: key.path, flaw)) }
+            return value
+        } catch {
+            let cause = flaw ?? (item.text.contains("\t") ? "holds a tab" : nil)
+            errors.append(SettingsError(item.source, key: key.path, error.message + (cause.map { "; it \($0)" } ?? "")))
             return nil
         }
-    }
-
-    /// Returns `text` without leading and trailing blanks.
-    private static func trimmed(_ text: String) -> String {
-        let isBlank = { (byte: UInt8) in byte == 0x20 || (0x09...0x0D).contains(byte) }
-        let bytes = Array(text.utf8)
-        guard let first = bytes.firstIndex(where: { !isBlank($0) }), let last = bytes.lastIndex(where: { !isBlank($0) })
-        else { return "" }
-        return String(decoding: bytes[first...last], as: UTF8.self)
     }
 }

@@ -18,26 +18,26 @@ extension SettingType {
         case .secrets:
             guard !text.isEmpty else { throw SettingFault("holds an empty secret") }
             return .secrets([SecretReference(text)])
-        case .boolean: return try boolean(text)
+        case .boolean:
+            guard let value = InputText.boolean(text) else { throw expected(text) }
+            return .boolean(value)
         case .integer(let range):
-            guard let value = Int(text), !text.hasPrefix("+") else { throw expected(text) }
+            guard let value = Int(text) ?? DecimalNumber(text)?.whole, !text.hasPrefix("+") else { throw expected(text) }
             return .number(try within(range, value) { String($0) })
-        case .duration(let range):
-            guard let value = Quantity.duration.parse(text) else { throw expected(text) }
-            return .number(try within(range, value, Quantity.duration.text))
-        case .size(let range):
-            guard let value = Quantity.size.parse(text) else { throw expected(text) }
-            return .number(try within(range, value, Quantity.size.text))
+        case .duration(let range): return try number(text, .duration, range)
+        case .shortDuration(let range): return try number(text, .shortDuration, range)
+        case .size(let range): return try number(text, .size, range)
         case .lag:
             guard let lag = Settings.Lag(text) else { throw expected(text) }
             return .text(lag.text)
         case .fileMode:
-            let digits = text.utf8.count == 4 && text.hasPrefix("0") ? text.dropFirst() : text[...]
+            let digits = text.dropFirst(text.hasPrefix("0o") ? 2 : text.utf8.count == 4 && text.hasPrefix("0") ? 1 : 0)
             guard digits.utf8.count == 3, digits.utf8.allSatisfy(ASCII.isDigit), let mode = Int(digits, radix: 8) else { throw expected(text) }
             return .number(mode)
         case .choice(let words):
-            guard words.contains(text) else { throw expected(text) }
-            return .text(text)
+            let meant = InputText.boolean(text).map { String($0) } ?? (text.lowercased() == "warn" ? "warning" : text)
+            guard let word = InputText.word(meant, among: words) else { throw expected(text) }
+            return .text(word)
         case .masterNames:
             guard MasterName.isValid(text) else { throw expected(text) }
             return .names([text])
@@ -88,16 +88,16 @@ extension SettingType {
         }
     }
 
-    private func boolean(_ text: String) throws(SettingFault) -> SettingValue {
-        switch text {
-        case "true", "yes", "on": return .boolean(true)
-        case "false", "no", "off": return .boolean(false)
-        default: throw expected(text)
-        }
+    private func number(_ text: String, _ quantity: Quantity, _ range: ClosedRange<Int>) throws(SettingFault) -> SettingValue {
+        guard let value = quantity.parse(text) else { throw expected(text) }
+        return .number(try within(range, value, quantity.text))
     }
 
+    static func isOff(_ text: String) -> Bool { text != "0" && InputText.boolean(text) == false }
+
     private func listener(_ text: String) throws(SettingFault) -> SettingValue {
-        if text == "off" { return .listeners([]) }
+        // A tool that reads YAML 1.1 and writes it again turns off into false.
+        if Self.isOff(text) { return .listeners([]) }
         let place = ListenAddress.parts(text).place
         if isList, place.hasPrefix(Endpoint.unixPrefix) { _ = try unixSocket(place, in: text) }
         guard let address = ListenAddress(text), isList || address.masterName == nil && address.endpoint.unixPath == nil else {

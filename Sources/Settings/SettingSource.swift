@@ -11,6 +11,16 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
     /// A flag, including its dashes.
     case flag(String)
 
+    /// Of two values for one setting, that of the stronger source counts.
+    var strength: Int {
+        switch self {
+        case .standard: 0
+        case .file, .wholeFile: 1
+        case .environment: 2
+        case .flag: 3
+        }
+    }
+
     package var description: String {
         switch self {
         case .standard: "default"

@@ -12,6 +12,8 @@ package enum SettingType: Equatable, Sendable {
     case integer(ClosedRange<Int>)
     /// Milliseconds.
     case duration(ClosedRange<Int>)
+    /// Microseconds.
+    case shortDuration(ClosedRange<Int>)
     /// Bytes.
     case size(ClosedRange<Int>)
     /// How far a replica may be behind: a duration or a size.
@@ -53,6 +55,8 @@ package enum SettingType: Equatable, Sendable {
         }
     }
 
+    var isSecret: Bool { self == .secret || self == .secrets }
+
     /// What is expected, to complete the sentence `expected …`.
     package var expectation: String {
         switch self {
@@ -63,6 +67,7 @@ package enum SettingType: Equatable, Sendable {
         case .boolean: "true or false"
         case .integer(let range): "a whole number from \(range.lowerBound) to \(range.upperBound)"
         case .duration(let range): "a duration such as 250ms, 5s\(range.contains(0) ? ", 2m or 0" : " or 2m")"
+        case .shortDuration: "a duration such as 500us, 2ms or 0"
         case .size: "a size such as 64kb, 512mb, 1gb or a number of bytes"
         case .lag: "a duration such as 5s, a size such as 1mb, or 0"
         case .fileMode: "an octal file mode such as 0770"
@@ -91,7 +96,7 @@ package enum SettingType: Equatable, Sendable {
         case .secrets: "secret,..."
         case .boolean: "bool"
         case .integer: "n"
-        case .duration: "duration"
+        case .duration, .shortDuration: "duration"
         case .size: "size"
         case .lag: "duration|size"
         case .fileMode: "mode"

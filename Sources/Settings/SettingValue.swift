@@ -32,6 +32,7 @@ package enum SettingValue: Equatable, Sendable {
         case .number(let value):
             switch type {
             case .duration: return Quantity.duration.text(value)
+            case .shortDuration: return Quantity.shortDuration.text(value)
             case .size: return Quantity.size.text(value)
             case .fileMode:
                 let digits = String(value, radix: 8)

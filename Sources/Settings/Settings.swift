@@ -121,7 +121,7 @@ package struct Settings: Sendable, Equatable {
         package var linkBufferBytes: Int
         /// What the nodes of a cluster may send for one command whose keys are on several of them.
         package var crossSlotBytesMax: Int
-        package var sharedScriptMilliseconds: Int
+        package var sharedScriptMicroseconds: Int
         /// For shared links; 0 for no limit.
         package var commandTimeoutMilliseconds: Int
         /// 0 for the system's default.

@@ -8,12 +8,21 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     package let message: String
     /// The known name most similar to an unknown one.
     package let suggestion: String?
+    /// Whether the settings can be used all the same.
+    package private(set) var isWarning = false
 
     package init(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) {
         self.source = source
         self.key = key
         self.message = message
         self.suggestion = suggestion
+    }
+
+    /// Returns a remark about input that is valid, but probably not meant.
+    static func warning(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) -> Self {
+        var warning = Self(source, key: key, message, suggestion: suggestion)
+        warning.isWarning = true
+        return warning
     }
 
     package var description: String {
@@ -24,6 +33,10 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
         if let suggestion { text += "; did you mean \(suggestion)?" }
         return QuotedText.singleLine(text)
     }
+}
+
+extension [SettingsError] {
+    var hasErrors: Bool { contains { !$0.isWarning } }
 }
 
 /// All errors in the settings, in the order of the sources (file, environment, flags), followed by those of the whole.

@@ -6,21 +6,26 @@ struct SettingsFile {
     /// The keys seen so far with their places. `http: {address: …}` and `http.address: …` are the same key.
     private var seen: [String: YAMLPlace] = [:]
 
+    /// Keys at the top that begin so are passed over, as in a Compose file. They hold anchors.
+    private static let extensionPrefix = "x-"
+
     init(name: String, bytes: [UInt8]) {
         self.name = name
         do throws(YAMLError) {
-            let (root, duplicates) = try YAMLReader.read(bytes)
-            errors = duplicates.map { SettingsError(source($0.place), key: $0.key, $0.message) }
-            guard let root else { return }
+            guard let document = try ParsedDocument.only(in: bytes) else { return }
+            // What follows from a character that cannot be seen would only confuse.
+            errors = document.problems.map { $0.inFile(name) }
+            guard document.problems.allSatisfy(\.isDuplicate) else { return }
+            let root = document.root
             switch root.content {
-            case .mapping(let members): for member in members { read(member, section: nil) }
+            case .mapping(let members): for member in members where !member.key.hasPrefix(Self.extensionPrefix) { read(member, section: nil) }
             case .null: return
             default:
                 let message = "expected a mapping of settings, found \(root.kind)"
                 errors.append(SettingsError(source(root.place), key: "", message))
             }
         } catch {
-            errors = [SettingsError(source(error.place), key: error.key, error.message)]
+            errors = [error.inFile(name)]
         }
     }
 
@@ -93,5 +98,5 @@ struct SettingsFile {
         }
     }
 
-    private func source(_ place: YAMLPlace) -> SettingSource { .file(name: name, line: place.line, column: place.column) }
+    private func source(_ place: YAMLPlace) -> SettingSource { place.inFile(name) }
 }

@@ -50,8 +50,9 @@ package struct SettingsInput {
                 errors.append(SettingsError(.wholeFile(name: file), key: "", "cannot be read: \(error)"))
             }
         }
-        entries += environmentEntries(&errors)
+        entries += EnvironmentSettings.entries(environment, &errors)
         entries += flagEntries(&errors)
+        entries = entries[..<webdisCount] + AddressURLs.expanded(Array(entries[webdisCount...]), &errors)
         // If sentinels are added to a Webdis configuration, they find the server that its file names, and requests wait for a new
         // master as usual.
         if entries[webdisCount...].contains(where: { $0.key.path == SettingKey.sentinelAddresses.path }) {
@@ -67,7 +68,7 @@ package struct SettingsInput {
     private func documentEntries(_ entries: [SettingEntry], _ errors: inout [SettingsError]) -> [SettingEntry] {
         let last = { (key: SettingKey) in entries.last { $0.key.path == key.path }?.items.map(\.text) ?? [] }
         let path = last(.rules).last.flatMap { $0.isEmpty ? nil : $0 }
-        let isFollowed = ["true", "yes", "on"].contains(last(.kubernetes).last)
+        let isFollowed = last(.kubernetes).last.flatMap(InputText.boolean) == true
         guard path != nil || isFollowed else { return [] }
         var pools: [String: String] = [:]
         for entry in entries {
@@ -78,7 +79,7 @@ package struct SettingsInput {
         let names = listeners.compactMap { ListenAddress.parts($0).masterName }
         let meant = documents.entries(at: path, isFollowed: isFollowed, resolve: last(.resolve), pools: pools, names: names, self, &errors)
         let sources = [SettingKey.sentinelAddresses.path, SettingKey.upstream.path, SettingKey.cluster.path]
-        if let path, meant.isEmpty, errors.isEmpty, !entries.contains(where: { $0.key.scope != nil || sources.contains($0.key.path) }) {
+        if let path, meant.isEmpty, !errors.hasErrors, !entries.contains(where: { $0.key.scope != nil || sources.contains($0.key.path) }) {
             errors.append(
                 SettingsError(
                     .wholeFile(name: path), key: "rules",
@@ -86,29 +87,6 @@ package struct SettingsInput {
                 ))
         }
         return meant
-    }
-
-    /// Returns the entries of the environment. Unknown variables with the prefix are ignored, because Kubernetes sets some for a
-    /// service of this name. But one that resembles a setting's is reported as a misspelling.
-    private func environmentEntries(_ errors: inout [SettingsError]) -> [SettingEntry] {
-        let known = SettingKey.all.flatMap(\.environmentNames)
-        for name in environment.keys.sorted() where name.hasPrefix(SettingKey.environmentPrefix) && !known.contains(name) {
-            let suffixes = known.map { String($0.dropFirst(SettingKey.environmentPrefix.count)) }
-            let suffix = String(name.dropFirst(SettingKey.environmentPrefix.count))
-            guard suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: suffixes) else { continue }
-            let suggestion = SettingKey.environmentPrefix + nearest
-            errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: suggestion))
-        }
-        var entries: [SettingEntry] = []
-        for key in SettingKey.all {
-            let given = key.environmentNames.filter { environment[$0] != nil }
-            guard let name = given.first, let text = environment[name] else { continue }
-            if let other = given.dropFirst().first(where: { environment[$0] != text }) {
-                errors.append(SettingsError(.environment(other), key: key.path, "says otherwise than \(name), which is the same setting"))
-            }
-            entries.append(SettingEntry(key, text: text, .environment(name)))
-        }
-        return entries
     }
 
     private func flagEntries(_ errors: inout [SettingsError]) -> [SettingEntry] {

@@ -8,6 +8,12 @@ package struct LoadedSettings: Sendable {
     package let files: [String]
     /// What is wrong with documents that did not stop the others.
     package let documentProblems: [SettingsError]
+    /// What is valid, but probably not meant.
+    package let warnings: [String]
+    /// Whether the documents in Kubernetes are unknown, so that their hosts let nobody in.
+    package let awaitsDocuments: Bool
+    /// Whether documents describe services, and none of them lets anybody in.
+    package let isClosedByDocuments: Bool
     /// What became of each document in Kubernetes.
     package let verdicts: [DocumentVerdict]
     /// Whether to read again soon, although no file may have changed: a document that asked for a password was missing.
@@ -31,13 +37,15 @@ extension Settings {
         var settings = Settings(resolved)
         settings.readTokens(resolved, noting, &errors)
         settings.kubernetes = Settings.Kubernetes(resolved, input, &errors)
-        errors += SettingsValidation(settings, resolved, isComplete: errors.isEmpty).errors
+        errors += SettingsValidation(settings, resolved, isComplete: !errors.hasErrors).errors
+        let documents = input.documents
         // What is wrong with documents may be the cause.
-        guard errors.isEmpty else { throw SettingsErrors(errors: input.documents.problems.filter { !errors.contains($0) } + errors) }
+        guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }) }
         files += resolved.allKeys.filter { $0.type == .path && $0.isLive }.compactMap { resolved.text($0) }
         return LoadedSettings(
-            settings: settings, resolved: resolved, files: files, documentProblems: input.documents.problems, verdicts: input.documents.verdicts,
-            isInDoubt: input.documents.isInDoubt)
+            settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,
+            warnings: (errors + documents.warnings).map(\.description) + settings.serviceWarnings, awaitsDocuments: documents.isWaiting,
+            isClosedByDocuments: documents.isClosed, verdicts: documents.verdicts, isInDoubt: documents.isInDoubt)
     }
 
     /// Reads the token file. Each token becomes a login of the access rules.
@@ -58,8 +66,9 @@ extension Settings {
         source = Source(values)
         sentinel = Sentinel(values)
         redis = Redis(values)
-        pools = Pool.all(values)
-        services = Service.all(values, &pools)
+        var list = PoolList(Pool.all(values))
+        services = Service.all(values, &list)
+        pools = list.all
         listen = Listen(values)
         http = HTTP(values)
         listen.guarded = GuardedListeners(services)
@@ -196,7 +205,7 @@ extension Settings.Redis {
             namedLinks: values[.redisNamedLinks].number,
             idleLinkTimeoutMilliseconds: values[.redisIdleLinkTimeout].number,
             linkBufferBytes: values[.redisLinkBuffer].number,
-            crossSlotBytesMax: values[.redisCrossSlotMemory].number, sharedScriptMilliseconds: values[.scriptsSharedBelow].number,
+            crossSlotBytesMax: values[.redisCrossSlotMemory].number, sharedScriptMicroseconds: values[.scriptsSharedBelow].number,
             commandTimeoutMilliseconds: values[.redisCommandTimeout].number,
             tcpUserTimeoutMilliseconds: values[.redisTCPUserTimeout].number,
             tcpKeepAliveMilliseconds: values[.redisTCPKeepAlive].number,

@@ -6,6 +6,7 @@ struct SettingsValidation {
     private let settings: Settings
     private let resolved: ResolvedSettings
     private(set) var errors: [SettingsError] = []
+    private var added: Set<SettingsError> = []
 
     /// - Parameter isComplete: whether all sources were valid. If not, a setting that seems to be missing may be in an invalid
     ///   part, so it is not reported.
@@ -31,7 +32,7 @@ struct SettingsValidation {
     /// Adds an error once, even if it concerns several pools.
     private mutating func add(_ key: SettingKey, _ message: String, in values: ResolvedSettings) {
         let error = SettingsError(values.source(of: key), key: values.path(of: key), message)
-        if !errors.contains(error) { errors.append(error) }
+        if added.insert(error).inserted { errors.append(error) }
     }
 
     private mutating func checkSource(isComplete: Bool) {
@@ -84,6 +85,7 @@ struct SettingsValidation {
 
     /// Checks each pool by itself: how its master is found, and the settings that differ from the global ones.
     private mutating func checkPools() {
+        let masters = Set(settings.pools.filter { !$0.isDescribed }.map(\.name))
         for name in resolved.names(.pools) {
             let own = resolved.ofPool(name)
             let sources = [SettingKey.sentinelAddresses, .upstream, .cluster].count { !own[$0].endpoints.isEmpty }
@@ -94,7 +96,7 @@ struct SettingsValidation {
                     ? "gives several of sentinel.addresses, servers and cluster; give one of them" : "needs sentinel.addresses, servers or cluster"
                 errors.append(SettingsError(place, key: "pools.\(name)", message))
             }
-            if settings.pools.contains(where: { !$0.isDescribed && $0.name == name }) {
+            if masters.contains(name) {
                 errors.append(SettingsError(place, key: "pools.\(name)", "has the name of a master of sentinel.master_names"))
             }
             if own[.sentinelMasterNames].names.count > 1 { add(.sentinelMasterNames, "expected one name", in: own) }
@@ -107,15 +109,15 @@ struct SettingsValidation {
 
     /// Checks that clients can tell services apart by name, where letter case does not count.
     private mutating func checkServiceNames() {
-        let written = resolved.names(.services)
-        for (index, service) in settings.services.enumerated()
-        where written.contains(service.name) && !resolved.documentedServices.contains(service.name) {
-            let names = Set(service.names.map { $0.lowercased() })
-            let isTwin = { (other: Settings.Service) in other.names.contains { names.contains($0.lowercased()) } }
-            guard let other = settings.services[..<index].first(where: isTwin) else { continue }
+        var owners: [String: String] = [:]
+        for service in settings.services {
+            let names = service.names.map { $0.lowercased() }
+            let twin = names.lazy.compactMap { owners[$0] }.first
+            for name in names where owners[name] == nil { owners[name] = service.name }
+            guard let twin, !resolved.keys(.services, service.name).isEmpty, !resolved.documentedServices.contains(service.name) else { continue }
             let place = resolved.keys(.services, service.name).first.map { resolved.source(of: $0) } ?? .standard
             errors.append(
-                SettingsError(place, key: "services.\(service.name)", "goes by a name of the service \(other.name); letter case does not count"))
+                SettingsError(place, key: "services.\(service.name)", "goes by a name of the service \(twin); letter case does not count"))
         }
     }
 

@@ -1,5 +1,4 @@
 import Access
-import Bytes
 
 /// The file of `http.tokens`: tokens with their rights, as YAML or JSON. The tokens.json of serverless-redis-http works as well.
 ///
@@ -24,14 +23,15 @@ struct TokenFile {
 
     init(name: String, bytes: [UInt8]) {
         self.name = name
-        // A YAML error may quote part of the text, and the keys are secrets here.
-        guard let (root, duplicates) = try? YAMLReader.read(bytes) else {
-            add(nil, "is neither YAML nor JSON")
+        let document: ParsedDocument?
+        // The key of an error is a secret here.
+        do { document = try ParsedDocument.only(in: bytes) } catch {
+            add(error.place, error.message)
             return
         }
-        for duplicate in duplicates { add(duplicate.place, "a token is given twice") }
-        guard let root, case .mapping(let members) = root.content else {
-            add(root?.place, "expected a mapping of tokens to their rights")
+        for problem in document?.problems ?? [] { add(problem.place, problem.isDuplicate ? "a token is given twice" : problem.message) }
+        guard let root = document?.root, case .mapping(let members) = root.content else {
+            add(document?.root.place, "expected a mapping of tokens to their rights")
             return
         }
         guard members.count <= Self.countMax else {
@@ -42,13 +42,18 @@ struct TokenFile {
     }
 
     private mutating func add(_ place: YAMLPlace?, _ message: String) {
-        let source = place.map { SettingSource.file(name: name, line: $0.line, column: $0.column) } ?? .wholeFile(name: name)
+        let source = place?.inFile(name) ?? .wholeFile(name: name)
         errors.append(SettingsError(source, key: SettingKey.httpTokens.path, message))
     }
 
     private mutating func read(_ member: YAMLNode.Entry) {
         guard !member.key.isEmpty else { return add(member.keyPlace, "a token is empty") }
         let token = Array(member.key.utf8)
+        do throws(SettingFault) {
+            if let doubt = try SecretCheck.doubt(about: Secret(token)) {
+                errors.append(.warning(member.keyPlace.inFile(name), key: SettingKey.httpTokens.path, "a token \(doubt)"))
+            }
+        } catch { return add(member.keyPlace, "a token \(error.message)") }
         do throws(AccessToken.Problem) {
             switch member.value.content {
             case .null: tokens.append(try AccessToken(token, rights: ""))
@@ -64,57 +69,25 @@ struct TokenFile {
         var user: RedisUser?
         var database: Int?
         for member in members {
-            guard case .scalar(let text) = member.value.content else { continue }
+            guard let text = member.value.text else {
+                // To pass over the rights would give the token all of them.
+                if member.value.content != .null { return add(member.value.place, "expected text, found \(member.value.kind)") }
+                continue
+            }
             switch member.key {
             case "rights": rights = text
             case "connection_string":
-                guard let connection = ConnectionString(text) else {
+                guard let url = try? RedisURL(text), url.user?.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) != false else {
                     return add(member.value.place, "expected redis://[user:password@]host[:port][/database]")
                 }
-                user = connection.user
-                database = connection.database
+                // The default user stands for the proxy's own credentials.
+                if let name = url.user, name != "default" { user = RedisUser(name: Array(name.utf8), password: Secret(url.password ?? [])) }
+                database = url.database
             case "srh_id", "max_connections": break
             default: add(member.keyPlace, "unknown key of a token; known are rights, connection_string, srh_id and max_connections")
             }
         }
         if let database, !rights.contains("db=") { rights += " db=\(database)" }
         tokens.append(try AccessToken(token, rights: rights, database: database, redisUser: user))
-    }
-}
-
-/// The parts of a `redis://` URL other than the address.
-private struct ConnectionString {
-    /// Nil for the default user, which stands for the proxy's own credentials.
-    let user: RedisUser?
-    let database: Int?
-
-    init?(_ text: String) {
-        guard let scheme = ["redis://", "rediss://"].first(where: { text.hasPrefix($0) }) else { return nil }
-        let rest = text.dropFirst(scheme.count)
-        let parts = rest.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-        guard let authority = parts.first else { return nil }
-        if parts.count > 1, let path = parts[1].split(separator: "?", omittingEmptySubsequences: false).first, !path.isEmpty {
-            guard let number = Int(path), (0...Int(Int32.max)).contains(number), !path.hasPrefix("+") else { return nil }
-            database = number
-        } else {
-            database = nil
-        }
-        guard let at = authority.lastIndex(of: "@") else {
-            user = nil
-            return
-        }
-        let pair = authority[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map { Self.decoded($0) }
-        guard pair.count == 2, !pair[0].isEmpty, pair[0] != Array("default".utf8) else {
-            user = nil
-            return
-        }
-        guard pair[0].allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else { return nil }
-        user = RedisUser(name: pair[0], password: Secret(pair[1]))
-    }
-
-    private static func decoded(_ text: Substring) -> [UInt8] {
-        var result: [UInt8] = []
-        PercentDecoding.append(Array(text.utf8).span, plusIsSpace: false, to: &result)
-        return result
     }
 }

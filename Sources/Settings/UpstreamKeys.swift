@@ -114,7 +114,7 @@ extension SettingKey {
         "What INFO reports as connected_clients: clients for those of this Mastergate, server for all connections of the Redis server")
 
     package static let scriptsSharedBelow = SettingKey(
-        "scripts.shared_below", .duration(0...1000), default: "1ms",
+        "scripts.shared_below", .shortDuration(0...1_000_000), default: "1ms",
         "Scripts and functions whose calls take less than this use the shared connections; 0 gives each call a connection of its own")
 
     static let redisKeys: [SettingKey] =

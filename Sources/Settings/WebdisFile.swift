@@ -4,14 +4,16 @@ import Bytes
 /// Converts a `webdis.json` into entries for our own settings, and anything invalid into errors with their place.
 ///
 /// All of Webdis's keys are supported, even those that Webdis itself ignores (`user`, `group`, `hiredis.keep_alive_sec`).
-/// `"$NAME"` is replaced by an environment variable; if it is not set, the text stays as it is, except that this is an error for
-/// secrets. Whatever Webdis silently skips (an unknown key, a value of the wrong type) is an error here. Source: Webdis's README
-/// and the observed behaviour of its binary.
-struct WebdisFile {
+/// `"$NAME"` is replaced by an environment variable. What Webdis passes over (an unknown key, a value of the wrong type) gives a warning,
+/// unless that could open the port to more clients or lead to another server: then it is an error. Source: Webdis's README and the observed
+/// behaviour of its binary.
+package struct WebdisFile {
     let name: String
     private let environment: [String: String]
     private(set) var entries: [SettingEntry] = []
     private(set) var errors: [SettingsError] = []
+    /// Whether it is strict JSON. In anything else, an unknown key may be a known one after a comment.
+    private var isJSON = false
     private var host: Text?
     private var port: Text?
     private var httpHost: Text?
@@ -26,8 +28,7 @@ struct WebdisFile {
 
         /// The value in the notation for secrets.
         var secret: String {
-            if let variable { return "env:" + variable }
-            return ["file:", "env:", "value:"].contains { value.hasPrefix($0) } ? "value:" + value : value
+            variable.map { "env:" + $0 } ?? SecretReference.text(ofValue: value)
         }
     }
 
@@ -35,18 +36,41 @@ struct WebdisFile {
         self.name = name
         self.environment = environment
         do throws(YAMLError) {
-            // JSON is a subset of YAML, so its values have places.
-            let (root, duplicates) = try YAMLReader.read(bytes)
-            errors = duplicates.map { SettingsError(source($0.place), key: $0.key, $0.message) }
-            guard let root, case .mapping(let members) = root.content else {
+            guard let document = try ParsedDocument.only(in: bytes), document.root.isMapping else {
                 errors.append(SettingsError(.wholeFile(name: name), key: "", "expected a JSON object of Webdis's settings"))
                 return
             }
-            for member in members { read(member) }
+            if !Self.hasKeysOfWebdis(document.root), let ours = document.root.members.first(where: { Self.isOnlyOurs($0.key) }) {
+                errors.append(
+                    SettingsError(source(ours.keyPlace), key: ours.key, "is a key of Mastergate, not of Webdis; give this file by --config"))
+                return
+            }
+            isJSON = document.isJSON
+            for problem in document.problems {
+                let isHarmless = isJSON && problem.isDuplicate
+                errors.append(
+                    isHarmless ? .warning(source(problem.place), key: problem.key, problem.message + "; the last counts") : problem.inFile(name))
+            }
+            for member in document.root.members where member.value.content != .null { read(member) }
         } catch {
             errors = [SettingsError(source(error.place), key: error.key, error.message.replacingPrefix("no YAML", by: "no JSON"))]
         }
         addFixed()
+    }
+
+    /// Returns whether a file is meant for Webdis, whatever its name.
+    package static func isMeant(by bytes: [UInt8]) -> Bool {
+        guard let document = try? ParsedDocument.only(in: bytes) else { return false }
+        return document.isJSON && hasKeysOfWebdis(document.root)
+    }
+
+    private static func hasKeysOfWebdis(_ root: YAMLNode) -> Bool {
+        root.members.contains { keys.contains($0.key) && SettingKey.named($0.key) == nil }
+    }
+
+    private static func isOnlyOurs(_ key: String) -> Bool {
+        let isOurs = SettingKey.named(key) != nil || SettingKey.sections.contains(key) || SettingScope.Kind(rawValue: key) != nil
+        return isOurs && !keys.contains(key)
     }
 
     private mutating func read(_ member: YAMLNode.Entry) {
@@ -73,9 +97,7 @@ struct WebdisFile {
         case "log_fsync": readFsync(member)
         case "ssl": readTLS(member)
         case "hiredis": readConnectionOptions(member)
-        default:
-            let nearest = NearestName.find(key, among: Self.keys)
-            errors.append(SettingsError(source(member.keyPlace), key: key, "Webdis has no such key", suggestion: nearest))
+        default: unknown(member, in: nil, among: Self.keys)
         }
     }
 
@@ -84,7 +106,16 @@ struct WebdisFile {
         "websockets", "default_root", "acl", "daemonize", "pidfile", "user", "group", "logfile", "verbosity", "log_fsync", "ssl", "hiredis",
     ]
 
-    private static let secrets = ["redis_auth", "acl.http_basic_auth"]
+    private static let tlsKeys = ["enabled", "ca_cert_bundle", "path_to_certs", "client_cert", "client_key", "redis_sni"]
+
+    /// In these, Webdis's way with an unset variable does no harm: its name is the text.
+    private static let literalKeys =
+        [
+            "redis_host", "default_root", "pidfile", "logfile", "user", "group", "acl.enabled", "acl.disabled",
+        ] + tlsKeys.dropFirst().map { "ssl." + $0 }
+
+    /// What is wrong with these is an error: their defaults would let more clients in, or lead to another server.
+    private static let strictKeys = ["acl", "http_host", "http_port", "redis_host", "redis_port", "ssl"]
 
     // MARK: Single values
 
@@ -96,10 +127,23 @@ struct WebdisFile {
         entries.append(SettingEntry(key, sequence: [.init(text: value, source: source)], source))
     }
 
-    private func source(_ place: YAMLPlace) -> SettingSource { .file(name: name, line: place.line, column: place.column) }
+    private func source(_ place: YAMLPlace) -> SettingSource { place.inFile(name) }
 
     private mutating func wrong(_ node: YAMLNode, _ key: String, _ message: String) {
-        errors.append(SettingsError(source(node.place), key: key, message))
+        let isStrict = !isJSON || Self.strictKeys.contains(String(key.prefix { $0 != "." }))
+        let place = source(node.place)
+        errors.append(isStrict ? SettingsError(place, key: key, message) : .warning(place, key: key, message + "; it is passed over"))
+    }
+
+    /// Notes a key that Webdis does not have. To pass over a misspelt one of the ACL could allow what it denies.
+    private mutating func unknown(_ member: YAMLNode.Entry, in section: String?, among keys: [String]) {
+        let nearest = NearestName.find(member.key.lowercased(), among: keys)
+        let (place, path) = (source(member.keyPlace), (section.map { $0 + "." } ?? "") + member.key)
+        if !isJSON || nearest != nil && (section ?? nearest) == "acl" {
+            errors.append(SettingsError(place, key: path, "Webdis has no such key", suggestion: nearest))
+        } else {
+            errors.append(.warning(place, key: path, "Webdis has no such key, so it is passed over", suggestion: nearest))
+        }
     }
 
     private mutating func text(_ member: YAMLNode.Entry, _ path: String? = nil) -> Text? { text(member.value, path ?? member.key) }
@@ -110,29 +154,26 @@ struct WebdisFile {
             wrong(node, key, "expected text, found \(node.kind)")
             return nil
         }
-        let variable = text.dropFirst()
-        let isVariable =
-            text.hasPrefix("$") && !variable.isEmpty
-            && variable.utf8.allSatisfy { (0x41...0x5A).contains($0) || ASCII.isDigit($0) || $0 == UInt8(ascii: "_") }
-        guard isVariable else { return Text(value: text, variable: nil, source: source(node.place)) }
-        guard let value = environment[String(variable)] else {
-            // Webdis uses the text as it is, which would be dangerous for a secret.
-            guard !Self.secrets.contains(key) else {
-                wrong(node, key, "environment variable \(QuotedText.message(String(variable))) is not set")
+        guard let variable = InputText.variable(text) else { return Text(value: text, variable: nil, source: source(node.place)) }
+        guard let value = environment[variable] else {
+            let message = "environment variable \(QuotedText.message(variable)) is not set"
+            guard Self.literalKeys.contains(key) else {
+                wrong(node, key, message)
                 return nil
             }
+            errors.append(.warning(source(node.place), key: key, message + "; its name is taken as the text"))
             return Text(value: text, variable: nil, source: source(node.place))
         }
-        return Text(value: value, variable: String(variable), source: source(node.place))
+        return Text(value: value, variable: variable, source: source(node.place))
     }
 
     private mutating func number(_ member: YAMLNode.Entry, _ range: ClosedRange<Int>, _ path: String? = nil) -> Text? {
         guard let text = text(member, path) else { return nil }
-        guard let value = Int(text.value), range.contains(value) else {
+        guard let value = Int(InputText.trimmed(text.value)), range.contains(value) else {
             wrong(member.value, path ?? member.key, "expected a whole number from \(range.lowerBound) to \(range.upperBound)")
             return nil
         }
-        return text
+        return Text(value: String(value), variable: nil, source: text.source)
     }
 
     private mutating func boolean(_ member: YAMLNode.Entry, _ path: String? = nil) -> Text? {
@@ -155,16 +196,19 @@ struct WebdisFile {
             if let text = text(member), !text.value.isEmpty { add(.redisPassword, text) }
         case .sequence(let nodes):
             guard nodes.count == 2 else { return wrong(member.value, member.key, "expected a password, or [user, password]") }
-            if let user = text(nodes[0], member.key) { add(.redisUser, user) }
-            if let password = text(nodes[1], member.key) { add(.redisPassword, password) }
+            guard let user = text(nodes[0], member.key), let password = text(nodes[1], member.key) else { return }
+            guard !password.value.isEmpty else { return wrong(nodes[1], member.key, "the password is empty") }
+            add(.redisUser, user)
+            add(.redisPassword, password)
         case .mapping: wrong(member.value, member.key, "expected a password, or [user, password]")
         }
     }
 
     private mutating func readVerbosity(_ member: YAMLNode.Entry) {
-        guard let text = number(member, 0...8), let number = Int(text.value) else { return }
+        guard let text = text(member) else { return }
+        guard let number = Int(text.value) else { return wrong(member.value, member.key, "expected a number from 0 to 8") }
         let levels = ["error", "warning", "notice", "info", "debug"]
-        entries.append(SettingEntry(.logLevel, text: number < levels.count ? levels[number] : "trace", text.source))
+        entries.append(SettingEntry(.logLevel, text: number < levels.count ? levels[max(0, number)] : "trace", text.source))
     }
 
     /// Reads `log_fsync`. An interval in milliseconds becomes our `auto`, which leaves writing to the kernel.
@@ -180,7 +224,7 @@ struct WebdisFile {
         guard case .mapping(let members) = member.value.content else { return wrong(member.value, member.key, "expected an object") }
         var isEnabled = false
         var found: [(SettingKey, Text)] = []
-        for inner in members {
+        for inner in members.filter({ $0.key == "enabled" }) + members.filter({ $0.key != "enabled" }) where inner.value.content != .null {
             let path = "ssl." + inner.key
             switch inner.key {
             case "enabled":
@@ -188,13 +232,15 @@ struct WebdisFile {
                     isEnabled = value.value == "true"
                     entries.append(SettingEntry(.redisTLS, text: value.value, value.source))
                 }
+            // Webdis does not look at these without TLS.
+            case _ where Self.tlsKeys.contains(inner.key) && !isEnabled: continue
             case "ca_cert_bundle": if let text = text(inner, path), !text.value.isEmpty { found.insert((.redisTLSCA, text), at: 0) }
             case "path_to_certs":
                 if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSCA, text)) }
             case "client_cert": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSCert, text)) }
             case "client_key": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSKey, text)) }
             case "redis_sni": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSServerName, text)) }
-            default: errors.append(SettingsError(source(inner.keyPlace), key: path, "Webdis has no such key"))
+            default: unknown(inner, in: "ssl", among: Self.tlsKeys)
             }
         }
         // A bundle replaces a directory of the same certificates. If both are given, the bundle counts.
@@ -208,7 +254,7 @@ struct WebdisFile {
         for inner in members {
             let path = "hiredis." + inner.key
             guard inner.key == "keep_alive_sec" else {
-                errors.append(SettingsError(source(inner.keyPlace), key: path, "Webdis has no such key"))
+                unknown(inner, in: "hiredis", among: ["keep_alive_sec"])
                 continue
             }
             if let text = number(inner, 0...86_400, path) { entries.append(SettingEntry(.redisTCPKeepAlive, text: text.value + "s", text.source)) }
@@ -240,14 +286,27 @@ struct WebdisFile {
             case "ip": if let text = text(member, path) { range = self.range(text, member.value, path) }
             case "http_basic_auth":
                 guard let text = text(member, path) else { continue }
-                if text.value.contains(":") { login = Secret(utf8: text.value) } else { wrong(member.value, path, "expected user:password") }
+                login = self.login(text, member.value, path)
+            case "enabled" where member.value.content == .null, "disabled" where member.value.content == .null: continue
             case "enabled": allowed = commands(member, path)
             case "disabled": denied = commands(member, path)
-            default: errors.append(SettingsError(source(member.keyPlace), key: path, "Webdis has no such key"))
+            default: unknown(member, in: "acl", among: ["ip", "http_basic_auth", "enabled", "disabled"])
             }
         }
-        guard errors.count == errorCount, !allowed.isEmpty || !denied.isEmpty else { return nil }
+        guard !errors[errorCount...].contains(where: { !$0.isWarning }), !allowed.isEmpty || !denied.isEmpty else { return nil }
         return CommandRule(range: range, login: login, allowed: allowed, denied: denied)
+    }
+
+    private mutating func login(_ text: Text, _ node: YAMLNode, _ path: String) -> Secret? {
+        guard let colon = text.value.firstIndex(of: ":") else {
+            wrong(node, path, "expected user:password")
+            return nil
+        }
+        let password = Secret(utf8: String(text.value[colon...].dropFirst()))
+        do {
+            if !password.isEmpty, let doubt = try SecretCheck.doubt(about: password) { errors.append(.warning(text.source, key: path, doubt)) }
+        } catch { wrong(node, path, error.message) }
+        return Secret(utf8: text.value)
     }
 
     /// Parses an address range. Host bits beyond the mask are ignored, as in Webdis. A mask of zero bits means everyone,

@@ -12,23 +12,25 @@ struct YAMLEvent {
         case sequenceEnd
         case mappingStart
         case mappingEnd
-        case alias
+        case alias(String)
     }
 
     let kind: Kind
     let place: YAMLPlace
-    /// An unsupported feature that it uses, in the plural: anchors, aliases, tags.
-    let unsupported: String?
+    let anchor: String?
+    let tag: String?
 
-    init(_ raw: yaml_event_t) {
-        place = YAMLPlace(raw.start_mark)
+    var text: String? { if case .scalar(let text, _) = kind { text } else { nil } }
+
+    init(_ raw: yaml_event_t, firstLine: Int) {
+        place = YAMLPlace(raw.start_mark, firstLine: firstLine)
         var anchor: UnsafeMutablePointer<yaml_char_t>?
         var tag: UnsafeMutablePointer<yaml_char_t>?
         switch raw.type {
         case YAML_STREAM_END_EVENT: kind = .streamEnd
         case YAML_DOCUMENT_START_EVENT: kind = .documentStart
         case YAML_DOCUMENT_END_EVENT: kind = .documentEnd
-        case YAML_ALIAS_EVENT: kind = .alias
+        case YAML_ALIAS_EVENT: kind = .alias(raw.data.alias.anchor.map { String(cString: $0) } ?? "")
         case YAML_SEQUENCE_START_EVENT:
             (anchor, tag) = (raw.data.sequence_start.anchor, raw.data.sequence_start.tag)
             kind = .sequenceStart
@@ -44,15 +46,12 @@ struct YAMLEvent {
             kind = .scalar(String(decoding: text, as: UTF8.self), isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE)
         default: kind = .streamStart
         }
-        if case .alias = kind {
-            unsupported = "aliases"
-        } else {
-            unsupported = anchor != nil ? "anchors" : tag != nil ? "tags" : nil
-        }
+        self.anchor = anchor.map { String(cString: $0) }
+        self.tag = tag.map { String(cString: $0) }
     }
 }
 
 extension YAMLPlace {
     /// libyaml counts from 0.
-    init(_ mark: yaml_mark_t) { self.init(line: Int(clamping: mark.line) &+ 1, column: Int(clamping: mark.column) &+ 1) }
+    init(_ mark: yaml_mark_t, firstLine: Int) { self.init(line: Int(clamping: mark.line) &+ firstLine, column: Int(clamping: mark.column) &+ 1) }
 }

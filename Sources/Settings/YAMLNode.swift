@@ -1,4 +1,4 @@
-/// A value in a YAML document, with its place.
+/// A value in a YAML or JSON document, with its place.
 struct YAMLNode: Equatable, Sendable {
     enum Content: Equatable, Sendable {
         case scalar(String)
@@ -27,12 +27,28 @@ struct YAMLNode: Equatable, Sendable {
         case .mapping: "a mapping"
         }
     }
+
+    /// Returns the value of `key`; nil if this is no mapping, or has no such key.
+    subscript(key: String) -> YAMLNode? { members.first { $0.key == key }.flatMap { $0.value.content == .null ? nil : $0.value } }
+
+    /// The text of a scalar; nil for anything else.
+    var text: String? { if case .scalar(let text) = content { text } else { nil } }
+
+    /// The elements of a list; empty for anything else.
+    var items: [YAMLNode] { if case .sequence(let items) = content { items } else { [] } }
+
+    /// The entries of a mapping; empty for anything else.
+    var members: [Entry] { if case .mapping(let members) = content { members } else { [] } }
+
+    var isMapping: Bool { if case .mapping = content { true } else { false } }
 }
 
 /// A line and a column, both counted from 1.
 struct YAMLPlace: Hashable, Sendable {
     let line: Int
     let column: Int
+
+    func inFile(_ name: String) -> SettingSource { .file(name: name, line: line, column: column) }
 }
 
 /// An error in a YAML text.
@@ -41,4 +57,31 @@ struct YAMLError: Error, Hashable {
     /// The key, if the error concerns one.
     var key = ""
     let message: String
+    /// Whether it is only that the key was given before. The last value counts.
+    var isDuplicate = false
+
+    func inFile(_ name: String) -> SettingsError { SettingsError(place.inFile(name), key: key, message) }
+}
+
+/// Collects the entries of a mapping.
+struct YAMLEntries {
+    private(set) var all: [YAMLNode.Entry] = []
+    private var indices: [String: Int] = [:]
+
+    /// Returns an error if the key at `path` was given before.
+    mutating func add(_ entry: YAMLNode.Entry, path: String) -> YAMLError? {
+        guard let index = indices[entry.key] else {
+            addDefault(entry)
+            return nil
+        }
+        defer { all[index] = entry }
+        return YAMLError(place: entry.keyPlace, key: path, message: "given twice; first in line \(all[index].keyPlace.line)", isDuplicate: true)
+    }
+
+    /// Adds an entry unless its key was given.
+    mutating func addDefault(_ entry: YAMLNode.Entry) {
+        guard indices[entry.key] == nil else { return }
+        indices[entry.key] = all.count
+        all.append(entry)
+    }
 }

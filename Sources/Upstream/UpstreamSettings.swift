@@ -75,7 +75,7 @@ public struct UpstreamSettings: Sendable {
         userTimeoutMilliseconds = settings.redis.tcpUserTimeoutMilliseconds
         commandTimeoutMilliseconds = settings.redis.commandTimeoutMilliseconds
         linkBufferBytes = settings.redis.linkBufferBytes
-        sharedScriptMicroseconds = settings.redis.sharedScriptMilliseconds * 1000
+        sharedScriptMicroseconds = settings.redis.sharedScriptMicroseconds
         crossSlotBytesMax = settings.redis.crossSlotBytesMax
         linksMax = settings.redis.dedicatedLinksMax
         sharedLinkName = Array(settings.redis.clientName.utf8)

@@ -7,7 +7,7 @@ final class DocumentStatusWriter {
     private let log: Logger
     private var waiting: [DocumentVerdict] = []
     /// What was written, so that two processes that disagree do not write for ever.
-    private var written: [DocumentVerdict] = []
+    private var written: Set<DocumentVerdict> = []
     private var exchange: KubernetesExchange?
     private var hasWarned = false
 
@@ -18,7 +18,7 @@ final class DocumentStatusWriter {
 
     /// Writes the verdicts that are news. They replace those that still wait.
     func write(_ verdicts: [DocumentVerdict]) {
-        written = written.filter(verdicts.contains)
+        written.formIntersection(verdicts)
         waiting = verdicts.filter { !$0.isKnown && !written.contains($0) }
         if !waiting.isEmpty { exchange?.connect() }
     }
@@ -37,7 +37,7 @@ final class DocumentStatusWriter {
 
     private func writeNext() {
         guard let next = waiting.popLast() else { return exchange?.disconnect() ?? () }
-        written.append(next)
+        written.insert(next)
         let body = next.body(time: String(WallTime.text(milliseconds: MonotonicClock.wallMilliseconds()).prefix(19)) + "Z")
         let fields = "Content-Type: application/apply-patch+yaml\r\nContent-Length: \(body.utf8.count)\r\n"
         exchange?.send("PATCH", next.target, fields: fields, body: body)

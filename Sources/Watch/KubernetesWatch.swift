@@ -17,6 +17,8 @@ package final class KubernetesWatch {
     private let changed: (FollowedObjects) -> Void
     private var connections: [FollowedResource: KubernetesConnection] = [:]
     private var gathering: LoopTimer?
+    /// What was passed on last.
+    private var told: FollowedObjects?
 
     /// - Parameter changed: called with all objects once they are known, and after each change.
     package init(
@@ -40,7 +42,10 @@ package final class KubernetesWatch {
     package func tell(_ verdicts: [DocumentVerdict]) { statusWriter.write(verdicts) }
 
     /// Why documents cannot be read, for people.
-    package var troubles: [String] { connections.values.compactMap(\.follower.trouble).sorted() }
+    package var troubles: [String] { Set(connections.values.compactMap(\.follower.trouble)).sorted() }
+
+    /// Which documents may not be read, for people.
+    package var refusals: [String] { connections.values.filter(\.follower.isForbidden).compactMap(\.follower.trouble).sorted() }
 
     private func follow(_ resource: FollowedResource) {
         let connection = KubernetesConnection(server, log, ResourceFollower(resource)) { [unowned self] in gather() }
@@ -58,15 +63,24 @@ package final class KubernetesWatch {
     }
 
     private func tell() {
-        var followed = FollowedObjects(connections.values.flatMap { $0.follower.objects.values })
+        // A Secret that may not be read is like one that is missing: it closes only the hosts that name it.
+        var followed = FollowedObjects(connections.values.filter { !$0.follower.isForbidden }.flatMap { $0.follower.objects.values })
+        if connections.contains(where: { $0.key.name == nil && $0.value.follower.isForbidden }) {
+            guard var outdated = told, !outdated.isOutdated else { return }
+            outdated.isOutdated = true
+            told = outdated
+            return changed(outdated)
+        }
         let secrets = followed.secretNames
         for resource in secrets where connections[resource] == nil { follow(resource) }
         for (resource, connection) in connections where resource.name != nil && !secrets.contains(resource) {
             connection.close()
             connections[resource] = nil
         }
-        followed.isComplete = connections.values.allSatisfy(\.follower.isKnown)
-        if followed.isComplete { changed(followed) }
+        followed.isComplete = connections.values.allSatisfy { $0.follower.isKnown || $0.follower.isForbidden }
+        guard followed.isComplete else { return }
+        told = followed
+        changed(followed)
     }
 }
 
@@ -92,6 +106,7 @@ private final class KubernetesConnection {
 
     func start() { exchange?.connect() }
 
+    private var now: Int { server.loop.nowMilliseconds }
     private var jitter: Double { Double.random(in: 0...1) }
 
     private func ask() {
@@ -105,15 +120,15 @@ private final class KubernetesConnection {
     private func happened(_ event: KubernetesExchange.Event) {
         switch event {
         case .opened: ask()
-        case .received(.head(let status, let retryAfter)): follower.began(status: status, retryAfter: retryAfter)
+        case .received(.head(let status, let retryAfter)): follower.began(status: status, retryAfter: retryAfter, now: now)
         case .received(.body(let part)):
             if follower.received(part) { changed() }
-            if follower.isExpired { exchange?.lose("the watch has expired") }
+            if follower.isExpired { exchange?.lose("an answer that cannot be used") }
         case .received(.end):
-            let (isChanged, next) = follower.ended(jitter: jitter)
+            let (isChanged, next) = follower.ended(jitter: jitter, now: now)
             if isChanged { changed() }
             goOn(next)
-        case .lost(let reason): goOn(follower.lost(reason, jitter: jitter))
+        case .lost(let reason): goOn(follower.lost(reason, jitter: jitter, now: now))
         }
     }
 

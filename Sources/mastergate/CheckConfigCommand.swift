@@ -1,7 +1,5 @@
 import ArgumentParser
 import EventLoop
-import HTTPFrontend
-import Proxy
 import Settings
 
 /// `mastergate check-config`: prints `ok`, or every error with its place.
@@ -17,16 +15,14 @@ struct CheckConfigCommand: ParsableCommand {
     func run() throws {
         var source = options.source
         if let file {
-            if file.hasSuffix(".json") { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
+            if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
         }
         let loaded = try source.loadOrExit()
+        loaded.printWarnings()
         let problems = loaded.documentProblems + loaded.unreadableFiles { try BoundedFile.read($0) }
         guard problems.isEmpty else {
             StandardStreams.writeError(problems.map { "\($0)\n" }.joined())
             throw ExitCode.configuration
-        }
-        for warning in [UnknownRuleCommands.warning(loaded.settings)].compactMap(\.self) + loaded.settings.serviceWarnings {
-            StandardStreams.writeError("warning: \(warning)\n")
         }
         StandardStreams.writeOutput("ok\n")
     }

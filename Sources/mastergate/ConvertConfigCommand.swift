@@ -14,7 +14,11 @@ struct ConvertConfigCommand: ParsableCommand {
         // Only use what the file itself refers to, not variables that would override it.
         let environment = ProcessEnvironment.variables().filter { !$0.key.hasPrefix(SettingKey.environmentPrefix) }
         let input = SettingsInput(webdisFile: file, environment: environment, readFile: { path in try BoundedFile.read(path) })
-        do throws(SettingsErrors) { StandardStreams.writeOutput(try Settings.load(input).resolved.writtenYAML) } catch {
+        do throws(SettingsErrors) {
+            let loaded = try Settings.load(input)
+            loaded.printWarnings()
+            StandardStreams.writeOutput(loaded.resolved.writtenYAML)
+        } catch {
             StandardStreams.writeError("\(error)\n")
             throw ExitCode.configuration
         }

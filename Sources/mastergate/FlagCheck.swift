@@ -25,7 +25,7 @@ enum FlagCheck {
         if let first = rest.first, !first.hasPrefix("-") {
             if first == "run" || first == "check-config" {
                 rest = rest.dropFirst()
-            } else if !first.hasSuffix(".json") {
+            } else if !SettingsSource.isOfWebdis(first) {
                 return nil
             }
         }

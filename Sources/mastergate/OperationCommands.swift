@@ -2,6 +2,7 @@ import ArgumentParser
 import Bytes
 import EventLoop
 import LocalCluster
+import Settings
 
 /// The address and token of a running Mastergate's admin port.
 struct AdminOptions: ParsableArguments {
@@ -19,13 +20,22 @@ struct AdminOptions: ParsableArguments {
         guard let endpoint = Endpoint(admin, defaultPort: 9379) else { throw ValidationError("--admin \(admin): not host:port") }
         do {
             guard let address = try Resolver.addresses(of: endpoint.host, port: endpoint.port).get().first else { throw ExitCode.failure }
-            let token = token ?? ProcessEnvironment.variables()["MASTERGATE_ADMIN_TOKEN"]
-            let fields = token.map { ["Authorization": "Bearer \($0)"] } ?? [:]
+            let fields = try resolvedToken().map { ["Authorization": "Bearer \($0)"] } ?? [:]
             return try HTTPClient(address, timeoutMilliseconds: timeoutMilliseconds).request(method, target, fields: fields)
         } catch let error as IOError {
             StandardStreams.writeError("\(error); is Mastergate running, with its admin port at \(admin)?\n")
         }
         throw ExitCode.failure
+    }
+
+    /// Returns the token, which is written like the setting.
+    private func resolvedToken() throws -> String? {
+        let environment = ProcessEnvironment.variables()
+        do {
+            let reference = SecretReference(token ?? environment["MASTERGATE_ADMIN_TOKEN"] ?? "")
+            let found = try reference.resolve(isList: false, environment: environment) { try BoundedFile.read($0) }
+            return found.secrets.first.map { String(decoding: $0.revealedBytes, as: UTF8.self) }
+        } catch { throw ValidationError("--token: \(error.message)") }
     }
 }
 

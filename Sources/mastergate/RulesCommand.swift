@@ -23,6 +23,7 @@ struct ExplainRulesCommand: ParsableCommand {
 
     func run() throws {
         let loaded = try options.source.loadOrExit()
+        loaded.printWarnings()
         for problem in loaded.documentProblems { StandardStreams.writeError("warning: \(problem)\n") }
         let isRead = command.map { CommandTable.standard.traits(of: Array($0.lowercased().utf8).span, second: Span()).isReadOnly } ?? false
         let place = command.flatMap { CommandTable.standard.place(of: Array($0.utf8).span, second: Span()) }

@@ -14,8 +14,9 @@ struct RunCommand: ParsableCommand {
     @OptionGroup var options: SettingsOptions
 
     func validate() throws {
-        if let file, !file.hasSuffix(".json") {
-            throw ValidationError("\(file) is neither a command nor a webdis.json; a YAML file is given by --config \(file)")
+        if let file, !SettingsSource.isOfWebdis(file) {
+            throw ValidationError(
+                "\(file) is neither a command nor a webdis.json; a YAML file is given by --config \(file), and any file of Webdis by --webdis-config")
         }
         if file != nil, options.webdisConfig != nil { throw ValidationError("one webdis.json is enough: leave out \(file ?? "") or --webdis-config") }
     }
@@ -24,7 +25,9 @@ struct RunCommand: ParsableCommand {
         var source = options.source
         if let file { source.webdisConfig = file }
         if printConfig {
-            StandardStreams.writeOutput(try source.loadOrExit().yaml)
+            let loaded = try source.loadOrExit()
+            loaded.printWarnings()
+            StandardStreams.writeOutput(loaded.yaml)
         } else {
             try Self.serve(source)
         }

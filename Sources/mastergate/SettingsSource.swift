@@ -1,5 +1,6 @@
 import ArgumentParser
 import EventLoop
+import Proxy
 import Settings
 
 /// Where the settings come from: the files and flags of a command line, and the environment.
@@ -45,6 +46,11 @@ struct SettingsSource {
         }
     }
 
+    /// Returns whether a file that is named without a flag is in Webdis's format. A pipe is not looked into, because it can be read only once.
+    static func isOfWebdis(_ file: String) -> Bool {
+        file.lowercased().hasSuffix(".json") || BoundedFile.isRegular(file) && (try? BoundedFile.read(file)).map(WebdisFile.isMeant) == true
+    }
+
     /// Loads the settings.
     ///
     /// - Parameter documents: the same each time, so that it remembers what was good.
@@ -65,6 +71,10 @@ struct SettingsSource {
             throw ExitCode.configuration
         }
     }
+}
+
+extension LoadedSettings {
+    func printWarnings() { StandardStreams.writeError(allWarnings.map { "warning: \($0)\n" }.joined()) }
 }
 
 extension ExitCode {

@@ -18,7 +18,7 @@ import Testing
         "Forwarding": ["RESP", "Access", "Bytes"],
         "Cluster": ["Forwarding", "RESP", "Access", "Bytes"],
         "Gateway": ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"],
-        "Settings": ["Access", "Bytes", "CYAML"],
+        "Settings": ["Rendering", "Access", "Bytes", "CYAML"],
         "Observability": ["Bytes"],
         "Compression": ["Bytes", "CZlib"],
         "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],

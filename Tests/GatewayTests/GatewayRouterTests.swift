@@ -85,7 +85,7 @@ import Testing
         #expect(try send("POST", "/", body: "ECHO/a%2fb+c%20d").command.words == ["ECHO", "a/b+c d"])
         #expect(try send("POST", "/", body: "ECHO/line1\r\nline2.txt").command.words == ["ECHO", "line1\r\nline2"])
         #expect(try send("POST", "/", body: "SET/k/v\n").command.words == ["SET", "k", "v\n"])
-        #expect(try send("POST", "/", body: "[\"GET\",\"x\"]").command.words == ["[\"GET\",\"x\"]"])
+        #expect(try send("POST", "/", body: "[\"GET\",\"x\"]").command.words == ["GET", "x"])
         let inBody = try send("POST", "/", body: "PING?jsonp=cb").command
         #expect(inBody.words == ["PING"] && inBody.callback == nil)
         #expect(try send("POST", "/?jsonp=cb", body: "PING").command.callback == Array("cb".utf8))

@@ -151,7 +151,7 @@ private func problem(_ text: String, rules: JSONCommandRules = narrow) -> String
             (#"["GET","\ud83cx"]"#, "8: half a surrogate pair is no character"),
             ("[\"GET\",\"a\nb\"]", "9: a control character in a string has to be escaped"),
             ("[\"GET\",\"\u{0}\"]", "8: a control character in a string has to be escaped"),
-            ("\u{FEFF}[\"GET\"]", "0: a command is a list"), ("[\"GET\"/**/]", "6: a comma or a bracket is missing"),
+            ("\u{FEFF}\u{FEFF}[\"GET\"]", "3: a command is a list"), ("[\"GET\"/**/]", "6: a comma or a bracket is missing"),
             ("\u{A0}[\"GET\"]", "0: a command is a list"),
         ])
     func refused(text: String, expected: String) {

@@ -232,8 +232,7 @@ import Testing
         let source = Source("")
         source.flags = [("kubernetes", "true"), ("kubernetes-api", "https://10.0.0.1"), ("kubernetes-namespaces", "shop")]
         let told = { (text: String) throws -> [DocumentVerdict] in
-            let roots = try YAMLReader.readAll(Array(text.utf8), YAMLReader.Limits(bytes: 1 << 16, nodes: 1000, depth: 32, documents: 9))
-            source.documents.followed = FollowedObjects(roots.compactMap { KubernetesObject($0, file: "kubernetes") })
+            source.documents.followed = FollowedObjects(try ManifestFile(name: "kubernetes", bytes: Array(text.utf8)).objects)
             source.documents.followed.isComplete = true
             return try source.load().verdicts
         }
@@ -241,9 +240,8 @@ import Testing
         let refused = try #require(try told(service.replacing("REPLICA", with: "\"a\\\"b\"")).first)
         #expect(refused.target.hasPrefix("/apis/redis.aeraki.io/v1alpha1/namespaces/shop/redisservices/app/status?"))
         #expect(!refused.isKnown)
-        let body = try YAMLReader.readAll(
-            Array(refused.body(time: "T").utf8), YAMLReader.Limits(bytes: 1 << 16, nodes: 1000, depth: 32, documents: 1))
-        let condition = try #require(body.first?["status"]?["conditions"]?.items.first)
+        let body = try ParsedDocument.only(in: Array(refused.body(time: "T").utf8))
+        let condition = try #require(body?.root["status"]?["conditions"]?.items.first)
         #expect(condition["status"]?.text == "False")
         #expect(condition["observedGeneration"]?.text == "3")
         #expect(condition["message"]?.text?.hasPrefix("spec.settings.readPolicy: expected one of MASTER") == true)

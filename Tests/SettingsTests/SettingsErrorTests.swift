@@ -27,8 +27,8 @@ import Testing
             ("drain_timeout: 5", "m.yaml:2:16: drain_timeout: expected a duration such as 250ms, 5s, 2m or 0, found \"5\""),
             ("drain_timeout: 25h", "m.yaml:2:16: drain_timeout: must be from 0 to 24h, is 25h"),
             (
-                "redis.link_buffer: 1tb",
-                "m.yaml:2:20: redis.link_buffer: expected a size such as 64kb, 512mb, 1gb or a number of bytes, found \"1tb\""
+                "redis.link_buffer: 1xb",
+                "m.yaml:2:20: redis.link_buffer: expected a size such as 64kb, 512mb, 1gb or a number of bytes, found \"1xb\""
             ),
             ("redis.link_buffer: 1kb", "m.yaml:2:20: redis.link_buffer: must be from 4kb to 4gb, is 1kb"),
             ("log: {level: loud}", "m.yaml:2:14: log.level: expected one of trace, debug, info, notice, warning, error, found \"loud\""),
@@ -49,9 +49,9 @@ import Testing
             ("threads: 1\nthreads: 2", "m.yaml:3:1: threads: given twice; first in line 2"),
             ("http: {user: a, user: b, password: p}", "m.yaml:2:17: http.user: given twice; first in line 2"),
             ("http: {user: a, password: p}\nhttp.user: b", "m.yaml:3:1: http.user: given twice; first in line 2"),
-            ("log: &a {level: info}", "m.yaml:2:6: log: anchors are not supported"),
-            ("log: *a", "m.yaml:2:6: log: aliases are not supported"),
-            ("log.level: !x info", "m.yaml:2:12: log.level: tags are not supported"),
+            ("log: {<<: info}", "m.yaml:2:11: log: << takes a mapping or a list of mappings, such as <<: *defaults"),
+            ("log: *a", "m.yaml:2:6: log: an alias without an anchor before it; a text that begins with * needs quotes"),
+            ("log.level: !x info", "m.yaml:2:12: log.level: tags are not supported; a text that begins with ! needs quotes"),
             ("? [a]\n: b", "m.yaml:2:3: a key must be text"),
             ("---\na: b", "m.yaml:2:1: only one document is read"),
             ("a: [[[[[[[[[1]]]]]]]]]", "m.yaml:2:11: a: nested deeper than 8 levels"),
@@ -78,7 +78,7 @@ import Testing
     @Test(
         "unusual files are accepted or refused with a clear error",
         arguments: [
-            ("upstream: redis://:pw@h:1", "m.yaml:1:11: upstream: expected a list of host:port or unix:/path, found \"…@h:1\""),
+            ("upstream: :pw@h:1", "m.yaml:1:11: upstream: expected a list of host:port or unix:/path, found \"…@h:1\""),
             ("- a", "m.yaml:1:1: expected a mapping of settings, found a list"),
             ("", ""), ("# only a comment", ""),
         ])

@@ -8,6 +8,8 @@ struct SettingsFixture {
     var environment: [String: String] = [:]
     var flags: [(flag: String, value: String)] = []
     var hasFile = false
+    var webdisFile: String?
+    let documents = RuleDocuments()
 
     /// Creates a fixture in which `yaml` is the content of the file `m.yaml`.
     init(_ yaml: String? = nil, environment: [String: String] = [:], flags: [(String, String)] = []) {
@@ -19,10 +21,12 @@ struct SettingsFixture {
 
     func load() throws -> LoadedSettings {
         let files = self.files
-        let input = SettingsInput(file: hasFile ? "m.yaml" : nil, environment: environment, flags: flags) { name in
+        var input = SettingsInput(file: hasFile ? "m.yaml" : nil, webdisFile: webdisFile, environment: environment, flags: flags) { name in
             guard let bytes = files[name] else { throw NoSuchFile() }
             return bytes
         }
+        input.documents = documents
+        input.listFolder = { path in files.keys.filter { $0.hasPrefix(path + "/") }.map { String($0.dropFirst(path.count + 1)) } }
         return try Settings.load(input)
     }
 

@@ -53,7 +53,7 @@ import Testing
         // Without a password, everybody would be let in.
         var blank = SettingsFixture(flags: [("upstream", "r"), ("client-passwords", "file:e")])
         blank.files["e"] = Array("\n\r\n\n".utf8)
-        #expect(blank.errors() == ["--client-passwords: client.passwords: \"file:e\" holds nothing but blank lines"])
+        #expect(blank.errors() == ["--client-passwords: client.passwords: \"e\" holds nothing but blank lines and comments"])
     }
 
     @Test("the ports of all fronts are different, and keys in memory are named by their beginnings") func portsAndCachedKeys() {
@@ -155,7 +155,7 @@ import Testing
         #expect(Quantity.duration.parse(Quantity.duration.text(expected)) == expected)
     }
 
-    @Test("invalid durations are refused", arguments: ["", "s", "5", "-1s", "1.5s", "5 s", "5d", "9223372036854775807s", "99999999999999999999s"])
+    @Test("invalid durations are refused", arguments: ["", "s", "5", "-1s", "9223372036854775807s", "99999999999999999999s"])
     func noDurations(text: String) { #expect(Quantity.duration.parse(text) == nil) }
 
     @Test("sizes are parsed and written", arguments: [("0", 0), ("5", 5), ("64kb", 65_536), ("512MB", 512 << 20), ("1gb", 1 << 30), ("7b", 7)])
@@ -167,7 +167,7 @@ import Testing
     @Test("booleans are parsed") func booleans() throws {
         #expect(try SettingType.boolean.parse("on") == .boolean(true))
         #expect(try SettingType.boolean.parse("false") == .boolean(false))
-        #expect(throws: SettingFault("expected true or false, found \"1\"")) { try SettingType.boolean.parse("1") }
+        #expect(throws: SettingFault("expected true or false, found \"2\"")) { try SettingType.boolean.parse("2") }
     }
 
     @Test("either of two variables for a setting works, and both if they agree")

@@ -69,23 +69,50 @@ import Testing
     }
 
     @Test(
-        "keys and values that Webdis silently skips are errors with their place",
+        "what Webdis passes over is a warning with its place",
         arguments: [
-            ("{\"thread\": 4}", "webdis.json:1:2: thread: Webdis has no such key; did you mean threads?"),
-            ("{\"threads\": \"many\"}", "webdis.json:1:13: threads: expected a whole number from 1 to 256"),
-            ("{\"threads\": 0}", "webdis.json:1:13: threads: expected a whole number from 1 to 256"),
-            ("{\"websockets\": \"perhaps\"}", "webdis.json:1:16: websockets: expected true or false"),
+            (#"{"thread": 4}"#, "1:2: thread: Webdis has no such key, so it is passed over; did you mean threads?"),
+            (#"{"threads": "many"}"#, "1:13: threads: expected a whole number from 1 to 256; it is passed over"),
+            (#"{"threads": 0}"#, "1:13: threads: expected a whole number from 1 to 256; it is passed over"),
+            (#"{"websockets": "perhaps"}"#, "1:16: websockets: expected true or false; it is passed over"),
+            (#"{"redis_auth": ["a"]}"#, "1:16: redis_auth: expected a password, or [user, password]; it is passed over"),
+            (#"{"redis_auth": ["a", "$NOT_SET"]}"#, "1:22: redis_auth: environment variable \"NOT_SET\" is not set; it is passed over"),
+            (#"{"ssl": {"cipher": "x"}}"#, "1:10: ssl.cipher: Webdis has no such key, so it is passed over"),
+            (#"{"acl": [{"comment": "x"}]}"#, "1:11: acl.comment: Webdis has no such key, so it is passed over"),
+            (#"{"database": 1, "database": 0}"#, "1:17: database: given twice; first in line 1; the last counts"),
+        ])
+    func passedOver(json: String, message: String) throws {
+        let loaded = try load(json)
+        #expect(loaded.warnings == ["webdis.json:" + message])
+        #expect(try loaded.settings == load("{}").settings)
+    }
+
+    @Test("any verbosity is the nearest level") func verbosity() throws {
+        #expect(try [99, -1].map { try load("{\"verbosity\": \($0)}").settings.log.level } == [.trace, .error])
+    }
+
+    @Test("a file of Webdis is known by its keys") func recognised() {
+        let texts = [#"{"http_port": 1}"#, #"{"upstream": "a", "threads": 1}"#, "http_port: 1"]
+        #expect(texts.map { WebdisFile.isMeant(by: Array($0.utf8)) } == [true, false, false])
+    }
+
+    @Test(
+        "what could open the port or lead to another server is an error with its place",
+        arguments: [
             ("{\"acl\": [{\"disabled\": \"*\"}]}", "webdis.json:1:23: acl.disabled: expected a list of commands"),
             (
                 "{\"acl\": [{\"ip\": \"10.0.0/8\", \"enabled\": [\"GET\"]}]}",
                 "webdis.json:1:17: acl.ip: \"10.0.0/8\" is no address or range such as 10.0.0.0/8 or ::1"
             ),
-            ("{\"redis_auth\": [\"a\"]}", "webdis.json:1:16: redis_auth: expected a password, or [user, password]"),
-            ("{\"ssl\": {\"cipher\": \"x\"}}", "webdis.json:1:10: ssl.cipher: Webdis has no such key"),
-            ("{\"redis_auth\": \"$NOT_SET\"}", "webdis.json:1:16: redis_auth: environment variable \"NOT_SET\" is not set"),
+            (#"{"acl": [{"disable": ["*"]}]}"#, "webdis.json:1:11: acl.disable: Webdis has no such key; did you mean disabled?"),
+            (#"{"acl": [{"http_basic_auth": "$NOT_SET"}]}"#, "acl.http_basic_auth: environment variable \"NOT_SET\" is not set"),
+            (#"{"acl": [{"http_basic_auth": "me:${PW}"}]}"#, "acl.http_basic_auth: is a placeholder"),
+            (#"{"ACL": []}"#, "webdis.json:1:2: ACL: Webdis has no such key; did you mean acl?"),
+            (#"{/* rules */ "acl": []}"#, "Webdis has no such key"),
+            (#"{"redis_port": "$NOT_SET"}"#, "webdis.json:1:16: redis_port: environment variable \"NOT_SET\" is not set"),
+            (#"{"client": {"password": "x"}}"#, "webdis.json:1:2: client: is a key of Mastergate, not of Webdis; give this file by --config"),
             ("[1]", "webdis.json: expected a JSON object of Webdis's settings"),
             ("", "webdis.json: expected a JSON object of Webdis's settings"),
-            ("{\"threads\": 1, \"threads\": 2}", "webdis.json:1:16: threads: given twice; first in line 1"),
         ])
     func wrong(json: String, message: String) {
         #expect(errors(json).contains(message), "\(errors(json))")

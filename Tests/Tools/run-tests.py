@@ -103,6 +103,7 @@ def python_jobs(build: Path) -> list[Job]:
     return [
         Job("Promises", ["pytest-3", "Tests/Promises", "-n", "3", *program], "--junitxml", Kind.SOLITARY),
         Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
+        Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
     ]
 
 

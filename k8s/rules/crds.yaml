@@ -84,7 +84,6 @@ spec:
                   type: array
                   items:
                     type: object
-                    required: [type]
                     properties:
                       type: {type: string, enum: [DELAY, ERROR]}
                       percentage:

@@ -139,7 +139,7 @@ final class AdminEndpoint {
             return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
         }
         guard let pool = control.pools.current.first(where: { $0.name == name }) else { return noSuchPool("no such pool") }
-        let problem = control.isDraining ? "draining" : Readiness.problem(of: pool, control)
+        let problem = Readiness.problemOfProcess(control) ?? Readiness.problem(of: pool, control)
         return AdminPage(status: problem == nil ? 200 : 503, text: (problem ?? "ready") + "\n")
     }
 

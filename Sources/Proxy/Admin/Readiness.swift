@@ -4,10 +4,18 @@ import Watch
 enum Readiness {
     /// Returns why the process is not ready; nil if as many pools are usable as the setting `readiness` demands.
     static func problem(_ control: ControlPlane) -> String? {
-        if control.isDraining { return "draining" }
+        if let problem = problemOfProcess(control) { return problem }
         let (pools, problems) = (control.pools.current, problems(control))
         let isReady = control.settings.needsAllPools ? problems.isEmpty : problems.count < pools.count
         return isReady ? nil : problems.joined(separator: "; ")
+    }
+
+    /// Returns why no pool is of use to clients; nil if some may be.
+    static func problemOfProcess(_ control: ControlPlane) -> String? {
+        if control.isDraining { return "draining" }
+        let (loaded, documents) = (control.configuration.current, control.documents)
+        guard loaded.awaitsDocuments || loaded.isClosedByDocuments && documents?.refusals.isEmpty == false else { return nil }
+        return (["the documents of Kubernetes are unknown, so nobody is let in"] + (documents?.troubles ?? [])).joined(separator: "; ")
     }
 
     /// Returns why `pool` cannot be used; nil if it can.
@@ -24,7 +32,7 @@ enum Readiness {
         return control.pools.areLinksRefused(of: pool) ? "Redis refuses the links of clients: see \(pool.context.linkCredentials)" : nil
     }
 
-    static func areAllPoolsUsable(_ control: ControlPlane) -> Bool { !control.isDraining && problems(control).isEmpty }
+    static func areAllPoolsUsable(_ control: ControlPlane) -> Bool { problemOfProcess(control) == nil && problems(control).isEmpty }
 
     private static func problems(_ control: ControlPlane) -> [String] {
         control.pools.current.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
@@ -32,7 +40,7 @@ enum Readiness {
 
     /// Returns what is wrong although the process is ready; nil if nothing is.
     static func degradation(_ control: ControlPlane) -> String? {
-        let problems = problems(control)
+        let problems = problems(control) + (control.documents?.refusals ?? [])
         if !problems.isEmpty { return problems.joined(separator: "; ") }
         for pool in control.pools.current { if let problem = pool.watch.cluster?.problem { return "\(pool.name): \(problem)" } }
         if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName): paused" }

@@ -50,7 +50,7 @@ extension ControlPlane {
         ServiceNotification.reloading()
         defer { ServiceNotification.ready() }
         var renewed: (contexts: TLSContexts, problems: [String])?
-        let formerProblems = configuration.current.documentProblems
+        let (formerProblems, formerWarnings) = (configuration.current.documentProblems, Set(configuration.current.allWarnings))
         let outcome = configuration.reread { [tls, log] fresh in
             var contexts = tls
             let problems = contexts.reread(fresh, log)
@@ -72,10 +72,10 @@ extension ControlPlane {
         case .unchanged: log.notice("configuration read again: nothing has changed")
         case .changed(let keys):
             log.notice("configuration read again", metadata: ["changed": "\(keys.joined(separator: ","))"])
-            for warning in settings.serviceWarnings { log.warning("\(warning)") }
         case .refused(let errors):
             for error in errors { log.error("the new configuration is refused whole; the one in force stays", metadata: ["error": "\(error)"]) }
         }
+        for warning in configuration.current.allWarnings where !formerWarnings.contains(warning) { log.warning("\(warning)") }
         noteDocumentProblems(since: formerProblems)
         if problems.isEmpty { configuration.applyLogLevel() }
         problems += renewed?.problems.filter { !problems.contains($0) } ?? []

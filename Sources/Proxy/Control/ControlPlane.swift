@@ -46,7 +46,7 @@ final class ControlPlane {
             loop, log, pool: index, settingsPrefix: pool.isDescribed ? "pools.\(pool.name)" : "redis", settings, tls, lookups, self, self)
     }
     private lazy var lookups: NameLookups = NameLookups(loop) { [mailbox] work in mailbox.post { work($0.lookups) } }
-    private var documents: KubernetesWatch?
+    private(set) var documents: KubernetesWatch?
     private var generator = SystemRandomNumberGenerator()
     /// Whether the process is ending and therefore no longer ready.
     var isDraining = false
@@ -104,6 +104,7 @@ final class ControlPlane {
 
     /// Logs what is wrong with documents, unless it was wrong before.
     func noteDocumentProblems(since former: [SettingsError]) {
+        let former = Set(former)
         for problem in configuration.current.documentProblems where !former.contains(problem) {
             log.error("a document cannot be used as it is", metadata: ["error": "\(problem)"])
         }
@@ -114,10 +115,11 @@ final class ControlPlane {
         // Before the start, the pools are in the order of the settings.
         let names = pools.all.isEmpty ? settings.pools.map(\.name) : pools.all.map(\.name)
         let servicesByPool = Dictionary(grouping: settings.services) { settings.pools[$0.pool].name }
+        let poolsByName = Dictionary(settings.pools.map { ($0.name, $0) }) { first, _ in first }
         let known = names.indices.map { index in
             let cluster = pools.all.isEmpty ? nil : pools.all[index].cluster
             let name = names[cluster ?? index]
-            let pool = settings.pools.first { $0.name == name }
+            let pool = poolsByName[name]
             let isGone = pool == nil || (!pools.all.isEmpty && pools.all[cluster ?? index].isGone)
             let leadsToCluster = pool?.source.isCombined == true
             let kind: LoopPlan.Pool.Kind =
@@ -128,14 +130,17 @@ final class ControlPlane {
                 census: censuses[index], isGone: isGone,
                 caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init))
         }
+        let places = Dictionary(known.indices.filter { !known[$0].isGone }.map { (known[$0].name, $0) }) { first, _ in first }
         func planned(_ service: Settings.Service?) -> LoopPlan.Service {
             let wanted = service.map { settings.pools[$0.pool].name }
             return LoopPlan.Service(
-                pool: known.firstIndex { $0.name == wanted && !$0.isGone } ?? 0, credentials: service?.credentials,
+                pool: wanted.flatMap { places[$0] } ?? 0, credentials: service?.credentials,
                 cache: service?.cache.map(CachedKeys.init))
         }
         let services = listenerNames.all.map { name in planned(settings.service(named: name).map { settings.services[$0] }) }
-        return LoopPlan(pools: known, services: services, named: LoopPlan.NamedServices(settings, former: serviceNames, planned), rates: rates)
+        return LoopPlan(
+            pools: known, services: services, named: LoopPlan.NamedServices(settings, former: serviceNames, planned), rates: rates,
+            awaitsDocuments: configuration.current.awaitsDocuments)
     }
 
     /// Most names that are remembered.

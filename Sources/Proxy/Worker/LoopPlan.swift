@@ -48,4 +48,6 @@ struct LoopPlan: Sendable {
     let services: [Service]
     let named: NamedServices
     let rates: RateTable
+    /// Whether nobody is let in, because the documents of Kubernetes are unknown.
+    let awaitsDocuments: Bool
 }

@@ -95,6 +95,7 @@ final class Worker {
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
             context.pools[index].keepCaches(of: pool.caches)
         }
+        context.awaitsDocuments = plan.awaitsDocuments
         let former = context.services
         context.services = plan.services.enumerated().map { index, service in
             // Only ports without a name lead to the first service.

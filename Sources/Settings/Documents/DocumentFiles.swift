@@ -5,8 +5,6 @@ import Bytes
 /// A file may be read while someone writes or renames it, and what is missing then may have asked for a password.
 struct DocumentFiles {
     private static let endings = [".yaml", ".yml", ".json"]
-    /// Manifests of Kubernetes are deeper, and there may be many.
-    private static let limits = YAMLReader.Limits(bytes: 16 << 20, nodes: 1_000_000, depth: 64, documents: 100_000)
 
     /// Whether there is a file that could never be read, or is empty for the first time, which may describe any host.
     private(set) var hidesDocuments = false
@@ -23,8 +21,7 @@ struct DocumentFiles {
     {
         let files: [String]
         do {
-            files =
-                try input.listFolder(path)?.filter { name in Self.endings.contains { name.hasSuffix($0) } }.sorted().map { "\(path)/\($0)" } ?? [path]
+            files = try input.listFolder(path)?.sorted().map { "\(path)/\($0)" }.filter { Self.isManifest($0, input, &problems) } ?? [path]
         } catch {
             errors.append(SettingsError(.wholeFile(name: path), key: "rules", "cannot be read: \(error)"))
             return []
@@ -37,7 +34,9 @@ struct DocumentFiles {
                 let bytes = try input.readFile(file)
                 // Somebody may have begun to write it.
                 if bytes.isEmpty, objects[file] == nil { begun.append(file) }
-                fresh[file] = try Self.objects(in: file, bytes)
+                let manifests = try ManifestFile(name: file, bytes: bytes)
+                fresh[file] = manifests.objects
+                problems += manifests.warnings
                 contents[file] = bytes
             } catch {
                 fresh[file] = objects[file]
@@ -54,15 +53,20 @@ struct DocumentFiles {
         return fresh.sorted { $0.key < $1.key }.flatMap(\.value)
     }
 
-    private static func objects(in file: String, _ bytes: [UInt8]) throws(YAMLError) -> [KubernetesObject] {
-        try YAMLReader.readAll(bytes, limits).flatMap { root in root["kind"]?.text == "List" ? root["items"]?.items ?? [] : [root] }
-            .compactMap { KubernetesObject($0, file: file) }
+    /// Returns whether a file of the folder is read. If it is not, but looks as if it should be, adds a warning.
+    private static func isManifest(_ file: String, _ input: SettingsInput, _ problems: inout [SettingsError]) -> Bool {
+        if endings.contains(where: file.lowercased().hasSuffix) { return true }
+        if let bytes = try? input.readFile(file), ManifestFile.mentionsRule(TextEncoding.decoded(bytes)) {
+            let message = "is passed over, because its name does not end in \(endings.joined(separator: ", ")); rename it, or move it away"
+            problems.append(.warning(.wholeFile(name: file), key: "", message))
+        }
+        return false
     }
 
     private func problem(_ error: any Error, in file: String) -> SettingsError {
-        let consequence = objects[file] == nil ? "; until this is mended, new hosts without a document let nobody in" : ""
+        let consequence = objects[file] == nil ? "; until this is fixed, new hosts without a document let nobody in" : ""
         guard let error = error as? YAMLError else { return SettingsError(.wholeFile(name: file), key: "", "cannot be read: \(error)\(consequence)") }
-        return SettingsError(.file(name: file, line: error.place.line, column: error.place.column), key: error.key, error.message + consequence)
+        return SettingsError(error.place.inFile(file), key: error.key, error.message + consequence)
     }
 
     /// Keeps the former objects of files by which a host would lose its password, until they are read again with the same content.
@@ -82,7 +86,7 @@ struct DocumentFiles {
 extension KubernetesObject {
     /// The hosts at which it asks for a password.
     fileprivate var guardedHosts: [String] {
-        guard identity.kind == "RedisService", root["spec"]?["settings"]?["auth"] != nil else { return [] }
+        guard identity.kind == "RedisService", authentication != nil else { return [] }
         return RedisServiceDocument.hosts(of: self).map { HostName.full($0, namespace: identity.namespace) }
     }
 }

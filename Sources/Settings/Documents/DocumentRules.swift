@@ -3,20 +3,27 @@ import Bytes
 
 /// Turns documents into pools and services: each host that is a destination becomes a pool, and each host that clients dial a service.
 struct DocumentRules {
-    private let addresses: ServiceAddresses
+    private let known: KnownHosts
+    private var addresses: ServiceAddresses { known.addresses }
     /// The pools of the configuration that stand for hosts, by host name.
     private let givenPools: [String: String]
     private let unknownPassword: Secret
-    /// Whether a host without a document of its own lets nobody in.
-    private let isClosed: (String) -> Bool
-    /// The other hosts without a document.
+    /// Whether every host lets nobody in, and whether those without a document do that were not open before.
+    var closesAllHosts = false
+    var closesNewHosts = false
+    /// The namespaces in which the latter holds, because a document cannot be used and does not tell its hosts.
+    private var doubtedNamespaces: Set<String> = []
+    private let formerOpenHosts: Set<String>
+    /// The hosts without a document that let everybody in.
     private(set) var openHosts: Set<String> = []
+    /// Number of services that let nobody in.
+    private(set) var closedCount = 0
     private var secrets: [KubernetesObject.Identity: SecretDocument] = [:]
     private var destinations: [String: (document: RedisDestinationDocument, object: KubernetesObject)] = [:]
     /// The pool of each host and port.
     private var pools: [String: String] = [:]
-    /// The names by which listeners can mean a service.
-    private var names: Set<String> = []
+    /// The names by which listeners can mean a service, each with the services that would have it. The first one does.
+    private var names: [String: [String]] = [:]
     /// All hosts of all RedisServices, by their full names.
     private var describedHosts: Set<String> = []
     /// The hosts of those that are in force.
@@ -27,9 +34,9 @@ struct DocumentRules {
     private(set) var entries: [SettingEntry] = []
     private(set) var problems: [(object: KubernetesObject.Identity, error: SettingsError)] = []
 
-    init(_ addresses: ServiceAddresses, pools: [String: String], unknownPassword: Secret, isClosed: @escaping (String) -> Bool) {
-        (self.addresses, givenPools, self.unknownPassword, self.isClosed) = (addresses, pools, unknownPassword, isClosed)
-        shortNames = Set(addresses.hosts.flatMap(HostName.short))
+    init(_ known: KnownHosts, pools: [String: String], unknownPassword: Secret, formerOpenHosts: Set<String>) {
+        (self.known, givenPools, self.unknownPassword, self.formerOpenHosts) = (known, pools, unknownPassword, formerOpenHosts)
+        shortNames = Set(known.all.flatMap(HostName.short))
     }
 
     // MARK: Documents
@@ -37,6 +44,7 @@ struct DocumentRules {
     mutating func add(_ object: KubernetesObject, _ secret: SecretDocument) { secrets[object.identity] = secret }
 
     mutating func add(_ object: KubernetesObject, _ document: RedisDestinationDocument) {
+        guard !ownHosts([document.host], of: object).isEmpty else { return }
         let host = HostName.full(document.host, namespace: object.identity.namespace)
         // As with Aeraki, the first one counts.
         if destinations[host] == nil { destinations[host] = (document, object) }
@@ -44,7 +52,8 @@ struct DocumentRules {
 
     mutating func add(_ object: KubernetesObject, _ document: RedisServiceDocument) {
         let hosts = describe(document.hosts, of: object)
-        guard let host = hosts.first, !serviceNames.contains(host), !takenHosts.contains(host) else {
+        guard let host = hosts.first else { return }
+        guard !serviceNames.contains(host), !takenHosts.contains(host) else {
             return note(object, "spec.host", "another RedisService has this host already, and counts")
         }
         for host in hosts.dropFirst() where takenHosts.contains(host) {
@@ -70,19 +79,27 @@ struct DocumentRules {
         addService(host, otherNames: names(hosts, of: object), routes, object)
         add(.services, host, "read_policy", .text(document.policy.rawValue), object)
         if !document.faults.isEmpty { add(.services, host, "faults", .faults(document.faults), object) }
-        guard let credentials = document.credentials else { return }
-        let found = self.credentials(credentials, of: object)
-        if let user = found?.user { add(.services, host, "client.user", .text(user), object) }
-        add(.services, host, "client.password", .secret(.value(found.map { Secret(utf8: $0.password) } ?? unknownPassword)), object)
+        guard document.credentials != nil || closesAllHosts else { return }
+        guard let found = document.credentials.flatMap({ credentials($0, of: object) }), !closesAllHosts else { return lock(host, object) }
+        if let user = found.user { add(.services, host, "client.user", .text(user), object) }
+        add(.services, host, "client.password", .secret(.literal(Secret(utf8: found.password))), object)
     }
 
     /// Lets nobody in at the hosts of a document that cannot be used.
-    mutating func close(_ hosts: [String], of object: KubernetesObject) {
-        let hosts = describe(hosts, of: object)
+    mutating func close(_ given: [String], of object: KubernetesObject) {
+        if given.isEmpty {
+            if object.namesNamespace { doubtedNamespaces.insert(object.identity.namespace) } else { closesNewHosts = true }
+        }
+        let hosts = describe(given, of: object)
         guard let host = hosts.first, !serviceNames.contains(host) else { return }
         let route = Settings.Route(prefix: "", removesPrefix: false, pool: pool(of: .init(host: host, port: nil), seenFrom: object))
         addService(host, otherNames: names(hosts, of: object), [route], object)
-        add(.services, host, "client.password", .secret(.value(unknownPassword)), object)
+        lock(host, object)
+    }
+
+    private mutating func lock(_ host: String, _ object: KubernetesObject?) {
+        closedCount += 1
+        add(.services, host, "client.password", .secret(.literal(unknownPassword)), object)
     }
 
     /// Adds a service for each Redis that no document describes: all its keys are its own.
@@ -95,33 +112,43 @@ struct DocumentRules {
 
     /// Adds a service for each name of a listener that is none yet, if there is such a host.
     mutating func addHosts(_ listeners: [String], unknownToo: Bool) {
-        for name in listeners where !names.contains(name) && !serviceNames.contains(name) {
-            let known = HostName.ordered(addresses.hosts).first { $0 == name || HostName.short($0).contains(name) }
-            guard let host = known ?? (unknownToo ? HostName.full(name, namespace: "default") : nil), !serviceNames.contains(host) else { continue }
+        for name in listeners where names[name] == nil && !serviceNames.contains(name) {
+            let found = HostName.ordered(known.all.filter { $0 == name || HostName.short($0).contains(name) }).first
+            guard let host = found ?? (unknownToo ? HostName.full(name, namespace: "default") : nil), !serviceNames.contains(host) else { continue }
             addUndescribed(host, otherNames: [name], nil)
         }
     }
 
     /// Adds the service of a host that no RedisService describes.
     private mutating func addUndescribed(_ host: String, otherNames: [String], _ object: KubernetesObject?) {
-        addService(host, otherNames: otherNames, [Settings.Route(prefix: "", removesPrefix: false, pool: pool(host, port: nil, object))], object)
-        guard isClosed(host) || isDescribed(host) else {
-            _ = openHosts.insert(host)
-            return
+        let route = Settings.Route(prefix: "", removesPrefix: false, pool: pool(host, port: nil, object))
+        addService(host, otherNames: otherNames + HostName.short(host), [route], object)
+        let isDoubted = closesNewHosts || HostName.namespace(of: host).map(doubtedNamespaces.contains) ?? !doubtedNamespaces.isEmpty
+        if closesAllHosts || isDescribed(host) || isDoubted && !formerOpenHosts.contains(host) { lock(host, object) } else { openHosts.insert(host) }
+    }
+
+    /// Returns a warning for each name of a listener that several services go by.
+    func warnings(about listeners: [String]) -> [SettingsError] {
+        Set(listeners).sorted().compactMap { name in
+            guard let hosts = names[name], hosts.count > 1, !serviceNames.contains(name) else { return nil }
+            return .warning(.standard, key: "listen.address", "\(name) leads to \(hosts[0]), but could mean \(hosts[1]) too; write the host in full")
         }
-        add(.services, host, "client.password", .secret(.value(unknownPassword)), object)
     }
 
     // MARK: Hosts
 
+    /// Returns those of `hosts` that `object` has a say about.
+    private mutating func ownHosts(_ hosts: [String], of object: KubernetesObject) -> [String] {
+        hosts.filter { host in
+            guard let namespace = known.foreignNamespace(of: host, in: object) else { return true }
+            note(object, "spec.host", "\(QuotedText.message(host)) is passed over: only a document of the namespace \(namespace) can describe it")
+            return false
+        }
+    }
+
     /// Returns the full names of the hosts of a RedisService, and notes that it describes them.
     private mutating func describe(_ hosts: [String], of object: KubernetesObject) -> [String] {
-        let full = hosts.map { host in
-            let name = HostName.full(host, namespace: object.identity.namespace)
-            // `cache.shop` can be a host of its own, or that service of the namespace `shop`.
-            let service = HostName.full(name + ".svc", namespace: "")
-            return addresses.hosts.contains(name) || !addresses.hosts.contains(service) ? name : service
-        }
+        let full = ownHosts(hosts, of: object).map { known.full($0, in: object) }
         describedHosts.formUnion(full)
         return full
     }
@@ -134,7 +161,9 @@ struct DocumentRules {
     private func names(_ hosts: [String], of object: KubernetesObject) -> [String] {
         let others = hosts.dropFirst().flatMap { [$0] + HostName.short($0) }
         let name = object.identity.name
-        return others + (shortNames.contains(name) && !hosts.flatMap(HostName.short).contains(name) ? [] : [name])
+        let isOfHost = shortNames.contains(name) && !hosts.flatMap(HostName.short).contains(name)
+        let own = isOfHost || known.foreignNamespace(of: name, in: object) != nil ? [] : [name]
+        return (others + own + hosts.prefix(1).flatMap(HostName.short)).filter { !known.isOfOthers($0, than: hosts, of: object) }
     }
 
     // MARK: Settings
@@ -142,8 +171,9 @@ struct DocumentRules {
     private mutating func addService(_ host: String, otherNames: some Sequence<String>, _ routes: [Settings.Route], _ object: KubernetesObject?) {
         serviceNames.insert(host)
         var own: [String] = []
-        for name in Array(otherNames) + HostName.short(host) where name != host && MasterName.isValid(name) && names.insert(name).inserted {
-            own.append(name)
+        for name in otherNames where name != host && MasterName.isValid(name) && names[name]?.last != host {
+            if names[name] == nil { own.append(name) }
+            names[name, default: []].append(host)
         }
         add(.services, host, "hosts", .texts(own), object)
         add(.services, host, "routes", .routes(routes), object)
@@ -181,7 +211,7 @@ struct DocumentRules {
         }
         guard let found = destination.document.credentials.flatMap({ credentials($0, of: destination.object) }) else { return name }
         if let user = found.user { add(.pools, name, "user", .text(user), object) }
-        add(.pools, name, "password", .secret(.value(Secret(utf8: found.password))), object)
+        add(.pools, name, "password", .secret(.literal(Secret(utf8: found.password))), object)
         return name
     }
 
@@ -190,7 +220,13 @@ struct DocumentRules {
         case .plain(let user, let password): return (user, password)
         case .secret(let name, let userField, let passwordField):
             let identity = KubernetesObject.Identity(kind: "Secret", namespace: object.identity.namespace, name: name)
-            if let found = secrets[identity]?.credentials(userField: userField, passwordField: passwordField) { return found }
+            if let found = secrets[identity]?.credentials(userField: userField, passwordField: passwordField) {
+                do { _ = try SecretCheck.doubt(about: Secret(utf8: found.password)) } catch {
+                    note(object, "auth.secret", "the password of the Secret \(name) \(error.message)")
+                    return nil
+                }
+                return found
+            }
             let words =
                 secrets[identity] == nil
                 ? "there is no Secret \(name) in the namespace \(identity.namespace)" : "the Secret \(name) holds no password"

@@ -3,7 +3,7 @@ import Bytes
 /// What became of a document in Kubernetes, to be written into its status as the condition `Accepted`.
 ///
 /// Source: https://kubernetes.io/docs/reference/using-api/server-side-apply/
-package struct DocumentVerdict: Sendable, Equatable {
+package struct DocumentVerdict: Sendable, Hashable {
     private static let plurals = ["RedisService": "redisservices", "RedisDestination": "redisdestinations"]
     private static let group = "redis.aeraki.io/v1alpha1"
 

@@ -1,7 +1,12 @@
+import Bytes
+
 /// A RedisDestination of Aeraki: how the servers behind a host are reached.
 ///
 /// Source: the custom resource definition `redisdestinations.redis.aeraki.io`.
 struct RedisDestinationDocument {
+    /// Only the first has an effect here.
+    private static let tcpFields = ["connectTimeout", "maxConnections", "tcpKeepalive", "maxConnectionDuration", "idleTimeout"]
+
     let host: String
     /// Whether the servers are a Redis Cluster.
     let isCluster: Bool
@@ -10,20 +15,17 @@ struct RedisDestinationDocument {
     let discoveryEndpoints: [String]
     let connectTimeoutMilliseconds: Int?
 
-    init(_ object: KubernetesObject) throws(DocumentFault) {
-        guard let spec = object.root["spec"] else { throw DocumentFault(place: object.root.place, field: "spec", message: "is missing") }
-        host = try spec.requiredText("host", in: "spec")
-        let (connections, path) = (spec["trafficPolicy"]?["connectionPool"], "spec.trafficPolicy.connectionPool")
-        let redis = connections?["redis"]
-        let mode = try redis?.text("mode", in: "\(path).redis") ?? "PROXY"
-        guard mode == "PROXY" || mode == "CLUSTER" else {
-            throw DocumentFault(
-                place: redis?["mode"]?.place ?? spec.place, field: "\(path).redis.mode",
-                message: "expected PROXY or CLUSTER, found \(QuotedText.message(mode))")
+    init(_ object: KubernetesObject, _ warnings: DocumentMessage.Warnings) throws(DocumentFault) {
+        let spec = try DocumentMessage.spec(of: object, ["host", "trafficPolicy"], warnings)
+        host = try spec.requiredName("host")
+        let connections = try spec.message("trafficPolicy", ["connectionPool"])?.message("connectionPool", ["tcp", "redis"])
+        let redis = try connections?.message("redis", ["mode", "auth", "discoveryEndpoints"])
+        isCluster = try redis?.choice("mode", ["PROXY": false, "CLUSTER": true]) ?? false
+        credentials = try DocumentCredentials(in: redis)
+        discoveryEndpoints = try redis?.names("discoveryEndpoints") ?? []
+        if let redis, let wrong = discoveryEndpoints.first(where: { Endpoint($0, defaultPort: 1) == nil }) {
+            throw redis.fault("discoveryEndpoints", "expected host or host:port, found \(QuotedText.message(wrong))")
         }
-        isCluster = mode == "CLUSTER"
-        credentials = try DocumentCredentials(redis, in: "\(path).redis")
-        discoveryEndpoints = redis?["discoveryEndpoints"]?.items.compactMap(\.text) ?? []
-        connectTimeoutMilliseconds = try connections?["tcp"]?.duration("connectTimeout", in: "\(path).tcp")
+        connectTimeoutMilliseconds = try connections?.message("tcp", Self.tcpFields)?.duration("connectTimeout")
     }
 }

@@ -3,22 +3,16 @@ enum DocumentCredentials: Equatable {
     case plain(user: String?, password: String)
     case secret(name: String, userField: String?, passwordField: String?)
 
-    /// Reads the field `auth` of `node`; nil if it asks for nothing.
-    init?(_ node: YAMLNode?, in path: String) throws(DocumentFault) {
-        guard let auth = try node?.mapping("auth", of: ["plain", "secret"], in: path) else { return nil }
-        let path = "\(path).auth"
-        let secret = try auth.mapping("secret", of: ["name", "usernameField", "passwordField"], in: path)
-        if let plain = try auth.mapping("plain", of: ["username", "password"], in: path) {
-            guard secret == nil else {
-                throw DocumentFault(place: auth.place, field: path, message: "has both plain and secret; give one of them")
-            }
-            self = .plain(user: try plain.text("username", in: "\(path).plain"), password: try plain.requiredText("password", in: "\(path).plain"))
-        } else if let secret {
+    /// Reads the field `auth` of `message`; nil if it asks for nothing.
+    init?(in message: DocumentMessage?) throws(DocumentFault) {
+        guard let message, let auth = try message.message("auth", ["plain", "secret"]) else { return nil }
+        switch (try auth.message("plain", ["username", "password"]), try auth.message("secret", ["name", "usernameField", "passwordField"])) {
+        case (let plain?, nil): self = .plain(user: try plain.text("username"), password: try plain.requiredSecret("password"))
+        case (nil, let secret?):
             self = .secret(
-                name: try secret.requiredText("name", in: "\(path).secret"), userField: try secret.text("usernameField", in: "\(path).secret"),
-                passwordField: try secret.text("passwordField", in: "\(path).secret"))
-        } else {
-            throw DocumentFault(place: auth.place, field: path, message: "needs plain or secret")
+                name: try secret.requiredName("name"), userField: try secret.text("usernameField"), passwordField: try secret.text("passwordField"))
+        case (nil, nil): throw message.fault("auth", "needs plain or secret")
+        case (.some, .some): throw message.fault("auth", "has both plain and secret; give one of them")
         }
     }
 }
@@ -59,81 +53,74 @@ struct RedisServiceDocument {
     let routes: [Route]
     let faults: [Settings.Fault]
 
-    init(_ object: KubernetesObject) throws(DocumentFault) {
-        guard let spec = object.root["spec"] else { throw DocumentFault(place: object.root.place, field: "spec", message: "is missing") }
-        try spec.expect(["host", "settings", "redis", "faults"], in: "spec")
-        hosts = Self.hosts(of: object)
-        guard !hosts.isEmpty else { throw DocumentFault(place: spec.place, field: "spec.host", message: "expected a list of host names") }
-        let settings = try spec.mapping("settings", of: Self.settingsFields, in: "spec")
-        credentials = try DocumentCredentials(settings, in: "spec.settings")
-        policy = try Self.policy(settings)
-        ignoresCase = try settings?.boolean("caseInsensitive", in: "spec.settings") ?? false
-        var routes: [Route] = []
-        for (index, item) in (spec["redis"]?.items ?? []).enumerated() {
-            let route = try Self.route(item, "spec.redis[\(index)]")
-            guard !routes.contains(where: { $0.prefix == route.prefix }) else {
-                let words = route.prefix.isEmpty ? "a second route without a prefix" : "the prefix \(QuotedText.message(route.prefix)) is given twice"
-                throw DocumentFault(place: item.place, field: "spec.redis[\(index)]", message: words)
-            }
-            routes.append(route)
-        }
-        self.routes = routes
+    /// With `caseInsensitive`, each takes two of the 65,535 places in the table of prefixes.
+    private static let routesMax = 30_000
+    private static let mirrorsMax = 256
+
+    init(_ object: KubernetesObject, _ warnings: DocumentMessage.Warnings) throws(DocumentFault) {
+        let spec = try DocumentMessage.spec(of: object, ["host", "settings", "redis", "faults"], warnings)
+        hosts = try spec.names("host")
+        guard !hosts.isEmpty else { throw spec.fault("host", "expected a list of host names") }
+        let settings = try spec.message("settings", Self.settingsFields)
+        credentials = try DocumentCredentials(in: settings)
+        let policies: KeyValuePairs<String, Settings.Reading.Policy> = [
+            "MASTER": .master, "PREFER_MASTER": .preferMaster, "REPLICA": .replica, "PREFER_REPLICA": .preferReplica, "ANY": .any,
+        ]
+        policy = try settings?.choice("readPolicy", policies) ?? .master
+        ignoresCase = try settings?.boolean("caseInsensitive") ?? false
+        routes = try Self.routes(spec)
         faults = try Self.faults(spec)
     }
 
     /// The names that clients dial. Also those of an object that cannot be used otherwise.
     static func hosts(of object: KubernetesObject) -> [String] {
-        guard let host = object.root["spec"]?["host"] else { return [] }
-        return (host.text.map { [$0] } ?? host.items.compactMap(\.text)).filter { !$0.isEmpty }
+        DocumentMessage.value(at: ["spec", "host"], in: object.root).map(DocumentMessage.names)?.filter { InputText.flaw(of: $0) == nil } ?? []
     }
 
-    private static func policy(_ settings: YAMLNode?) throws(DocumentFault) -> Settings.Reading.Policy {
-        guard let settings, let text = try settings.text("readPolicy", in: "spec.settings") else { return .master }
-        guard let policy = Settings.Reading.Policy(rawValue: text.lowercased()) else {
-            let words = Settings.Reading.Policy.allCases.map { $0.rawValue.uppercased() }.joined(separator: ", ")
-            throw DocumentFault(
-                place: settings["readPolicy"]?.place ?? settings.place, field: "spec.settings.readPolicy",
-                message: "expected one of \(words), found \(QuotedText.message(text))")
-        }
-        return policy
+    private static func target(_ message: DocumentMessage) throws(DocumentFault) -> Target {
+        let route = try message.requiredMessage("route", ["host", "port"])
+        return Target(host: try route.requiredName("host"), port: try route.port("port"))
     }
 
-    private static func target(_ node: YAMLNode, _ path: String) throws(DocumentFault) -> Target {
-        guard let route = node["route"] else { throw DocumentFault(place: node.place, field: "\(path).route", message: "is missing") }
-        return Target(host: try route.requiredText("host", in: "\(path).route"), port: try route.port("port", in: "\(path).route"))
-    }
-
-    private static func route(_ node: YAMLNode, _ path: String) throws(DocumentFault) -> Route {
-        let key = node["match"]?["key"]
-        let prefix = try key?.text("prefix", in: "\(path).match.key") ?? ""
-        var mirrors: [Mirror] = []
-        for (index, item) in (node["mirror"]?.items ?? []).enumerated() {
-            let path = "\(path).mirror[\(index)]"
-            mirrors.append(
-                Mirror(
-                    target: try target(item, path), frequency: try item.frequency(in: path),
-                    excludesReads: try item.boolean("excludeReadCommands", in: path)))
-        }
-        let removesPrefix = try key?.boolean("removePrefix", in: "\(path).match.key") ?? false
-        return Route(prefix: prefix, removesPrefix: removesPrefix && !prefix.isEmpty, target: try target(node, path), mirrors: mirrors)
-    }
-
-    private static func faults(_ spec: YAMLNode) throws(DocumentFault) -> [Settings.Fault] {
-        var faults: [Settings.Fault] = []
-        for (index, item) in (spec["faults"]?.items ?? []).enumerated() {
-            let path = "spec.faults[\(index)]"
-            let type = try item.requiredText("type", in: path)
-            guard let kind = Settings.Fault.Kind(rawValue: type.lowercased()) else {
-                throw DocumentFault(place: item.place, field: "\(path).type", message: "expected DELAY or ERROR, found \(QuotedText.message(type))")
+    private static func routes(_ spec: DocumentMessage) throws(DocumentFault) -> [Route] {
+        var (routes, prefixes): ([Route], Set<String>) = ([], [])
+        for item in try spec.messages("redis", ["match", "route", "mirror"], countMax: routesMax) {
+            let route = try route(item)
+            guard prefixes.insert(route.prefix).inserted else {
+                let words = route.prefix.isEmpty ? "a second route without a prefix" : "the prefix \(QuotedText.message(route.prefix)) is given twice"
+                throw DocumentFault(place: item.place, field: item.path, message: words)
             }
+            routes.append(route)
+        }
+        return routes
+    }
+
+    private static func route(_ message: DocumentMessage) throws(DocumentFault) -> Route {
+        let match = try message.message("match", ["key"])
+        let key = try match?.message("key", ["prefix", "removePrefix"])
+        let prefix = try key?.text("prefix") ?? ""
+        if prefix.isEmpty, (key ?? match)?.hasUnknownFields == true {
+            throw message.fault("match", "has an unknown field and no key.prefix, so it would take all keys; write match: {key: {prefix: …}}")
+        }
+        var mirrors: [Mirror] = []
+        for item in try message.messages("mirror", ["route", "percentage", "excludeReadCommands"], countMax: mirrorsMax) {
+            mirrors.append(Mirror(target: try target(item), frequency: try item.frequency(), excludesReads: try item.boolean("excludeReadCommands")))
+        }
+        let removesPrefix = try key?.boolean("removePrefix") ?? false
+        return Route(prefix: prefix, removesPrefix: removesPrefix && !prefix.isEmpty, target: try target(message), mirrors: mirrors)
+    }
+
+    private static func faults(_ spec: DocumentMessage) throws(DocumentFault) -> [Settings.Fault] {
+        var faults: [Settings.Fault] = []
+        for item in try spec.messages("faults", ["type", "percentage", "delay", "commands"], countMax: SettingsFile.faultsMax) {
+            // Aeraki has the first two.
+            let kind: Settings.Fault.Kind = try item.choice("type", ["DELAY": .delay, "ERROR": .error, "RESET": .reset, "BLACKHOLE": .blackhole])
             faults.append(
                 Settings.Fault(
-                    kind: kind, frequency: try item.frequency(in: path), delayMilliseconds: try item.duration("delay", in: path) ?? 0,
-                    commands: (item["commands"]?.items ?? []).compactMap { $0.text?.lowercased() }))
+                    kind: kind, frequency: try item.frequency(), delayMilliseconds: try item.duration("delay") ?? 0,
+                    commands: try item.names("commands").map { $0.lowercased() }))
         }
-        if let words = Settings.Fault.excess(of: faults) {
-            throw DocumentFault(place: spec["faults"]?.place ?? spec.place, field: "spec.faults", message: words)
-        }
+        if let words = Settings.Fault.excess(of: faults) { throw spec.fault("faults", words) }
         return faults
     }
 }

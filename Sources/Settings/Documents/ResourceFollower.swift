@@ -32,7 +32,7 @@ package struct FollowedResource: Hashable, Sendable {
 ///        ▲                      └──410 Gone, or an unreadable event ─┐
 ///        └───────────────────────────────────────────────────────────┘
 ///
-/// Until a list is complete, the former objects stay. So rules never lapse.
+/// Until a list is complete, the former objects stay. So rules never lapse. Watches that end at once are repeated ever more slowly.
 ///
 /// Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 package struct ResourceFollower: Sendable {
@@ -54,7 +54,9 @@ package struct ResourceFollower: Sendable {
     private static let pauseMillisecondsMax = 30_000
     /// How long to wait for a kind that does not exist, or may not be read.
     private static let deniedMilliseconds = 5000
-    private static let limits = YAMLReader.Limits(bytes: 64 << 20, nodes: 5_000_000, depth: 64, documents: 1)
+    /// A watch that lasts so long has worked.
+    private static let briefWatchMilliseconds = 1000
+    private static let limits = ParsedDocument.Limits(bytes: 64 << 20, nodes: 5_000_000, depth: 256)
 
     package let resource: FollowedResource
     private var phase = Phase.listing(token: "")
@@ -63,12 +65,18 @@ package struct ResourceFollower: Sendable {
     package private(set) var objects: [KubernetesObject.Identity: KubernetesObject] = [:]
     /// Whether the objects are known, or known to be none of ours.
     package private(set) var isKnown = false
+    /// Whether they are unknown because they may not be read.
+    package private(set) var isForbidden = false
     /// Why the last question failed; nil if it did not.
     package private(set) var trouble: String?
     private var status = 200
     private var retryAfter: Int?
     private var body: [UInt8] = []
     private var failureCount = 0
+    /// When the response began, in monotonic milliseconds.
+    private var beganAt = 0
+    /// How many watches in a row were brief.
+    private var briefCount = 0
     /// Whether the watch has to begin anew from a list.
     package private(set) var isExpired = false
 
@@ -95,87 +103,111 @@ package struct ResourceFollower: Sendable {
         }.joined()
     }
 
-    package mutating func began(status: Int, retryAfter: Int?) { (self.status, self.retryAfter, body) = (status, retryAfter, []) }
+    /// - Parameter now: monotonic milliseconds.
+    package mutating func began(status: Int, retryAfter: Int?, now: Int) {
+        (self.status, self.retryAfter, body, beganAt) = (status, retryAfter, [], now)
+    }
 
     /// Takes a part of a body. Returns whether the objects have changed.
     package mutating func received(_ bytes: [UInt8]) -> Bool {
         body += bytes
-        guard isWatching, status == 200 else { return false }
+        guard isWatching, status == 200 else {
+            if body.count > Self.limits.bytes { isExpired = true }
+            return false
+        }
         var isChanged = false
-        while let end = body.firstIndex(of: ASCII.lineFeed) {
-            if eventReceived(Array(body[..<end])) { isChanged = true }
+        if let last = bytes.lastIndex(of: ASCII.lineFeed) {
+            let end = body.count - bytes.count + last
+            for line in body[..<end].split(separator: ASCII.lineFeed) where !isExpired && eventReceived(Array(line)) { isChanged = true }
             body.removeFirst(end + 1)
+            if !isExpired { trouble = nil }
         }
         if body.count > Self.lineBytesMax { isExpired = true }
         return isChanged
     }
 
     /// Handles the end of a response. Returns whether the objects have changed, and what to do next.
-    package mutating func ended(jitter: Double) -> (isChanged: Bool, next: Next) {
+    package mutating func ended(jitter: Double, now: Int) -> (isChanged: Bool, next: Next) {
         defer { body = [] }
         guard status == 200 else { return refused(jitter: jitter) }
-        (failureCount, trouble) = (0, nil)
-        if isWatching {
-            if isExpired { (phase, listed, isExpired) = (.listing(token: ""), [:], false) }
-            return (false, .askNow)
+        if isWatching { return (false, resumed(jitter: jitter, lasted: now - beganAt)) }
+        // To take any other answer for an empty list would drop every password.
+        guard let page = Self.tree(body), page.members.contains(where: { $0.key == "items" }) else {
+            return (false, failed("an unreadable list", jitter: jitter))
         }
-        guard let page = try? YAMLReader.readAll(body, Self.limits).first else { return failed("an unreadable list", jitter: jitter) }
         for item in page["items"]?.items ?? [] {
             if let object = KubernetesObject(item, file: "kubernetes", kind: resource.kind) { listed[object.identity] = object }
         }
         version = page["metadata"]?["resourceVersion"]?.text ?? ""
         if let token = page["metadata"]?["continue"]?.text, !token.isEmpty {
+            if case .listing(token) = phase { return (false, failed("a list without an end", jitter: jitter)) }
             phase = .listing(token: token)
             return (false, .askNow)
         }
         phase = .watching
         let isChanged = !isKnown || objects.mapValues(\.root) != listed.mapValues(\.root)
-        (objects, listed, isKnown) = (listed, [:], true)
+        (objects, listed, isKnown, isForbidden, failureCount, trouble) = (listed, [:], true, false, 0, nil)
         return (isChanged, .askNow)
     }
 
     /// Handles the loss of the connection. A watch goes on from where it was.
-    package mutating func lost(_ reason: String, jitter: Double) -> Next {
+    package mutating func lost(_ reason: String, jitter: Double, now: Int) -> Next {
         body = []
-        if isExpired {
-            (phase, listed, isExpired) = (.listing(token: ""), [:], false)
-            return .askNow
-        }
-        if case .listing = phase { (phase, listed) = (.listing(token: ""), [:]) }
-        return failed(reason, jitter: jitter).next
+        return isExpired && isWatching ? resumed(jitter: jitter, lasted: now - beganAt) : failed(reason, jitter: jitter)
     }
 
-    private mutating func failed(_ reason: String, jitter: Double) -> (isChanged: Bool, next: Next) {
+    private static func tree(_ json: [UInt8]) -> YAMLNode? { try? JSONTreeReader.read(json, limits).first?.root }
+
+    private mutating func listAnew() { (phase, listed, isExpired) = (.listing(token: ""), [:], false) }
+
+    /// Decides what follows a watch that has ended, or a version that is gone.
+    private mutating func resumed(jitter: Double, lasted milliseconds: Int) -> Next {
+        if isExpired { listAnew() }
+        (briefCount, failureCount) = (milliseconds < Self.briefWatchMilliseconds ? briefCount + 1 : 0, 0)
+        trouble = briefCount > 1 ? "watches of \(resource.path) end at once" : nil
+        return briefCount > 1 ? Self.pause(after: briefCount - 2, jitter: jitter) : .askNow
+    }
+
+    private mutating func failed(_ reason: String, jitter: Double) -> Next {
+        if !isWatching || isExpired { listAnew() }
         trouble = reason
-        let pause = min(Self.pauseMillisecondsMax, Self.pauseMilliseconds << min(failureCount, 6))
         failureCount += 1
-        return (false, .askLater(milliseconds: Int(Double(pause) * (0.75 + jitter / 2))))
+        return Self.pause(after: failureCount - 1, jitter: jitter)
+    }
+
+    private static func pause(after count: Int, jitter: Double) -> Next {
+        .askLater(milliseconds: Int(Double(min(pauseMillisecondsMax, pauseMilliseconds << min(count, 6))) * (0.75 + jitter / 2)))
     }
 
     private mutating func refused(jitter: Double) -> (isChanged: Bool, next: Next) {
         switch status {
         case 410:
-            (phase, listed, isExpired) = (.listing(token: ""), [:], false)
-            return (false, .askNow)
-        case 403, 404:
+            isExpired = true
+            return (false, resumed(jitter: jitter, lasted: 0))
+        case 403:
+            let reason = "no right to read \(resource.path)\(resource.name.map { "/\($0)" } ?? "")"
+            listAnew()
+            // An API server that is starting refuses for a moment what it allows.
+            if isKnown, trouble != reason { return (false, failed(reason, jitter: jitter)) }
+            defer { (isKnown, isForbidden, trouble) = (false, true, reason) }
+            return (!isForbidden, .askLater(milliseconds: Self.deniedMilliseconds))
+        case 404:
             // The rest works without it.
-            let wasKnown = isKnown
-            isKnown = true
-            trouble = status == 403 ? "no right to read \(resource.path)" : "there is no \(resource.path)"
-            return (!wasKnown, .askLater(milliseconds: Self.deniedMilliseconds))
+            listAnew()
+            defer { (isKnown, isForbidden, trouble) = (true, false, "there is no \(resource.path)") }
+            return (!isKnown, .askLater(milliseconds: Self.deniedMilliseconds))
         case 429, 503:
-            var (isChanged, next) = failed("status \(status)", jitter: jitter)
-            if let retryAfter, case .askLater(let pause) = next { next = .askLater(milliseconds: max(pause, min(retryAfter, 60) * 1000)) }
-            isChanged = false
-            return (isChanged, next)
-        default: return failed("status \(status)", jitter: jitter)
+            let next = failed("status \(status)", jitter: jitter)
+            guard let retryAfter, case .askLater(let pause) = next else { return (false, next) }
+            return (false, .askLater(milliseconds: max(pause, min(retryAfter, 60) * 1000)))
+        default: return (false, failed("status \(status)", jitter: jitter))
         }
     }
 
     /// Handles one event of a watch. Returns whether the objects have changed.
     private mutating func eventReceived(_ line: [UInt8]) -> Bool {
-        guard let event = try? YAMLReader.readAll(line, Self.limits).first, let type = event["type"]?.text, let root = event["object"] else {
-            isExpired = isExpired || !line.isEmpty
+        guard let event = Self.tree(line), let type = event["type"]?.text, let root = event["object"] else {
+            isExpired = !line.allSatisfy(InputText.isBlank)
             return false
         }
         guard type != "ERROR" else {

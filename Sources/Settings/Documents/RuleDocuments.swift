@@ -8,6 +8,12 @@ import Bytes
 package final class RuleDocuments {
     /// What is wrong with documents. It did not stop the others.
     package private(set) var problems: [SettingsError] = []
+    /// What is doubtful about documents that are in force.
+    private(set) var warnings: [SettingsError] = []
+    /// Whether the documents in Kubernetes are unknown. One of them may ask for a password.
+    private(set) var isWaiting = false
+    /// Whether documents describe services, and none of them lets anybody in.
+    private(set) var isClosed = false
     /// The services that are made from documents, by name.
     private(set) var serviceNames: Set<String> = []
     /// What Kubernetes has told last.
@@ -43,52 +49,66 @@ package final class RuleDocuments {
         _ errors: inout [SettingsError]
     ) -> [SettingEntry] {
         (problems, faults) = ([], [:])
-        // Before all is known, a document may be missing that asks for a password.
-        let isWaiting = isFollowed && !followed.isComplete
-        let objects = isWaiting ? [] : (path.map { files.read($0, input, problems: &problems, &errors) } ?? []) + followed.objects
-        let addresses = ServiceAddresses(objects.filter { $0.fault == nil }, resolve: resolve, &errors)
-        let isClosed = { [files, openHosts] host in isWaiting || (files.hidesDocuments && !openHosts.contains(host)) }
-        var rules = DocumentRules(addresses, pools: pools, unknownPassword: unknownPassword, isClosed: isClosed)
-        for object in objects where object.identity.kind == "Secret" {
-            use(object) { value throws(DocumentFault) in rules.add(value, try SecretDocument(value)) }
-        }
-        for object in objects where object.identity.kind == "RedisDestination" {
-            use(object) { value throws(DocumentFault) in rules.add(value, try RedisDestinationDocument(value)) }
-        }
-        for object in objects where object.identity.kind == "RedisService" {
-            let isUsed = use(object) { value throws(DocumentFault) in rules.add(value, try RedisServiceDocument(value)) }
-            if !isUsed { rules.close(RedisServiceDocument.hosts(of: object), of: object) }
-        }
+        isWaiting = isFollowed && (!followed.isComplete || followed.isOutdated)
+        let objects =
+            isFollowed && !followed.isComplete ? [] : (path.map { files.read($0, input, problems: &problems, &errors) } ?? []) + followed.objects
+        (warnings, problems) = (problems.filter(\.isWarning), problems.filter { !$0.isWarning })
+        let hosts = KnownHosts(objects, ServiceAddresses(objects.filter { $0.fault == nil }, resolve: resolve, &errors))
+        var rules = DocumentRules(hosts, pools: pools, unknownPassword: unknownPassword, formerOpenHosts: openHosts)
+        (rules.closesAllHosts, rules.closesNewHosts) = (isWaiting, files.hidesDocuments)
+        add(objects, to: &rules)
         rules.addRemainingHosts()
         // In Kubernetes every name can be a host, and documents may still come.
         rules.addHosts(names.isEmpty && isFollowed && rules.serviceNames.isEmpty ? ["redis"] : names, unknownToo: isFollowed)
+        warnings += rules.warnings(about: names)
         for (object, error) in rules.problems {
             problems.append(error)
             faults[object] = "\(error.message)"
         }
         verdicts = followed.objects.compactMap { DocumentVerdict($0, problem: faults[$0.identity]) }
         (serviceNames, openHosts) = (rules.serviceNames, rules.openHosts)
+        isClosed = !serviceNames.isEmpty && rules.closedCount == serviceNames.count
         let present = Set(objects.map(\.identity))
         lastGood = lastGood.filter { present.contains($0.key) }
-        let first = rules.serviceNames.sorted().first
+        let first = rules.serviceNames.min()
         if firstService.map(rules.serviceNames.contains) != true { firstService = first }
         let isFirst = { [firstService] (entry: SettingEntry) in entry.key.scope.map { $0.kind == .services && $0.name == firstService } == true }
         return rules.entries.filter(isFirst) + rules.entries.filter { !isFirst($0) }
     }
 
+    private func add(_ objects: [KubernetesObject], to rules: inout DocumentRules) {
+        // Other Secrets are none of our business.
+        let secrets = Set((objects + lastGood.values).compactMap(\.secret))
+        for object in objects where secrets.contains(object.identity) {
+            use(object) { value, _ throws(DocumentFault) in rules.add(value, try SecretDocument(value)) }
+        }
+        for object in objects where ["Service", "EndpointSlice"].contains(object.identity.kind) {
+            if let fault = object.fault { warnings.append(object.warning(fault)) }
+        }
+        for object in objects where object.identity.kind == "RedisDestination" {
+            use(object) { value, warnings throws(DocumentFault) in rules.add(value, try RedisDestinationDocument(value, warnings)) }
+        }
+        for object in objects where object.identity.kind == "RedisService" {
+            let isUsed = use(object) { value, warnings throws(DocumentFault) in rules.add(value, try RedisServiceDocument(value, warnings)) }
+            if !isUsed { rules.close(RedisServiceDocument.hosts(of: object), of: object) }
+        }
+    }
+
     /// Takes an object, or its last good version. Returns false if there is none.
     @discardableResult
-    private func use(_ object: KubernetesObject, _ body: (KubernetesObject) throws(DocumentFault) -> Void) -> Bool {
+    private func use(_ object: KubernetesObject, _ body: (KubernetesObject, DocumentMessage.Warnings) throws(DocumentFault) -> Void) -> Bool {
+        let doubts = DocumentMessage.Warnings()
+        defer { warnings += doubts.all.map(object.warning) }
         do throws(DocumentFault) {
             if let fault = object.fault { throw fault }
-            try body(object)
+            try body(object, doubts)
             lastGood[object.identity] = object
             return true
         } catch {
             problems.append(object.error(error))
             faults[object.identity] = "\(error.field): \(error.message)"
             guard let former = lastGood[object.identity] else { return false }
-            return (try? body(former)) != nil
+            return (try? body(former, DocumentMessage.Warnings())) != nil
         }
     }
 }

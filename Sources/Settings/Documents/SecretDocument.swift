@@ -12,7 +12,7 @@ struct SecretDocument {
                 guard let bytes = Base64.decode(digits.span) else {
                     throw DocumentFault(place: member.keyPlace, field: "data.\(member.key)", message: "is no base64")
                 }
-                fields[member.key] = Self.trimmed(String(decoding: bytes, as: UTF8.self))
+                fields[member.key] = Self.trimmed(String(decoding: TextEncoding.decoded(bytes), as: UTF8.self))
             }
         }
         if case .mapping(let members)? = object.root["stringData"]?.content {
@@ -22,7 +22,7 @@ struct SecretDocument {
 
     /// `echo` ends what it writes with a line feed, and so do many Secrets.
     private static func trimmed(_ text: String) -> String {
-        let isBlank = { (character: Character) in character.isWhitespace }
+        let isBlank = { (character: Character) in character.isWhitespace || character == "\u{FEFF}" }
         return String(text.drop(while: isBlank).reversed().drop(while: isBlank).reversed())
     }
 

@@ -17,13 +17,13 @@ struct ServiceAddresses {
     /// The ports of each Service, and what its EndpointSlices hold, by the service's host name.
     private var ports: [String: [Port]] = [:]
     private var slices: [String: [(ports: [Port], addresses: [String])]] = [:]
-    private var resolutions: [Resolution] = []
+    private var resolutions: [String: [Resolution]] = [:]
 
     /// - Parameter resolve: the values of the setting. Errors are added for those that cannot be read.
     init(_ objects: [KubernetesObject], resolve: [String], _ errors: inout [SettingsError]) {
         for text in resolve {
             if let resolution = Self.resolution(text) {
-                resolutions.append(resolution)
+                resolutions[resolution.host, default: []].append(resolution)
             } else {
                 errors.append(
                     SettingsError(.flag("--resolve"), key: "resolve", "expected host:port:address:port, found \(QuotedText.message(text))"))
@@ -32,16 +32,27 @@ struct ServiceAddresses {
         for object in objects {
             let (identity, root) = (object.identity, object.root)
             switch identity.kind {
-            case "Service": ports[HostName.full(identity.name, namespace: identity.namespace)] = Self.ports(root["spec"]?["ports"])
+            case "Service":
+                guard let host = Self.host(identity.name, of: object) else { continue }
+                ports[host] = Self.ports(root["spec"]?["ports"])
             case "EndpointSlice":
-                guard let name = root["metadata"]?["labels"]?["kubernetes.io/service-name"]?.text else { continue }
+                guard let name = root["metadata"]?["labels"]?["kubernetes.io/service-name"]?.text, let host = Self.host(name, of: object) else {
+                    continue
+                }
                 // Without the condition, an endpoint is ready.
-                let ready = (root["endpoints"]?.items ?? []).filter { $0["conditions"]?["ready"]?.text != "false" }
-                slices[HostName.full(name, namespace: identity.namespace), default: []].append(
-                    (Self.ports(root["ports"]), ready.flatMap { $0["addresses"]?.items.compactMap(\.text) ?? [] }))
+                let ready = (root["endpoints"]?.items ?? []).filter { $0["conditions"]?["ready"]?.text.flatMap(InputText.boolean) != false }
+                slices[host, default: []].append(
+                    (Self.ports(root["ports"]), ready.flatMap { $0["addresses"].map(DocumentMessage.names) ?? [] }))
             default: break
             }
         }
+    }
+
+    /// Returns the host of the service `name`; nil if that is written as one of another namespace.
+    private static func host(_ name: String, of object: KubernetesObject) -> String? {
+        let host = HostName.full(name, namespace: object.identity.namespace)
+        let namespace = HostName.namespace(of: host) ?? (host.count { $0 == "." } == 1 ? host.split(separator: ".").last.map(String.init) : nil)
+        return !object.namesNamespace || namespace == nil || namespace == object.identity.namespace ? host : nil
     }
 
     private static func ports(_ node: YAMLNode?) -> [Port] {
@@ -53,16 +64,16 @@ struct ServiceAddresses {
         guard parts.count == 3, !parts[0].isEmpty, let port = UInt16(parts[1]), port > 0, let address = Endpoint(parts[2], defaultPort: port),
             address.address != nil
         else { return nil }
-        return Resolution(host: parts[0], port: port, address: address)
+        return Resolution(host: parts[0].lowercased(), port: port, address: address)
     }
 
     /// The host names that something is known about.
-    var hosts: Set<String> { Set(ports.keys).union(slices.keys).union(resolutions.map(\.host)) }
+    var hosts: Set<String> { Set(ports.keys).union(slices.keys).union(resolutions.keys) }
 
     /// The hosts that are Redis without a document that says so: the services with a port whose name begins with `tcp-redis`, and those
     /// given by `resolve`. What else runs in a namespace is not connected to.
     var redisHosts: Set<String> {
-        Set(ports.filter { $0.value.contains { $0.name.hasPrefix("tcp-redis") } }.keys).union(resolutions.map(\.host))
+        Set(ports.filter { $0.value.contains { $0.name.hasPrefix("tcp-redis") } }.keys).union(resolutions.keys)
     }
 
     /// Returns the servers behind `host`. If it has no address, its name is left to DNS.
@@ -71,8 +82,8 @@ struct ServiceAddresses {
     func servers(of host: String, port: UInt16?) -> [Endpoint] {
         let known = ports[host] ?? []
         let service = port.map { number in known.first { $0.number == number } } ?? known.first { $0.name.hasPrefix("tcp-redis") } ?? known.first
-        let number = port ?? service?.number ?? resolutions.first { $0.host == host }?.port ?? 6379
-        let resolved = resolutions.filter { $0.host == host && $0.port == number }.map(\.address)
+        let number = port ?? service?.number ?? resolutions[host]?.first?.port ?? 6379
+        let resolved = resolutions[host, default: []].filter { $0.port == number }.map(\.address)
         guard resolved.isEmpty else { return resolved }
         let endpoints = (slices[host] ?? []).flatMap { slice -> [Endpoint] in
             // The port of an endpoint may have another number, but the same name.
@@ -97,10 +108,15 @@ enum HostName {
         return host.contains(".") ? host : "\(host).\(namespace)\(domain)"
     }
 
+    /// Returns the namespace in the full name of a service, or of one of its pods; nil for any other host.
+    static func namespace(of host: String) -> String? {
+        host.hasSuffix(domain) ? host.dropLast(domain.count).split(separator: ".").dropFirst().last.map(String.init) : nil
+    }
+
     /// Returns `hosts` in the order in which they get short names that several could have: those of the namespace `default` come first, so
     /// that a new service elsewhere takes none away.
     static func ordered(_ hosts: Set<String>) -> [String] {
-        hosts.sorted { ($0.hasSuffix(".default" + domain) ? 0 : 1, $0) < ($1.hasSuffix(".default" + domain) ? 0 : 1, $1) }
+        hosts.map { ($0.hasSuffix(".default" + domain) ? 0 : 1, $0) }.sorted(by: <).map(\.1)
     }
 
     /// Returns the shorter names by which a service can be meant: `cache` and `cache.shop` for `cache.shop.svc.cluster.local`.

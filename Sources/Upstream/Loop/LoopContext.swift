@@ -39,6 +39,8 @@ public final class LoopContext {
     package var settings: Settings
     /// The services that clients connect to: those of ports, in the order of ``ListenerNames``, then those that clients have chosen by name.
     public var services: [LoopService] = []
+    /// Whether nobody is let in, because the documents of Kubernetes are unknown.
+    package var awaitsDocuments = false
     package var choosable = ChoosableServices()
     /// The links to each master.
     public var pools: [UpstreamPool] = []

@@ -1,0 +1,53 @@
+import Bytes
+
+/// Reads the settings in environment variables.
+enum EnvironmentSettings {
+    /// Variables of the program that are no settings.
+    private static let others = ["MASTERGATE_CONFIG", "MASTERGATE_PREDECESSOR"]
+
+    /// Returns the entries. An unknown variable with our prefix is an error if it resembles a setting's, and otherwise a warning.
+    static func entries(_ environment: [String: String], _ errors: inout [SettingsError]) -> [SettingEntry] {
+        let prefix = SettingKey.environmentPrefix
+        let known = SettingKey.all.flatMap(\.environmentNames)
+        for (name, value) in environment.sorted(by: <) where name.hasPrefix(prefix) && !(known + others).contains(name) {
+            guard !isServiceLink(name, value) else { continue }
+            let suffix = String(name.dropFirst(prefix.count))
+            if suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: known.map { String($0.dropFirst(prefix.count)) }) {
+                errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + nearest))
+            } else {
+                errors.append(.warning(.environment(name), key: "", "is no setting, and has no effect; mastergate --help-all lists the variables"))
+            }
+        }
+        var entries: [SettingEntry] = []
+        for key in SettingKey.all {
+            let given = key.environmentNames.filter { environment[$0] != nil }
+            guard let name = given.first, let text = environment[name] else { continue }
+            if let other = given.dropFirst().first(where: { environment[$0] != text }) {
+                errors.append(SettingsError(.environment(other), key: key.path, "says otherwise than \(name), which is the same setting"))
+            }
+            let unquoted = InputText.unquoted(text)
+            // Quotes can be a part of a secret, so they stay; but a comma between them would hide them.
+            if key.type == .secrets, unquoted?.contains(",") == true {
+                errors.append(
+                    SettingsError(.environment(name), key: key.path, "the list stands in quotes, which would be parts of secrets; remove them"))
+            }
+            entries.append(SettingEntry(key, text: key.type.isSecret ? text : unquoted ?? text, .environment(name)))
+        }
+        return entries
+    }
+
+    /// Returns whether Kubernetes sets this variable in each pod for a Service whose name begins with ours.
+    ///
+    /// Source: https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
+    private static func isServiceLink(_ name: String, _ value: String) -> Bool {
+        let (words, protocols) = (name.split(separator: "_"), ["TCP", "UDP", "SCTP"])
+        if name.hasSuffix("_SERVICE_HOST") { return true }
+        return words.indices.contains { index in
+            guard words[index] == "PORT" else { return false }
+            let rest = Array(words[index...].dropFirst())
+            if words[index - 1] == "SERVICE" { return true }
+            if rest.isEmpty { return protocols.contains { value.hasPrefix($0.lowercased() + "://") } }
+            return rest.count > 1 && rest[0].utf8.allSatisfy(ASCII.isDigit) && protocols.contains(String(rest[1]))
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import Access
+import Testing
+
+@testable import Settings
+
+@Suite("Secrets as people give them") struct SecretInputTests {
+    private static let keys = SettingKey.all.filter(\.type.isSecret)
+
+    /// Returns fixtures that give `text` for `key` directly, in a file and in a variable.
+    private func ways(_ key: SettingKey, _ text: String) -> [SettingsFixture] {
+        [text, "file:secret", "env:SECRET"].map {
+            var fixture = SettingsFixture("upstream: a", environment: [key.environmentNames[0]: $0, "SECRET": text])
+            fixture.files["secret"] = Array((text + "\n").utf8)
+            return fixture
+        }
+    }
+
+    @Test("what anybody could guess is an error", arguments: ["${REDIS_PASSWORD}", "${PW:-}", "$(PW)", "\"${PW}\"", "  ", "\"\"", "\u{A0}"])
+    func guessable(text: String) {
+        for key in Self.keys {
+            for fixture in ways(key, text) { #expect(fixture.errors().map { $0.contains("\(key.path): ") } == [true], "\(key.path)") }
+        }
+    }
+
+    @Test(
+        "what may be a mistake stays the secret, with a warning that does not show it",
+        arguments: ["\"hunter\"", "hunter\u{A0}", "$HUNTER", "hunter-${X}", "File:hunter", "{{ hunter }}"])
+    func doubtful(text: String) throws {
+        for key in Self.keys {
+            for fixture in ways(key, text) {
+                let loaded = try fixture.load()
+                #expect(loaded.resolved.secrets(key) == [Secret(utf8: text)])
+                #expect(loaded.warnings.count == 1 && !loaded.warnings[0].lowercased().contains("hunter"), "\(loaded.warnings)")
+            }
+        }
+    }
+
+    @Test("a reference in quotes is followed", arguments: ["\"file:secret\"", "'env:SECRET'", "\"file:secret\"\r"])
+    func quotedReference(text: String) throws {
+        for key in Self.keys {
+            var fixture = SettingsFixture("upstream: a", environment: [key.environmentNames[0]: text, "SECRET": "open"])
+            fixture.files["secret"] = Array("open\n".utf8)
+            let loaded = try fixture.load()
+            #expect(loaded.resolved.secrets(key) == [Secret(utf8: "open")])
+            #expect(loaded.warnings.map { $0.contains("stands in quotes") } == [true])
+        }
+    }
+
+    @Test("value: takes any secret as it stands, and a placeholder that is overridden does no harm") func meant() throws {
+        let fixture = SettingsFixture("upstream: a\nredis.password: ${PW}\nclient.password: value:${PW}", flags: [("redis-password", "p$w#{1}")])
+        let loaded = try fixture.load()
+        #expect(loaded.warnings == [] && loaded.resolved.secret(.clientPassword) == Secret(utf8: "${PW}"))
+    }
+
+    @Test("comments and blank lines in a list are no passwords") func comments() throws {
+        var fixture = SettingsFixture("upstream: a\nclient.passwords: file:list")
+        fixture.files["list"] = Array("# rotated in May\nfirst\n  \n#second\n\nthird # old\n".utf8)
+        let loaded = try fixture.load()
+        #expect(loaded.resolved.secrets(.clientPasswords) == ["first", "#second", "third # old"].map { Secret(utf8: $0) })
+        #expect(loaded.warnings.map { $0.firstMatch(of: #/"list" line (\d)/#)?.1 } == ["1", "3", "4", "6"])
+        fixture.files["list"] = Array("# none yet\n".utf8)
+        #expect(fixture.errors() == ["m.yaml:2:19: client.passwords: \"list\" holds nothing but blank lines and comments"])
+    }
+
+    @Test(
+        "a file that is no text is the secret, byte for byte", arguments: [[0xFF, 0xFE, 0x00, 0xD8], [0x80, 0x0D, 0x0A, 0x00, 0x01]] as [[UInt8]])
+    func binary(bytes: [UInt8]) throws {
+        var fixture = SettingsFixture("upstream: a\nredis.password: file:secret")
+        fixture.files["secret"] = bytes
+        #expect(try fixture.load().resolved.secret(.redisPassword) == Secret(bytes))
+    }
+
+    @Test(
+        "a file of tokens is checked in the same way, and its errors show no token",
+        arguments: ["\"${TOKEN}\": readonly", "hunter: {rights: [a]}", "hunter: *b"])
+    func tokens(text: String) {
+        var fixture = SettingsFixture("upstream: a\nhttp.tokens: tokens")
+        fixture.files["tokens"] = Array(text.utf8)
+        #expect(fixture.errors().map { $0.hasPrefix("tokens:1:") && !$0.contains("hunter") } == [true])
+    }
+}
