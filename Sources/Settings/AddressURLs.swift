@@ -51,7 +51,7 @@ struct AddressURLs {
         guard item.text.utf8.count <= SettingType.textBytesMax else { throw SettingFault("is longer than \(SettingType.textBytesMax) bytes") }
         for url in try RedisURL.all(in: item.text) {
             // A password in a URL without an @ looks like a port, so no host is shown.
-            guard !url.hosts.isEmpty, url.hosts.allSatisfy({ Endpoint($0, defaultPort: 1)?.host.isEmpty == false }) else {
+            guard !url.hosts.isEmpty, url.hosts.allSatisfy({ $0.hasPrefix("unix:/") || Endpoint($0, defaultPort: 1)?.host.isEmpty == false }) else {
                 throw SettingFault("expected a URL such as redis://user:password@host:6379; its host or port cannot be read")
             }
             hosts += url.hosts.map { SettingEntry.Item(text: $0, source: item.source) }
@@ -100,7 +100,7 @@ struct AddressURLs {
     private mutating func imply(_ key: SettingKey, _ value: String) throws(SettingFault) {
         let text = key.type == .secret ? SecretReference.text(ofValue: value) : value
         guard let former = implied.first(where: { $0.key.path == key.path }) else { return implied.append((key, text)) }
-        guard former.text == text else { throw SettingFault("the URLs differ in \(own(key).path); all servers of a pool need the same") }
+        guard former.text == text else { throw SettingFault("gives two values for \(own(key).path); all servers of a pool need the same one") }
     }
 
     /// Returns the entries for all but the hosts. A stronger source overrides them; an equal one must agree.

@@ -12,7 +12,11 @@ enum EnvironmentSettings {
         for (name, value) in environment.sorted(by: <) where name.hasPrefix(prefix) && !(known + others).contains(name) {
             guard !isServiceLink(name, value) else { continue }
             let suffix = String(name.dropFirst(prefix.count))
-            if suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: known.map { String($0.dropFirst(prefix.count)) }) {
+            if SettingKey.all.contains(where: { $0.type.isSecret && $0.environmentNames.contains { $0 + "_FILE" == name } }) {
+                errors.append(SettingsError(.environment(name), key: "", "unknown variable; write \(name.dropLast("_FILE".count))=file:PATH"))
+            } else if suffix == "REDIS_URL" {
+                errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + "UPSTREAM"))
+            } else if suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: known.map { String($0.dropFirst(prefix.count)) }) {
                 errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + nearest))
             } else {
                 errors.append(.warning(.environment(name), key: "", "is no setting, and has no effect; mastergate --help-all lists the variables"))

@@ -16,7 +16,8 @@ struct JSONTreeReader {
         do throws(JSONProblem) { return try reader.documents(in: text) } catch {
             let place = reader.place(of: error.offset, in: text)
             let cause = InputText.invisible(in: ParsedDocument.line(place.line - firstLine, of: bytes)).map { "; the line holds \($0)" }
-            throw YAMLError(place: place, message: "no JSON: \(error.reason)\(cause ?? "")")
+            let isComment = bytes.indices.contains(error.offset) && "/#".utf8.contains(bytes[error.offset])
+            throw YAMLError(place: place, message: "no JSON: " + (isComment ? "it has no comments" : "\(error.reason)\(cause ?? "")"))
         }
     }
 

@@ -11,7 +11,7 @@ struct RedisURL {
     private(set) var password: [UInt8]?
     /// What stands before the `@` if there is no colon: a password for some clients, a user for others.
     private(set) var loneName: String?
-    /// Each as `host[:port]`.
+    /// Each as `host[:port]` or `unix:/path`.
     private(set) var hosts: [String] = []
     private(set) var masterName: String?
     private(set) var database: Int?
@@ -20,13 +20,13 @@ struct RedisURL {
     private static let schemes: [String: (usesTLS: Bool, isOfSentinels: Bool)] = [
         "redis": (false, false), "rediss": (true, false), "valkey": (false, false), "valkeys": (true, false), "tcp": (false, false),
         "redis+sentinel": (false, true), "rediss+sentinel": (true, true), "redis-sentinel": (false, true), "rediss-sentinel": (true, true),
-        "sentinel": (false, true),
+        "sentinel": (false, true), "unix": (false, false), "redis+unix": (false, false),
     ]
 
-    /// Returns whether `text` begins like a URL of any scheme but that of a Unix socket.
+    /// Returns whether `text` begins like a URL of any scheme.
     static func isURL(_ text: some StringProtocol) -> Bool {
         let scheme = text.prefix { $0.isLetter || $0 == "+" || $0 == "-" }
-        return text[scheme.endIndex...].hasPrefix("://") && scheme != "unix"
+        return text[scheme.endIndex...].hasPrefix("://")
     }
 
     /// Returns the URLs of a list, which has a comma or a semicolon before each further one.
@@ -48,15 +48,21 @@ struct RedisURL {
         }
         (usesTLS, isOfSentinels) = kind
         var rest = text.dropFirst(scheme.count + 3)
+        let isSocket = scheme.lowercased().hasSuffix("unix")
         // Providers leave / ? and # in a password as they are.
-        if let at = rest.lastIndex(of: "@") {
+        if let at = rest.lastIndex(of: "@"), !isSocket || !rest.hasPrefix("/") {
             try readLogin(rest[..<at])
             rest = rest[at...].dropFirst()
         }
         let fragment = Self.cut(&rest, at: "#")
         let query = Self.cut(&rest, at: "?")
-        var segments = Self.cut(&rest, at: "/").split(separator: "/").map(Self.decoded)[...]
-        hosts = rest.split(separator: ",").map { InputText.trimmed(String($0)) }
+        var segments = isSocket ? [] : Self.cut(&rest, at: "/").split(separator: "/").map(Self.decoded)[...]
+        let socket = Endpoint.unixPrefix + "/" + rest.drop { $0 == "/" }
+        hosts = isSocket ? [socket] : rest.split(separator: ",").map { InputText.trimmed(String($0)) }
+        // What has no name may be the rest of a password.
+        guard query.split(separator: "&").allSatisfy({ $0.contains("=") }) else {
+            throw SettingFault("an option of the URL is not NAME=VALUE; write an & in a password as %26")
+        }
         options = query.split(separator: "&").map { option in
             var name = option
             let value = Self.cut(&name, at: "=")

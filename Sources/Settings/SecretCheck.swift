@@ -7,7 +7,9 @@ enum SecretCheck {
     ///
     /// - Throws: if it is one for certain. Anybody could guess it.
     static func doubt(about secret: Secret) throws(SettingFault) -> String? {
-        guard let text = String(validating: secret.revealedBytes, as: UTF8.self) else { return nil }
+        guard let text = String(validating: secret.revealedBytes, as: UTF8.self), !text.utf8.contains(0) else {
+            return "is no text in UTF-8, so it is the secret byte for byte; if it is meant as text, save it as UTF-8"
+        }
         let bare = InputText.trimmed(InputText.unquoted(text) ?? text)
         guard !bare.unicodeScalars.allSatisfy({ $0 == " " || InputText.isInvisible($0) }) else {
             throw SettingFault("holds nothing but blanks or quotes; give the secret, or leave the setting out")
@@ -16,7 +18,9 @@ enum SecretCheck {
         guard placeholder?.count != bare.utf8.count else {
             throw SettingFault("is a placeholder such as ${NAME} that nobody has filled in; fill it in (a setting can name a variable as env:NAME)")
         }
-        if placeholder != nil || InputText.variable(bare) != nil || bare.hasPrefix("{{") && bare.hasSuffix("}}") {
+        if placeholder != nil || InputText.variable(bare) != nil || bare.hasPrefix("{{") && bare.hasSuffix("}}")
+            || bare.hasPrefix("%") && bare.hasSuffix("%")
+        {
             return "looks like a placeholder that nobody has filled in, and is the secret as it stands (a setting can name a variable as env:NAME)"
         }
         if ["file:", "env:"].contains(where: bare.lowercased().hasPrefix) {
@@ -24,7 +28,12 @@ enum SecretCheck {
         }
         if InputText.unquoted(text) != nil { return "stands in quotes, which are a part of the secret; remove them" }
         if let name = InputText.invisible(in: text) { return "holds \(name), which is a part of the secret; type it again" }
-        if bare.utf8.contains(ASCII.lineFeed) { return "has several lines, which together are one secret; keep only the secret's line" }
+        if zip(bare.utf8, bare.utf8.dropFirst()).contains(where: { $0 == ASCII.space && $1 == UInt8(ascii: "#") }) {
+            return "is a secret with its # and all that follows; if that is a comment, remove it"
+        }
+        if bare.utf8.contains(ASCII.lineFeed) || bare.utf8.contains(ASCII.carriageReturn) {
+            return "has several lines, which together are one secret; keep only the secret's line"
+        }
         return bare == text ? nil : "begins or ends with a blank or a line break, which is a part of the secret; remove it"
     }
 
@@ -35,14 +44,15 @@ enum SecretCheck {
         for (index, whole) in lines.enumerated() {
             let line = whole.last == ASCII.carriageReturn ? whole.dropLast() : whole
             let (bare, place) = (line.drop(while: InputText.isBlank), lines.count > 1 ? "line \(index + 1) " : "")
-            let hash = line.indices.first { line[$0] == UInt8(ascii: "#") && ($0 == line.startIndex || InputText.isBlank(line[$0 - 1])) }
             if bare.isEmpty || bare.drop(while: { $0 == UInt8(ascii: "#") }).first.map(InputText.isBlank) != false {
                 if !line.isEmpty { doubts.append("\(place)is \(bare.isEmpty ? "blank" : "a comment"), and is passed over; remove it") }
                 continue
             }
             let secret = Secret(Array(line))
             do { if let doubt = try doubt(about: secret) { doubts.append(place + doubt) } } catch { throw SettingFault(place + error.message) }
-            if hash != nil { doubts.append("\(place)is a secret with its # and all that follows; if that is a comment, remove it") }
+            if line.first == UInt8(ascii: "#") {
+                doubts.append("\(place)is a secret with its # and all that follows; if that is a comment, remove it")
+            }
             secrets.append(secret)
         }
         guard !secrets.isEmpty else { throw SettingFault("holds nothing but blank lines and comments") }

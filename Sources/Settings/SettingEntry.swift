@@ -45,10 +45,28 @@ struct SettingEntry {
         let text = InputText.trimmed(whole)
         // Blanks are a secret that is missing, not a wish for none.
         guard !text.isEmpty else { return key.type == .secrets && !whole.isEmpty ? [text] : [] }
-        // A URL has commas of its own.
-        if AddressURLs.takesURLs(key), RedisURL.isURL(text) { return [text] }
-        let parts = text.split(separator: ",", omittingEmptySubsequences: false).map { InputText.trimmed(String($0)) }
+        if let items = bracketedItems(text) { return items }
+        var pieces = text.split(separator: ",", omittingEmptySubsequences: false)
+        // A URL has commas of its own, and no error must show a piece of a password.
+        if AddressURLs.takesURLs(key), text.contains("@") || pieces.contains(where: { RedisURL.isURL($0.drop { $0 == " " }) }) {
+            let first =
+                pieces.firstIndex { !$0.hasPrefix("unix:/") && $0.contains("/") || RedisURL.isURL($0) }
+                ?? (text.hasPrefix("unix:") ? pieces.count : 0)
+            if first < pieces.count { pieces = pieces[..<first] + [text[pieces[first].startIndex...]] }
+        }
+        let parts = pieces.map { InputText.trimmed(String($0)) }
         return parts.count > 1 && parts.last == "" ? parts.dropLast() : parts
+    }
+
+    /// Returns the items of a list that is written as in a file, `["a", "b"]` or `[a, b]`; nil for any other text, such as `[::1],[::2]`.
+    private static func bracketedItems(_ text: String) -> [String]? {
+        guard text.hasPrefix("["), text.hasSuffix("]") else { return nil }
+        if text.contains("\""), let items = try? JSONTreeReader.read(Array(text.utf8), ParsedDocument.Limits()).first?.root.items {
+            return items.allSatisfy { $0.text != nil } ? items.compactMap(\.text) : nil
+        }
+        let inner = text.dropFirst().dropLast()
+        guard inner.contains(",") || inner.hasPrefix("'"), !inner.contains("]") else { return nil }
+        return inner.split(separator: ",").map { InputText.unquoted(String($0)) ?? InputText.trimmed(String($0)) }
     }
 
     /// Creates an entry from the items of a sequence, each with its own place.

@@ -94,7 +94,8 @@ struct SettingsFile {
             }
             entries.append(SettingEntry(key, sequence: items, place))
         case .null, .mapping:
-            errors.append(SettingsError(place, key: key.path, "expected \(key.type.expectation), found \(node.kind)"))
+            let hint = key.type.isSecret ? "; a secret that begins with #, & or { needs quotes" : ""
+            errors.append(SettingsError(place, key: key.path, "expected \(key.type.expectation), found \(node.kind)\(hint)"))
         }
     }
 

@@ -14,6 +14,8 @@ package struct WebdisFile {
     private(set) var errors: [SettingsError] = []
     /// Whether it is strict JSON. In anything else, an unknown key may be a known one after a comment.
     private var isJSON = false
+    /// The keys that limit who may do what, as far as the file lacks them.
+    private var absentGuards: [String] = []
     private var host: Text?
     private var port: Text?
     private var httpHost: Text?
@@ -37,7 +39,7 @@ package struct WebdisFile {
         self.environment = environment
         do throws(YAMLError) {
             guard let document = try ParsedDocument.only(in: bytes), document.root.isMapping else {
-                errors.append(SettingsError(.wholeFile(name: name), key: "", "expected a JSON object of Webdis's settings"))
+                errors.append(notJSON(bytes) ?? SettingsError(.wholeFile(name: name), key: "", "expected a JSON object of Webdis's settings"))
                 return
             }
             if !Self.hasKeysOfWebdis(document.root), let ours = document.root.members.first(where: { Self.isOnlyOurs($0.key) }) {
@@ -46,6 +48,7 @@ package struct WebdisFile {
                 return
             }
             isJSON = document.isJSON
+            absentGuards = ["acl", "http_host"].filter { document.root[$0] == nil }
             for problem in document.problems {
                 let isHarmless = isJSON && problem.isDuplicate
                 errors.append(
@@ -53,9 +56,17 @@ package struct WebdisFile {
             }
             for member in document.root.members where member.value.content != .null { read(member) }
         } catch {
-            errors = [SettingsError(source(error.place), key: error.key, error.message.replacingPrefix("no YAML", by: "no JSON"))]
+            errors = [notJSON(bytes) ?? error.inFile(name)]
         }
         addFixed()
+    }
+
+    /// Returns why `bytes` are no JSON; nil if they are, or are empty.
+    private func notJSON(_ bytes: [UInt8]) -> SettingsError? {
+        do { if !bytes.isEmpty { _ = try JSONTreeReader.read(TextEncoding.decoded(bytes), ParsedDocument.Limits()) } } catch {
+            return error.inFile(name)
+        }
+        return nil
     }
 
     /// Returns whether a file is meant for Webdis, whatever its name.
@@ -76,7 +87,12 @@ package struct WebdisFile {
     private mutating func read(_ member: YAMLNode.Entry) {
         let key = member.key
         switch key {
-        case "redis_host": host = text(member)
+        case "redis_host":
+            host = text(member)
+            if host.map({ RedisURL.isURL($0.value) }) == true {
+                host = nil
+                wrong(member.value, key, "expected a host; a URL is given by --upstream")
+            }
         case "redis_port": port = number(member, 1...65535)
         case "redis_auth": readAuthentication(member)
         case "database": if let number = number(member, 0...Int(Int32.max)) { add(.httpDatabase, number) }
@@ -135,11 +151,11 @@ package struct WebdisFile {
         errors.append(isStrict ? SettingsError(place, key: key, message) : .warning(place, key: key, message + "; it is passed over"))
     }
 
-    /// Notes a key that Webdis does not have. To pass over a misspelt one of the ACL could allow what it denies.
+    /// Notes a key that Webdis does not have. To pass over a misspelt one could allow what it denies.
     private mutating func unknown(_ member: YAMLNode.Entry, in section: String?, among keys: [String]) {
         let nearest = NearestName.find(member.key.lowercased(), among: keys)
         let (place, path) = (source(member.keyPlace), (section.map { $0 + "." } ?? "") + member.key)
-        if !isJSON || nearest != nil && (section ?? nearest) == "acl" {
+        if !isJSON || nearest.map({ section == "acl" || section == nil && absentGuards.contains($0) }) == true {
             errors.append(SettingsError(place, key: path, "Webdis has no such key", suggestion: nearest))
         } else {
             errors.append(.warning(place, key: path, "Webdis has no such key, so it is passed over", suggestion: nearest))
@@ -169,7 +185,7 @@ package struct WebdisFile {
 
     private mutating func number(_ member: YAMLNode.Entry, _ range: ClosedRange<Int>, _ path: String? = nil) -> Text? {
         guard let text = text(member, path) else { return nil }
-        guard let value = Int(InputText.trimmed(text.value)), range.contains(value) else {
+        guard let value = Int(text.value) ?? DecimalNumber(InputText.trimmed(text.value))?.whole, range.contains(value) else {
             wrong(member.value, path ?? member.key, "expected a whole number from \(range.lowerBound) to \(range.upperBound)")
             return nil
         }
@@ -333,7 +349,7 @@ package struct WebdisFile {
         var names: [CommandRule.CommandName] = []
         for node in nodes {
             guard let text = text(node, path) else { continue }
-            if let name = CommandRule.CommandName(text.value) {
+            if let name = CommandRule.CommandName(InputText.trimmed(text.value)) {
                 names.append(name)
             } else {
                 wrong(node, path, "\(QuotedText.message(text.value)) is no command")
@@ -372,8 +388,4 @@ package struct WebdisFile {
     }
 
     private static func place(_ host: String, _ port: String) -> String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
-}
-
-extension String {
-    fileprivate func replacingPrefix(_ prefix: String, by other: String) -> String { hasPrefix(prefix) ? other + dropFirst(prefix.count) : self }
 }

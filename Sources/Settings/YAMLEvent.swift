@@ -10,7 +10,7 @@ struct YAMLEvent {
         case scalar(String, isPlain: Bool)
         case sequenceStart
         case sequenceEnd
-        case mappingStart
+        case mappingStart(isFlow: Bool)
         case mappingEnd
         case alias(String)
     }
@@ -37,7 +37,7 @@ struct YAMLEvent {
         case YAML_SEQUENCE_END_EVENT: kind = .sequenceEnd
         case YAML_MAPPING_START_EVENT:
             (anchor, tag) = (raw.data.mapping_start.anchor, raw.data.mapping_start.tag)
-            kind = .mappingStart
+            kind = .mappingStart(isFlow: raw.data.mapping_start.style == YAML_FLOW_MAPPING_STYLE)
         case YAML_MAPPING_END_EVENT: kind = .mappingEnd
         case YAML_SCALAR_EVENT:
             let scalar = raw.data.scalar

@@ -127,12 +127,12 @@ struct YAMLReader: ~Copyable {
                 if case .sequenceEnd = next.kind { return .sequence(items) }
                 items.append(try node(next, depth: depth + 1, path: path))
             }
-        case .mappingStart: return .mapping(try entries(depth: depth, path: path))
+        case .mappingStart(let isFlow): return .mapping(try entries(isFlow: isFlow, depth: depth, path: path))
         default: throw YAMLError(place: event.place, message: "unexpected end")
         }
     }
 
-    private mutating func entries(depth: Int, path: String) throws(YAMLError) -> [YAMLNode.Entry] {
+    private mutating func entries(isFlow: Bool, depth: Int, path: String) throws(YAMLError) -> [YAMLNode.Entry] {
         var entries = YAMLEntries()
         var merged: [YAMLNode] = []
         while true {
@@ -141,7 +141,11 @@ struct YAMLReader: ~Copyable {
             // Keys are not counted as values.
             nodeCount -= 1
             let keyNode = try node(next, depth: depth, path: path)
-            guard let key = next.text ?? keyNode.text else { throw YAMLError(place: next.place, key: path, message: "a key must be text") }
+            guard let key = next.text ?? keyNode.text else {
+                let isPlaceholder = isFlow && keyNode.isMapping
+                throw YAMLError(
+                    place: next.place, key: path, message: isPlaceholder ? "is a placeholder that nobody has filled in" : "a key must be text")
+            }
             if case .scalar("<<", isPlain: true) = next.kind {
                 let value = try node(try event(), depth: depth + 1, path: path)
                 let sources = value.items.isEmpty ? [value] : value.items
@@ -153,6 +157,11 @@ struct YAMLReader: ~Copyable {
             }
             let full = path.isEmpty ? key : path + "." + key
             let value = try node(try event(), depth: depth + 1, path: full)
+            // What follows the colon is not shown, because it may be a password.
+            if isFlow, value.content == .null, case .scalar(_, isPlain: true) = next.kind, key.contains(":") {
+                problems.append(YAMLError(place: next.place, key: path, message: "a space must follow the colon after a key"))
+                continue
+            }
             if let duplicate = entries.add(YAMLNode.Entry(key: key, keyPlace: next.place, value: value), path: full) { problems.append(duplicate) }
         }
         for source in merged { for entry in source.members { entries.addDefault(entry) } }

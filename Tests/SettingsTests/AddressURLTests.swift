@@ -11,6 +11,9 @@ import Testing
             ("upstream: rediss://app:p%40w@h:6380/0", "upstream: h:6380\nredis: {user: app, password: p@w, tls: true}"),
             ("upstream: redis://:a/b+c,d=?#@@h", "upstream: h\nredis.password: 'a/b+c,d=?#@'"),
             ("upstream: redis://:file:x@h", "upstream: h\nredis.password: value:file:x"),
+            ("upstream: unix://app:pw@/run/r.sock?db=0", "upstream: unix:/run/r.sock\nredis: {user: app, password: pw}"),
+            ("upstream: unix:///run/r@1.sock?password=pw", "upstream: unix:/run/r@1.sock\nredis.password: pw"),
+            ("upstream: a, redis://:p,w@b", "upstream: [a, b]\nredis.password: p,w"),
             ("upstream: redis://pw@h", "upstream: h\nredis.password: pw"),
             ("upstream: redis://app@h\nredis.password: pw", "upstream: h\nredis: {user: app, password: pw}"),
             ("upstream: redis://h?password=pw&ssl=True&db=0", "upstream: h\nredis: {password: pw, tls: true}"),
@@ -35,8 +38,9 @@ import Testing
         arguments: [
             ("redis://:hunter@h/3", "use SELECT"), ("redis://:hunter@h?db=3", "use SELECT"), ("redis://:hunter@h/shop", "the number of a database"),
             ("redis://app:hunter", "host or port"), ("redis://:hunter@", "host or port"), ("https://:hunter@h", "HTTP API"),
-            ("redis://:hunter@a,redis://:hunter2@b", "differ in redis.password"), ("redis://h?password=hunter@x", "%40"),
-            ("h:6380,password=hunter,ssl=True", "expected a list"), ("redis://:%FFhunter@h", "%25"),
+            ("redis://:hunter@a,redis://:hunter2@b", "two values for redis.password"), ("redis://h?password=hunter@x", "%40"),
+            ("h:6380,password=hunter,ssl=True", "expected a list"), ("redis://:%FFhunter@h", "%25"), ("redis://h?password=a&hunter", "%26"),
+            ("redis:/:hunter,2@h", "expected a list"),
         ])
     func refused(url: String, cause: String) {
         let errors = SettingsFixture(flags: [("upstream", url)]).errors().joined(separator: "\n")

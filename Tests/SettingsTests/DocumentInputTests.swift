@@ -40,6 +40,8 @@ import Testing
                 "match: expected a mapping with key, found a list"
             ),
             (service("redis: [{match: {prefix: a}, route: {host: x}}]"), "it would take all keys"),
+            (service("redis: [{mach: {key: {prefix: a}}, route: {host: x}}]"), "it would take all keys"),
+            (service("", host: "'\(host):6379'"), "a host name without a port"), (service("", host: "other, 'redis://cache'"), "a host name"),
             (service("redis: [{route: users}]"), "route: expected a mapping"), (service("redis: users"), "redis[0]: expected a mapping"),
             (service("faults: [{type: ERROR, commands: {GET: 1}}]"), "commands: expected a list of names"),
             (service("faults: [{type: ERROR, percentage: often}]"), "percentage: expected a number"),
@@ -55,6 +57,13 @@ import Testing
         let loaded = try load(["a.yaml": text])
         #expect(loaded.documentProblems.map { "\($0)".contains(cause) } == [true], "\(loaded.documentProblems)")
         #expect(try cache(loaded).credentials != nil)
+    }
+
+    @Test("a fault whose limits are misspelt is left out", arguments: ["precentage: {value: 0}", "comands: [SET]"])
+    func misspeltLimit(field: String) throws {
+        let loaded = try load(["a.yaml": Self.service("faults: [{type: ERROR, \(field)}]")])
+        #expect(loaded.warnings.count == 2 && loaded.documentProblems == [])
+        #expect(try loaded.settings == load(["a.yaml": Self.service("")]).settings)
     }
 
     @Test("Secrets and Services of others are passed over") func others() throws {

@@ -24,7 +24,10 @@ import Testing
 
     @Test(
         "what may be a mistake stays the secret, with a warning that does not show it",
-        arguments: ["\"hunter\"", "hunter\u{A0}", "$HUNTER", "hunter-${X}", "File:hunter", "{{ hunter }}"])
+        arguments: [
+            "\"hunter\"", "hunter\u{A0}", "$HUNTER", "hunter-${X}", "File:hunter", "{{ hunter }}", "%HUNTER%", "hunter # prod", "hunter\rtwo",
+            "hun\0ter!",
+        ])
     func doubtful(text: String) throws {
         for key in Self.keys {
             for fixture in ways(key, text) {
@@ -50,6 +53,23 @@ import Testing
         let fixture = SettingsFixture("upstream: a\nredis.password: ${PW}\nclient.password: value:${PW}", flags: [("redis-password", "p$w#{1}")])
         let loaded = try fixture.load()
         #expect(loaded.warnings == [] && loaded.resolved.secret(.clientPassword) == Secret(utf8: "${PW}"))
+    }
+
+    @Test("a list in a variable may be written as in a file", arguments: [#"["a", "b"]"#, "[a, b]", "['a','b']"])
+    func brackets(text: String) throws {
+        let loaded = try SettingsFixture("upstream: '[::1],[::2]'", environment: ["MASTERGATE_CLIENT_PASSWORDS": text]).load()
+        #expect(loaded.resolved.secrets(.clientPasswords) == [Secret(utf8: "a"), Secret(utf8: "b")])
+        #expect(loaded.resolved[.upstream].endpoints.map(\.host) == ["::1", "::2"])
+    }
+
+    @Test(
+        "a secret in the wrong syntax is not shown",
+        arguments: [
+            ("client: {password:hunter}", "a space must follow"), ("client.password: #hunter", "needs quotes"),
+            ("client.password: {{ hunter }}", "placeholder"),
+        ])
+    func syntax(yaml: String, cause: String) {
+        #expect(SettingsFixture("upstream: a\n" + yaml).errors().map { $0.contains(cause) && !$0.contains("hunter") } == [true])
     }
 
     @Test("comments and blank lines in a list are no passwords") func comments() throws {

@@ -13,6 +13,8 @@ struct DocumentMessage {
     let place: YAMLPlace
     let path: String
     private(set) var hasUnknownFields = false
+    /// The fields that unknown ones resemble.
+    private var meant: [String] = []
     private let warnings: Warnings
     private var values: [String: YAMLNode] = [:]
 
@@ -22,6 +24,10 @@ struct DocumentMessage {
     /// Returns the `spec` of `object`.
     static func spec(of object: KubernetesObject, _ fields: [String], _ warnings: Warnings) throws(DocumentFault) -> Self {
         let root = YAMLNode(content: .mapping(object.root.members.filter { !$0.key.hasPrefix("x-") }), place: object.root.place)
+        for member in root["metadata"]?.members ?? [] where member.key != "namespace" && NearestName.find(member.key, among: ["namespace"]) != nil {
+            warnings.all.append(
+                DocumentFault(place: member.keyPlace, field: "metadata.\(member.key)", message: "unknown field; did you mean namespace?"))
+        }
         return try Self(root, ["apiVersion", "kind", "metadata", "spec", "status"], path: "", warnings).requiredMessage("spec", fields)
     }
 
@@ -35,7 +41,9 @@ struct DocumentMessage {
             let name = Self.camelCase(member.key)
             let fault = { [field = field(member.key)] in DocumentFault(place: member.keyPlace, field: field, message: $0) }
             guard fields.contains(name) else {
-                let hint = NearestName.find(name, among: fields).map { "; did you mean \($0)?" } ?? "; known are \(fields.joined(separator: ", "))"
+                let nearest = NearestName.find(name, among: fields)
+                if let nearest { meant.append(nearest) }
+                let hint = nearest.map { "; did you mean \($0)?" } ?? "; known are \(fields.joined(separator: ", "))"
                 if path.split(separator: ".").contains("auth") || Self.mayAskForLogin(member) { throw fault("unknown field\(hint)") }
                 warnings.all.append(fault("unknown field, which is passed over\(hint)"))
                 hasUnknownFields = true
@@ -120,6 +128,24 @@ struct DocumentMessage {
         guard let text = try text(name) else { throw fault(name, "is missing") }
         if let flaw = InputText.flaw(of: text) { throw fault(name, flaw) }
         return text
+    }
+
+    /// Returns `host`, a value of the field `name`. One that no client can dial would leave the host that was meant without its rules.
+    func checked(host: String, of name: String) throws(DocumentFault) -> String {
+        guard HostName.isValid(host) else { throw fault(name, "expected a host name without a port, found \(QuotedText.message(host))") }
+        return host
+    }
+
+    func requiredHost() throws(DocumentFault) -> String { try checked(host: InputText.trimmed(try requiredName("host")), of: "host") }
+
+    /// Returns whether one of `names` is absent, and seems to be misspelt.
+    func misspells(_ names: String...) -> Bool { names.contains { values[$0] == nil && meant.contains($0) } }
+
+    /// Returns whether it must be left out with a warning: without its `percentage` or its `commands`, it would apply to everything.
+    func isLeftOut() -> Bool {
+        guard misspells("percentage", "commands") else { return false }
+        warnings.all.append(DocumentFault(place: place, field: path, message: "is left out, because it would apply to all commands"))
+        return true
     }
 
     func requiredSecret(_ name: String) throws(DocumentFault) -> String {

@@ -87,10 +87,10 @@ struct DocumentRules {
 
     /// Lets nobody in at the hosts of a document that cannot be used.
     mutating func close(_ given: [String], of object: KubernetesObject) {
-        if given.isEmpty {
+        if given.isEmpty || !given.allSatisfy(HostName.isValid) {
             if object.namesNamespace { doubtedNamespaces.insert(object.identity.namespace) } else { closesNewHosts = true }
         }
-        let hosts = describe(given, of: object)
+        let hosts = describe(given.filter(HostName.isValid), of: object)
         guard let host = hosts.first, !serviceNames.contains(host) else { return }
         let route = Settings.Route(prefix: "", removesPrefix: false, pool: pool(of: .init(host: host, port: nil), seenFrom: object))
         addService(host, otherNames: names(hosts, of: object), [route], object)

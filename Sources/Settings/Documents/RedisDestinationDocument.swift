@@ -17,7 +17,7 @@ struct RedisDestinationDocument {
 
     init(_ object: KubernetesObject, _ warnings: DocumentMessage.Warnings) throws(DocumentFault) {
         let spec = try DocumentMessage.spec(of: object, ["host", "trafficPolicy"], warnings)
-        host = try spec.requiredName("host")
+        host = try spec.requiredHost()
         let connections = try spec.message("trafficPolicy", ["connectionPool"])?.message("connectionPool", ["tcp", "redis"])
         let redis = try connections?.message("redis", ["mode", "auth", "discoveryEndpoints"])
         isCluster = try redis?.choice("mode", ["PROXY": false, "CLUSTER": true]) ?? false

@@ -61,6 +61,7 @@ struct RedisServiceDocument {
         let spec = try DocumentMessage.spec(of: object, ["host", "settings", "redis", "faults"], warnings)
         hosts = try spec.names("host")
         guard !hosts.isEmpty else { throw spec.fault("host", "expected a list of host names") }
+        for host in hosts { _ = try spec.checked(host: host, of: "host") }
         let settings = try spec.message("settings", Self.settingsFields)
         credentials = try DocumentCredentials(in: settings)
         let policies: KeyValuePairs<String, Settings.Reading.Policy> = [
@@ -74,12 +75,12 @@ struct RedisServiceDocument {
 
     /// The names that clients dial. Also those of an object that cannot be used otherwise.
     static func hosts(of object: KubernetesObject) -> [String] {
-        DocumentMessage.value(at: ["spec", "host"], in: object.root).map(DocumentMessage.names)?.filter { InputText.flaw(of: $0) == nil } ?? []
+        DocumentMessage.value(at: ["spec", "host"], in: object.root).map(DocumentMessage.names) ?? []
     }
 
     private static func target(_ message: DocumentMessage) throws(DocumentFault) -> Target {
         let route = try message.requiredMessage("route", ["host", "port"])
-        return Target(host: try route.requiredName("host"), port: try route.port("port"))
+        return Target(host: try route.requiredHost(), port: try route.port("port"))
     }
 
     private static func routes(_ spec: DocumentMessage) throws(DocumentFault) -> [Route] {
@@ -99,11 +100,11 @@ struct RedisServiceDocument {
         let match = try message.message("match", ["key"])
         let key = try match?.message("key", ["prefix", "removePrefix"])
         let prefix = try key?.text("prefix") ?? ""
-        if prefix.isEmpty, (key ?? match)?.hasUnknownFields == true {
+        if prefix.isEmpty, (key ?? match)?.hasUnknownFields == true || message.misspells("match") {
             throw message.fault("match", "has an unknown field and no key.prefix, so it would take all keys; write match: {key: {prefix: …}}")
         }
         var mirrors: [Mirror] = []
-        for item in try message.messages("mirror", ["route", "percentage", "excludeReadCommands"], countMax: mirrorsMax) {
+        for item in try message.messages("mirror", ["route", "percentage", "excludeReadCommands"], countMax: mirrorsMax) where !item.isLeftOut() {
             mirrors.append(Mirror(target: try target(item), frequency: try item.frequency(), excludesReads: try item.boolean("excludeReadCommands")))
         }
         let removesPrefix = try key?.boolean("removePrefix") ?? false
@@ -112,7 +113,8 @@ struct RedisServiceDocument {
 
     private static func faults(_ spec: DocumentMessage) throws(DocumentFault) -> [Settings.Fault] {
         var faults: [Settings.Fault] = []
-        for item in try spec.messages("faults", ["type", "percentage", "delay", "commands"], countMax: SettingsFile.faultsMax) {
+        for item in try spec.messages("faults", ["type", "percentage", "delay", "commands"], countMax: SettingsFile.faultsMax) where !item.isLeftOut()
+        {
             // Aeraki has the first two.
             let kind: Settings.Fault.Kind = try item.choice("type", ["DELAY": .delay, "ERROR": .error, "RESET": .reset, "BLACKHOLE": .blackhole])
             faults.append(

@@ -108,6 +108,8 @@ enum HostName {
         return host.contains(".") ? host : "\(host).\(namespace)\(domain)"
     }
 
+    static func isValid(_ host: String) -> Bool { host.split(separator: ".").allSatisfy { MasterName.isValid(String($0)) } || IPAddress(host) != nil }
+
     /// Returns the namespace in the full name of a service, or of one of its pods; nil for any other host.
     static func namespace(of host: String) -> String? {
         host.hasSuffix(domain) ? host.dropLast(domain.count).split(separator: ".").dropFirst().last.map(String.init) : nil
