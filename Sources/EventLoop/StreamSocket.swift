@@ -107,16 +107,6 @@ public final class StreamSocket: SocketEventHandler {
         if input == .gathered { input = .singly }
     }
 
-    /// Takes the connection off its loop; nil unless it is open. The delegate hears nothing more. Call it at the end of a turn, when all
-    /// input that was read has been delivered.
-    public func detach() -> DetachedSocket? {
-        guard phase == .open, fd >= 0 else { return nil }
-        let detached = DetachedSocket(fd, tls, statedPeer: statedPeer?.address, taking: &output)
-        (fd, delegate) = (-1, nil)
-        close()
-        return detached
-    }
-
     /// Lets it be read together with others (``GatheredInput``). Its owner must then accept one more delivery after a pause.
     public func gatherInput() { if input == .singly { input = .gathered } }
 

@@ -4,10 +4,6 @@ import Upstream
 extension HTTPConnection {
     /// Serves the next request by the service that it names. Returns false while earlier ones are unanswered.
     func moveToService(_ number: Int?) -> Bool {
-        if wire == .guest {
-            goHome()
-            return false
-        }
         guard isQuiet, unfinished?.long == nil else { return false }
         guard let index = context.service(chosen: number) else {
             endReading()

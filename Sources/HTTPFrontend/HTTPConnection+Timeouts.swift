@@ -18,7 +18,6 @@ extension HTTPConnection {
         if isBlocked, socket.hasPeerLeftUnread { return leave() }
         let commandTimeout = pool.settings.commandTimeoutMilliseconds
         if isLinkExclusive, !linkMayBlock, commandTimeout > 0 { link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
-        if wire == .guest, idleMilliseconds(now: now) > Visits.idleMilliseconds { goHome() }
         let settings = context.settings.http
         if inFlight.isEmpty { inFlight.releaseMemory() }
         if unfinished?.isEmpty == true, !isLinkExclusive { unfinished = nil }

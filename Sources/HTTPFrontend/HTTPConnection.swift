@@ -17,7 +17,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     let http: HTTPLoopState
     var pool: UpstreamPool
     let owner: RequestLedger.Owner
-    /// The socket, until it is closed; nil as well while it visits another loop.
+    /// The socket, until it is closed.
     var connection: StreamSocket?
     var link: SharedLink?
     var unfinished: UnfinishedWork?
@@ -85,7 +85,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     enum Transport {
         case accepted(AcceptedSocket)
         case stream(any StreamCarrier, peer: SocketAddress?)
-        case guest
     }
 
     /// - Parameter service: index into the loop's services.
@@ -103,7 +102,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         case .stream(let carrier, let peer):
             wire = .stream
             attach(StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self))
-        case .guest: wire = .guest
         }
     }
 
@@ -128,7 +126,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
             unfinished.input.append(bytes)
             return pump()
         }
-        if context.visits.departuresLeft > 0, departs(with: bytes) { return }
         // Input that can be handled at once is not copied.
         arriving = bytes
         pump()
@@ -188,14 +185,13 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         let isSettled = inFlight.isEmpty && isBacklogEmpty && stream == nil
         // Requests that were sent before the client closed its side wait for room like all others.
         if isSettled, hasEnded && (hasRoom || inputCount == 0) || (isDraining && !intake.isMidRequest && inputCount == 0) { return leave() }
-        if isSettled, isReturning { returnHome() }
         // While something is waiting, some more input is read, so that the client's end is noticed.
         let readsOn = (stream != nil || isBlocked || heldSince != nil ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 
     var hasRoom: Bool {
-        isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies && !isReturning
+        isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies
     }
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
@@ -340,7 +336,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
 
     func drain() {
         isDraining = true
-        context.recall(owner)
         pump()
     }
 

@@ -40,9 +40,6 @@ package final class HTTPLoopState {
         HTTPConnection(self, service, .accepted(accepted), owner)
     }
 
-    /// Creates the connection for a client of another loop.
-    package func guest(service: Int, _ owner: RequestLedger.Owner) -> any Visitor { HTTPConnection(self, service, .guest, owner) }
-
     /// Forgets what is noted of a client's requests.
     func forget(_ owner: RequestLedger.Owner) {
         if timedRequest.owner == owner.key { timedRequest.owner = 0 }

@@ -56,15 +56,10 @@ final class UnfinishedWork {
     /// Set once the connection is a WebSocket.
     var webSocket: WebSocketSession?
 
-    /// Whether a guest is to go home.
-    var isRecalled = false
-
     /// Whether nothing is left.
-    var isEmpty: Bool { input.isEmpty && !isRecalled && headStartedAt == nil && isPortable }
-
-    /// Whether nothing is left that could not go to another loop.
-    var isPortable: Bool {
-        backlog.isEmpty && reply.isEmpty && skipped == nil && long == nil && planning == nil && heldSince == nil
+    var isEmpty: Bool {
+        input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && skipped == nil && long == nil && planning == nil
+            && heldSince == nil
             && memorySince == nil && !isPostponed && stream == nil && webSocket == nil
     }
 }

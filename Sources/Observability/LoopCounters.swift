@@ -15,9 +15,6 @@ package struct LoopCounters: Sendable, Equatable {
     package var memoryEvictions = 0
     /// Large requests refused for lack of memory.
     package var memoryRefusals = 0
-    /// Clients of other loops that are served here now, and since the start.
-    package var guests = 0
-    package var visits = 0
     package var authenticationFailures = 0
     package var protocolErrors = 0
     /// Clients disconnected because their unread output exceeded the limit.
@@ -66,8 +63,6 @@ package struct LoopCounters: Sendable, Equatable {
         bytesToClients += other.bytesToClients
         memoryEvictions += other.memoryEvictions
         memoryRefusals += other.memoryRefusals
-        guests += other.guests
-        visits += other.visits
         authenticationFailures += other.authenticationFailures
         protocolErrors += other.protocolErrors
         outputLimitDisconnects += other.outputLimitDisconnects

@@ -91,7 +91,7 @@ private final class ServerLife {
     private let control: ControlPlane
     private let delivery: AnyObject
     private var workers: [LoopThread<Worker>] = []
-    private var loads: [SharedFrontCounts] = []
+    private var loads: [LoopLoad] = []
     private let admissions = AdmissionCounts()
     private var fronts: [FrontListener] = []
     private var admin: AdminEndpoint?
@@ -173,7 +173,7 @@ private final class ServerLife {
 
     private func startWorkers(_ budget: DescriptorBudget) throws {
         for index in 0..<loopCount {
-            let load = SharedFrontCounts()
+            let load = LoopLoad()
             let settings = settings
             let log = log
             let door = ControlDoor(mailbox: control.mailbox)
@@ -255,7 +255,7 @@ private final class ServerLife {
     private func awaitFirstClients() {
         var haveCome = false
         startupEnd = LoopTimer(loop, milliseconds: Self.startupMilliseconds, repeating: true) { [unowned self] in
-            guard loads.contains(where: { $0.total > 0 }) else { return }
+            guard loads.contains(where: { $0.clients.total > 0 }) else { return }
             if haveCome {
                 StartupPages.release()
                 startupEnd = nil

@@ -11,11 +11,4 @@ extension LoopContext {
         connection.attach(accepted.socket(on: loop, delegate: connection))
         return connection
     }
-
-    /// Creates the connection for a RESP client of another loop.
-    package func respGuest(service: Int, _ owner: RequestLedger.Owner) -> any Visitor {
-        let guest = RESPConnection(self, service, owner)
-        (guest.isGuest, guest.isAccessKnown) = (true, true)
-        return guest
-    }
 }

@@ -2,7 +2,7 @@ import Bytes
 
 /// The truth values, which share a byte.
 extension RESPConnection {
-    enum Flag: UInt8 { case knowsNumber, isAccessKnown, cameWhileServed, takesShortcuts, hasEnded, hasLeft, isGuest }
+    enum Flag: UInt8 { case knowsNumber, isAccessKnown, cameWhileServed, takesShortcuts, hasEnded, hasLeft }
 
     /// Whether the client was told its number, which is its id from then on.
     var knowsNumber: Bool {
@@ -26,12 +26,6 @@ extension RESPConnection {
     var takesShortcuts: Bool {
         get { flags[.takesShortcuts] }
         set { flags[.takesShortcuts] = newValue }
-    }
-
-    /// Whether it serves a client of another loop.
-    var isGuest: Bool {
-        get { flags[.isGuest] }
-        set { flags[.isGuest] = newValue }
     }
 
     var hasEnded: Bool {

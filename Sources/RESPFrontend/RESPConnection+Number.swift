@@ -48,8 +48,6 @@ extension RESPConnection {
     /// Returns the id of the client's own link. No other client gets the link afterwards, because a command with this id may
     /// still arrive.
     func disclosedLinkID() -> Int? {
-        // The asker may kill it next, and nothing must run for it after that.
-        context.recall(owner)
         guard session.isPinned, let link = own?.link else { return nil }
         link.isSpent = true
         return link.serverID
@@ -58,7 +56,6 @@ extension RESPConnection {
     /// Disconnects the client after sending its pending output.
     func kill() {
         isKilled = true
-        context.recall(owner)
         context.loop.atTurnEnd { [self] in leave(lingering: true) }
     }
 

@@ -31,11 +31,11 @@ extension RESPConnection {
         if hasEnded { return leave() }
         for request in requests { pool.count(request) }
         returnedRequests.insert(contentsOf: requests, at: 0)
-        if isGuest { goHome() } else { resume(after: requests) }
+        resume(after: requests)
     }
 
     /// Continues with what is waiting, of which `requests` have just returned.
-    func resume(after requests: [ReturnedRequest]) {
+    private func resume(after requests: [ReturnedRequest]) {
         // A lost master is not tried again at once. The pool notifies the client.
         if pool.hasRoute, !isWaiting, attempt == .first, requests.contains(where: \.isToRun) {
             waitForLink()

@@ -17,7 +17,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     var context: LoopContext { pool.context }
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
-    /// The socket, until it is closed; nil as well while it visits another loop.
+    /// The socket, until it is closed.
     var connection: StreamSocket?
     /// The shared link in use. The session counts the requests in flight on it.
     var shared: SharedLink?
@@ -93,7 +93,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.counters.bytesFromClients &+= bytes.count
-        if context.visits.departuresLeft > 0, departs(with: bytes) { return }
         if pendingBytes == 0, !hasReturnedRequests {
             let used = process(bytes)
             if used < bytes.count { begunSetbacks.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
@@ -105,8 +104,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
-        // With TLS, the end can come in the same turn as input that was kept for a departure.
-        if pendingBytes > 0, session.isPortable, !isWaiting { processPending() }
         hasEnded = true
         closeWhenSettled()
     }
@@ -128,7 +125,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     func processPending() {
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
-        if isGuest, isDraining { return }
         if session.needsRestoration, !isRefusing, !restoreOwnLink() { return }
         defer { if isWaiting, !isAwaitingLink { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let setbacks, !setbacks.input.isEmpty else { return }
@@ -213,8 +209,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     @inline(__always) private func nextStep(_ bytes: Span<UInt8>, from start: Int) -> ClientSession.Step {
-        if isGuest { return nextAsGuest(bytes, from: start) }
-        return context.rates == nil ? session.next(bytes, from: start) : nextLimited(bytes, from: start)
+        context.rates == nil ? session.next(bytes, from: start) : nextLimited(bytes, from: start)
     }
 
     func answer(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
@@ -294,8 +289,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     /// Disconnects silent clients, and drained ones.
     func sweep(now: Int) {
-        if isAway { return }
-        if isGuest, !pool.isServing || idleMilliseconds(now: now) > Visits.idleMilliseconds { goHome() }
         if !session.isAuthenticated, connectedMilliseconds(now: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
         if idleLimit > 0, session.awaitedCount == 0, !hasReturnedRequests, session.isMatched, idleMilliseconds(now: now) > idleLimit { leave() }
@@ -323,8 +316,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func closeWhenSettled() {
-        if isGuest { return returnWhenSettled() }
-        if isAway { return context.recall(owner) }
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
             if session.isBlocking || !session.isMatched || (isWaiting && !pool.isServing) { return leave() }

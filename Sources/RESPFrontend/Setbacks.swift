@@ -27,10 +27,8 @@ final class Setbacks {
     var isKilled = false
     var isDraining = false
 
-    var areOver: Bool { input.isEmpty && areOverButForInput }
-
-    var areOverButForInput: Bool {
-        own == nil && returnedRequests.isEmpty && waiting == .no && attempt == .first
+    var areOver: Bool {
+        input.isEmpty && own == nil && returnedRequests.isEmpty && waiting == .no && attempt == .first
             && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

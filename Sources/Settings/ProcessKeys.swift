@@ -6,7 +6,7 @@ extension SettingKey {
         "threads", .integer(0...256), default: "0", "Worker threads; 0 for one per core")
     package static let threadFill = SettingKey(
         "thread_fill", .integer(0...100), default: "50",
-        "The load of a thread, in percent, up to which it takes over busy clients of others to save CPU; 0 for never")
+        "The load of a busy thread, in percent, up to which it gets the new clients, which saves CPU; 0 deals them evenly")
     package static let batchPause = SettingKey(
         "batch_pause_us", .integer(0...1000), default: "100",
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"

@@ -54,9 +54,6 @@ struct ClientIdentities {
         return (lastNumber, forgotten)
     }
 
-    /// Returns the number of a pair; nil if it has none.
-    func known(user: [UInt8]?, password: [UInt8]) -> Int? { index(user, password).map { identities[$0].number } }
-
     private func index(_ user: [UInt8]?, _ password: [UInt8]) -> Int? {
         identities.firstIndex { Self.isSame(user, $0.user) && $0.password.matches(password.span) }
     }

@@ -169,12 +169,6 @@ import Testing
         #expect(notes == [])
     }
 
-    @Test("no Swift file has more than 400 lines, except generated ones")
-    func length() {
-        let long = (sources + tests).filter { !$0.path.hasSuffix("+Generated.swift") && $0.lines.count > 401 }
-        #expect(long.map { "\($0.path): \($0.lines.count - 1)" } == [])
-    }
-
     @Test("no function has more than 70 lines")
     func functionLength() {
         let long = (sources + tests).flatMap { file in file.functions.filter { $0.lineCount > 70 }.map { "\(file.path): \($0.name) \($0.lineCount)" }

@@ -44,8 +44,6 @@ import Testing
         counters.httpLatencies.record(38)
         counters.memoryEvictions = 44
         counters.memoryRefusals = 45
-        counters.guests = 145
-        counters.visits = 146
         counters.handshakesFailed[.resp] = 22
         counters.handshakesFailed[.http] = 23
         counters.http2Connections = 47
@@ -103,7 +101,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 137)
+        #expect(before.count == 135)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

@@ -43,9 +43,8 @@ class Kind(Enum):
     WAITING = auto()
 
 
-# BigAndSlow compares how long clients wait while 512 MB are copied, which even work at the lowest priority slows down. Visits needs a
-# tenth of a core, below which no client moves to another thread.
-SUITE_KINDS = {"BigAndSlow": Kind.EXCLUSIVE, "Visits": Kind.SOLITARY}
+# BigAndSlow compares how long clients wait while 512 MB are copied, which even work at the lowest priority slows down.
+SUITE_KINDS = {"BigAndSlow": Kind.EXCLUSIVE}
 
 
 @dataclass(frozen=True)

@@ -13,8 +13,6 @@ extension HTTPConnection {
         case http1
         /// As one stream of an HTTP/2 connection, which is the client then.
         case stream
-        /// With HTTP/1, on a socket that visits from another loop.
-        case guest
     }
 
     var front: Front? { wire == .stream ? nil : .http }

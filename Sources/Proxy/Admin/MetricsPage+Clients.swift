@@ -7,8 +7,9 @@ extension MetricsPage {
         appendConnections(admissions, counters, to: &page)
         appendMemory(counters, to: &page)
         page.histogram("mastergate_loop_turn_seconds", "Duration of an event loop's turns.", counters.turns)
-        page.add("mastergate_loop_guests", .gauge, "Clients that another worker thread than their own serves now.", counters.guests)
-        page.add("mastergate_loop_visits_total", .counter, "Moves of clients to another worker thread than their own.", counters.visits)
+        // Dashboards may name these two.
+        page.add("mastergate_loop_guests", .gauge, "Always 0: a client stays on its worker thread.", 0)
+        page.add("mastergate_loop_visits_total", .counter, "Always 0: a client stays on its worker thread.", 0)
         appendHTTP(counters, to: &page)
     }
 

@@ -8,7 +8,7 @@ import Observability
 import Settings
 import Upstream
 
-/// Accepts connections on every listener, checks the allowlists, and passes each connection to the loop with the fewest clients.
+/// Accepts connections on every listener, checks the allowlists, and passes each connection to a loop (``LoopLoad``).
 ///
 /// It runs on the first worker loop, so that connections which stay there never change threads. With a single loop, none does.
 final class Acceptor {
@@ -20,7 +20,7 @@ final class Acceptor {
     private unowned let context: LoopContext
     /// Passes a client to the loop with this index.
     private let deal: (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
-    private let loads: [SharedFrontCounts]
+    private let loads: [LoopLoad]
     private let counts: AdmissionCounts
     private let log: Logger
     private var listeners: [Listener] = []
@@ -44,7 +44,7 @@ final class Acceptor {
     ///   - clientsMax: most clients of all fronts together.
     ///   - deal: passes a client to the loop with this index.
     init(
-        on context: LoopContext, _ fronts: [FrontListener], loads: [SharedFrontCounts], counts: AdmissionCounts, tls: TLSContexts,
+        on context: LoopContext, _ fronts: [FrontListener], loads: [LoopLoad], counts: AdmissionCounts, tls: TLSContexts,
         admission: Admission,
         clientsMax: Int, log: Logger, deal: @escaping (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
     ) {
@@ -130,8 +130,7 @@ final class Acceptor {
             logDenial(ip, front, "peer refused by allowlist")
             return accepted.refuse(with: [])
         }
-        let (all, least) = totalAndLeastBusy()
-        guard clientCount(front) < admission.maxClients(of: front), all < clientsMax else {
+        guard clientCount(front) < admission.maxClients(of: front), total < clientsMax else {
             counts.add(front, .maxClients)
             noteFull(front)
             let reply = front == .resp ? Self.maxClientsReply : Self.unavailableReply
@@ -144,29 +143,18 @@ final class Acceptor {
             accepted.tls = tls
         }
         // After stop(), keep the connection here: another loop may already have reported that it has none left.
-        let loop = hasStopped ? 0 : least
-        loads[loop].add(front, 1)
+        let loop = hasStopped ? 0 : LoopLoad.next(among: loads)
+        loads[loop].clients.add(front, 1)
         deal(loop, accepted, front, listener.service)
     }
 
     private func clientCount(_ front: Front) -> Int {
         var count = 0
-        for load in loads { count += load[front] }
+        for load in loads { count += load.clients[front] }
         return count
     }
 
-    private var total: Int { totalAndLeastBusy().total }
-
-    /// Returns the number of all clients, and the loop that has the fewest.
-    private func totalAndLeastBusy() -> (total: Int, loop: Int) {
-        var (total, loop, fewest) = (0, 0, Int.max)
-        for (index, load) in loads.enumerated() {
-            let count = load.total
-            total += count
-            if count < fewest { (loop, fewest) = (index, count) }
-        }
-        return (total, loop)
-    }
+    private var total: Int { loads.reduce(0) { $0 + $1.clients.total } }
 
     private static let fullMilliseconds = 10_000
 

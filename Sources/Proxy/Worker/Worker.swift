@@ -24,7 +24,7 @@ final class Worker {
     let http: HTTPLoopState
     private let loop: EventLoop
     private let turns = DurationHistogram()
-    private let load: SharedFrontCounts
+    private let load: LoopLoad
     private let budget: DescriptorBudget
     private let control: any ControlEvents
     /// All worker loops. What one tells another before it answers a client is known there before that client's next request.
@@ -33,7 +33,7 @@ final class Worker {
     /// Accepts connections for all loops. Only the first loop has one.
     var acceptor: Acceptor?
     /// Nil if this is the only loop.
-    let loadWatch: LoadWatch?
+    private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
     private var sweepCount = 0
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
@@ -47,7 +47,7 @@ final class Worker {
     init(
         _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, _ plan: LoopPlan, mailbox: Mailbox<Worker>,
         control: any ControlEvents,
-        load: SharedFrontCounts, budget: DescriptorBudget, log: Logger
+        load: LoopLoad, budget: DescriptorBudget, log: Logger
     ) {
         self.loop = loop
         self.control = control
@@ -61,7 +61,7 @@ final class Worker {
             if peers.mailboxes.indices.contains(other) { peers.mailboxes[other].post { message($0.context) } }
         }
         http = HTTPLoopState(context)
-        loadWatch = loopCount > 1 ? LoadWatch(context, peers, loopCount: loopCount) : nil
+        meter = loopCount > 1 ? LoadMeter() : nil
         context.events = self
         loop.sleepLimitMilliseconds = Self.sleepLimitMilliseconds
         loop.slept = { [unowned self] milliseconds in slept(milliseconds) }
@@ -289,8 +289,7 @@ final class Worker {
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
-        loadWatch?.sweep()
-        context.sweepVisits(now: now)
+        if let percent = meter?.percent() { load.measured(percent: percent, fill: context.settings.threadFillPercent) }
         sweepCount &+= 1
         for slot in stride(from: sweepCount % Self.connectionSweepParts, to: context.clients.slotCount, by: Self.connectionSweepParts) {
             context.clients[slot: slot]?.sweep(now: now)
@@ -320,19 +319,12 @@ extension Worker: LoopEvents {
     func removed(_ connection: any FrontConnection) {
         if let front = connection.front {
             context.counters.connections[front] -= 1
-            load.add(front, -1)
+            load.clients.add(front, -1)
             noteClient(-1, of: connection.pool)
         }
         loop.atTurnEnd { [self] in
             withExtendedLifetime(connection) {}
             checkDrained()
-        }
-    }
-
-    func guest(for client: Visit.Client, service: Int, _ owner: RequestLedger.Owner) -> any Visitor {
-        switch client {
-        case .resp: context.respGuest(service: service, owner)
-        case .http: http.guest(service: service, owner)
         }
     }
 

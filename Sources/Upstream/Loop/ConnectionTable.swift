@@ -123,7 +123,6 @@ public final class ConnectionTable {
 extension LoopContext {
     /// Removes a client whose socket has closed.
     package func remove(_ connection: any FrontConnection, _ owner: RequestLedger.Owner) {
-        if removeGuest(owner, returning: nil) { return }
         rates?.forget(owner)
         if clients.remove(owner) { events?.removed(connection) }
     }

@@ -10,8 +10,6 @@ import Settings
 package protocol LoopEvents: AnyObject {
     /// A client's socket has closed.
     func removed(_ connection: any FrontConnection)
-    /// Returns a connection that serves another loop's client here, once it has taken its socket.
-    func guest(for client: Visit.Client, service: Int, _ owner: RequestLedger.Owner) -> any Visitor
     /// The server behaves unlike a usable master. It must be confirmed before anything else is sent to it.
     func doubted(_ pool: UpstreamPool)
     /// A link was lost, or could not be opened.
@@ -50,7 +48,6 @@ public final class LoopContext {
     public internal(set) var watchedKeys: WatchedKeys?
     /// The clients of all fronts.
     public let clients = ConnectionTable()
-    package var visits = Visits()
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
 
