@@ -3,6 +3,8 @@ import RESP
 
 /// Replies that no node gives, in Redis's own words where it has some.
 public enum ClusterReply {
+    public static let unknownKeys = Array(
+        "-ERR COMMAND INFO does not tell the keys of this command, so no route can take it; the command was not executed\r\n".utf8)
     /// Returns a text for people: a bulk string, or a verbatim string in RESP3.
     public static func text(_ text: [UInt8], protocolVersion: Int) -> [UInt8] {
         Array((protocolVersion == 3 ? "=\(text.count + 4)\r\ntxt:" : "$\(text.count)\r\n").utf8) + text + Array("\r\n".utf8)

@@ -22,7 +22,7 @@ extension ClusterSession {
             }
             return
         }
-        let key = CommandKeys.all(of: request, in: .options)?.first
+        let key = commands.keys(of: request)?.first
         let mirrors = mirrors(of: key.map { pools.route(of: request.extracting($0)) } ?? pools.route(of: Span()), isRead: traits.isReadOnly)
         guard !mirrors.isEmpty else { return }
         let sent = Self.withoutBlocking(request, name) ?? [UInt8](request)
@@ -64,7 +64,7 @@ extension ClusterSession {
         while let copy = copies.first, copy.place <= answer.place {
             copies.dropFirst()
             guard copy.place == answer.place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
-            let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools) : nil
+            let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools, commands) : nil
             for mirror in copy.mirrors {
                 let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
                 let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil

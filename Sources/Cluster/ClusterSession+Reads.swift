@@ -10,7 +10,7 @@ extension ClusterSession {
 
     /// Decides whether a replica may answer the request that is submitted next.
     func considerReplicas(at tablePlace: Int?) {
-        mayAskReplica = watch == nil && links.mayAskReplicas && tablePlace.map { map.commands.isForReplicas(at: $0) } == true
+        mayAskReplica = watch == nil && links.mayAskReplicas && tablePlace.map { commands.isForReplicas(at: $0) } == true
     }
 
     /// Returns the node for the current request: the owner of `slot`, or a replica of it. Nil if there is none now.

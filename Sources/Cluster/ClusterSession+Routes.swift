@@ -34,9 +34,9 @@ extension ClusterSession {
     private func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int, _ pools: KeyRoutes) {
         guard slot != ClusterMap.noSlot else { return answer(ClusterReply.noRoute) }
         guard slot >= 0 else { return sendToOneMaster(request) }
-        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools) else { return send(request, slot: slot) }
+        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) else { return send(request, slot: slot) }
         guard RoutedKeys.namesKeys(name) else { return send(short.span, slot: slot) }
-        let place = expectGathered(.named(RoutedKeys.names(in: request, pools)))
+        let place = expectGathered(.named(RoutedKeys.names(in: request, pools, commands)))
         wait(WaitingRequest(place: place, slot: slot, request: short, target: .owner))
     }
 
@@ -61,7 +61,7 @@ extension ClusterSession {
             partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
         for (index, part) in parts.enumerated() {
             let whole = part.request
-            let short = pools.removesPrefixes ? RoutedKeys.shortened(whole.span, pools) : nil
+            let short = pools.removesPrefixes ? RoutedKeys.shortened(whole.span, pools, commands) : nil
             wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
         }
         return true

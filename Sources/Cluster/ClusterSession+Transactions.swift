@@ -80,8 +80,9 @@ extension ClusterSession {
         case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
         default: break
         }
-        let (route, traits) = map.commands.route(of: request.extracting(frame.name), second: request.extracting(frame.second))
-        guard traits.isKnown, traits.accepts(argumentCount: frame.argumentCount) else {
+        let (route, traits) = commands.route(of: request.extracting(frame.name), second: request.extracting(frame.second))
+        let fits = traits.accepts(argumentCount: frame.argumentCount)
+        guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > 1 else {
             // A server knows the right words. It refuses the command again at EXEC, and the transaction with it.
             add(request)
             return tryOut(request, slot: -1)
@@ -102,24 +103,25 @@ extension ClusterSession {
         }
         if map.routes?.hasMirrors == true {
             if transaction?.firstKey == nil {
-                transaction?.firstKey = CommandKeys.all(of: request, in: .options)?.first.map { [UInt8](request.extracting($0)) }
+                transaction?.firstKey = commands.keys(of: request)?.first.map { [UInt8](request.extracting($0)) }
             }
             if !traits.isReadOnly { transaction?.isRead = false }
         }
         // Servers may know the keys by other names.
-        if let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools) {
+        if let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) {
             if let sent = transaction, RoutedKeys.namesKeys(request.extracting(frame.name)) {
-                transaction?.names[sent.count - 1] = RoutedKeys.names(in: request, pools)
+                transaction?.names[sent.count - 1] = RoutedKeys.names(in: request, pools, commands)
             }
-            return enqueue(short.span)
+            return enqueue(short.span, fits: fits)
         }
-        enqueue(request)
+        enqueue(request, fits: fits)
     }
 
-    private func enqueue(_ request: Span<UInt8>) {
+    /// - Parameter fits: whether it has as many arguments as the table expects. If not, a server must say whether it takes them.
+    private func enqueue(_ request: Span<UInt8>, fits: Bool) {
         add(request)
         // Whoever has sent more already reads the outcome of EXEC. And a trial would end the watching of keys.
-        if hasMoreInput || watch != nil { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
+        if hasMoreInput && fits || watch != nil { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
     }
 
     private func add(_ request: Span<UInt8>) {
@@ -282,11 +284,11 @@ extension ClusterSession {
     // MARK: Watched keys
 
     func watch(_ request: Span<UInt8>) {
-        let slots = Set((CommandKeys.all(of: request, in: .options) ?? []).map { map.slot(of: request.extracting($0)) })
+        let slots = Set((commands.keys(of: request) ?? []).map { map.slot(of: request.extracting($0)) })
         guard slots.count == 1, let slot = slots.first, watch.map({ $0.slot == slot }) ?? true else { return answer(map.crossSlot) }
         if slot == ClusterMap.noSlot { return answer(ClusterReply.noRoute) }
         watch = watch ?? WatchedSlot(slot: slot)
-        let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(request, $0) : nil }
+        let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(request, $0, commands) : nil }
         var waiting = WaitingRequest(place: expectGathered(), slot: slot, request: short ?? [UInt8](request), target: .owner)
         waiting.isWatch = true
         wait(waiting)

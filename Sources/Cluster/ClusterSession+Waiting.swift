@@ -54,6 +54,8 @@ struct WaitingRequest {
 
     /// Decides where to try next.
     mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, now: Int) {
+        // The node knows keys that we did not.
+        if slot < 0, part < 0, let named = redirection?.slot { slot = named }
         switch redirection {
         case .moved(_, let host, let port):
             if let other = map.node(host: host, port: port, asked: node), other != node {
@@ -92,6 +94,7 @@ extension ClusterSession {
 
     /// Takes over a new map.
     public func mapChanged(_ map: ClusterMap, now: Int) {
+        if map.isAcrossPools != self.map.isAcrossPools { learned = nil }
         self.map = map
         unsettledUntil = nextPlace
         pump(now: now)
@@ -215,7 +218,7 @@ extension ClusterSession {
     private func startElsewhere(_ request: WaitingRequest) -> Bool {
         let bytes = request.request.span
         guard let frame = RequestScanner.wholeRequest(bytes, limits: RESPLimits()) else { return false }
-        let traits = CommandTable.standard.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
+        let traits = commands.table.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
         guard let slot = slot(of: bytes, traits), map.masters.contains(slot) else {
             ClusterReply.noRoute.withUnsafeBytes { gathered[request.place]?.append($0, to: max(0, request.part)) }
             completed(request.place, request.part)

@@ -13,6 +13,9 @@ public final class ClusterSession {
     /// Owns the session, and so outlives it.
     unowned(unsafe) let links: any ClusterLinks
     public internal(set) var map: ClusterMap
+    /// The routes of all commands, once the client has used one that a server has described.
+    public var learned: CommandRoutes?
+    public var commands: CommandRoutes { learned ?? map.commands }
     /// How long a command waits for a master, in milliseconds.
     public var holdMilliseconds: Int
     /// The most that nodes may send for one ``CrossSlotRead``, in bytes.
@@ -125,11 +128,11 @@ public final class ClusterSession {
     /// Handles one whole request of a kind, an array of bulk strings. Call ``flush()`` after the last one.
     public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, now: Int) {
         submit(
-            request, frame, kind, at: CommandTable.standard.place(of: request.extracting(frame.name), second: request.extracting(frame.second)),
+            request, frame, kind, at: commands.table.place(of: request.extracting(frame.name), second: request.extracting(frame.second)),
             now: now)
     }
 
-    /// - Parameter tablePlace: the command's place in the standard ``CommandTable``; nil if it is not listed.
+    /// - Parameter tablePlace: the command's place in the table of ``commands``; nil if it is not listed.
     public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, at tablePlace: Int?, now: Int) {
         self.now = now
         let first = nextPlace
@@ -157,14 +160,16 @@ public final class ClusterSession {
         default: break
         }
         if map.hasReplicas { considerReplicas(at: tablePlace) }
-        if let tablePlace, map.dividesPlainly || map.dividesReadsPlainly && map.commands.isForReplicas(at: tablePlace),
-            map.commands.hasOneKey(at: tablePlace, argumentCount: frame.argumentCount)
+        if let tablePlace, map.dividesPlainly || map.dividesReadsPlainly && commands.isForReplicas(at: tablePlace),
+            commands.hasOneKey(at: tablePlace, argumentCount: frame.argumentCount)
         {
             let slot = map.slot(of: second)
             return slot == ClusterMap.noSlot ? answer(ClusterReply.noRoute) : send(request, slot: slot)
         }
-        let (route, traits) = map.commands.route(at: tablePlace)
-        guard traits.accepts(argumentCount: frame.argumentCount) else { return sendToOneMaster(request) }
+        let (route, traits) = commands.route(at: tablePlace)
+        guard traits.accepts(argumentCount: frame.argumentCount) || route.followsKeys && frame.argumentCount > 1 else {
+            return sendToOneMaster(request)
+        }
         if let pools = map.routes { return submit(request, name, to: pools, route, traits) }
         switch route {
         case .firstArgument: send(request, slot: map.slot(of: second))
@@ -288,12 +293,13 @@ public final class ClusterSession {
     private func scan(_ request: Span<UInt8>) {
         guard let scan = ClusterScan(request, masterCount: map.masters.count) else { return sendToOneMaster(request) }
         let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
-        wait(WaitingRequest(place: place, slot: -1, request: scan.request, target: .node(map.masters[scan.master])))
+        // By a slot, so that it finds the successor of a master that is gone.
+        wait(WaitingRequest(place: place, slot: map.slot(of: map.masters[scan.master]) ?? -1, request: scan.request, target: .owner))
     }
 
     /// Returns the slot of all keys; -1 if there are none, nil if they are in several slots.
     func slot(of request: Span<UInt8>, _ traits: CommandTraits) -> Int? {
-        guard let keys = CommandKeys.all(of: request, in: map.isAcrossPools ? .patterns : .options) else {
+        guard let keys = commands.keys(of: request, in: map.isAcrossPools ? .patterns : .options) else {
             // The command's own syntax tells its keys, but the first of them has a fixed place.
             let arguments = RequestArguments.all(of: request)
             guard traits.firstKey > 0, traits.firstKey < arguments.count else { return -1 }

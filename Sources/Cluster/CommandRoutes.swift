@@ -21,6 +21,14 @@ public enum CommandRoute: Sendable, Equatable {
     /// None: the command has no meaning behind one address.
     case refused(StaticString)
 
+    /// Whether the command goes where its keys are as a whole. That does not depend on its arity, which grows with new options.
+    var followsKeys: Bool {
+        switch self {
+        case .firstArgument, .keys: true
+        default: false
+        }
+    }
+
     public static func == (left: CommandRoute, right: CommandRoute) -> Bool { "\(left)" == "\(right)" }
 }
 
@@ -32,7 +40,7 @@ public final class CommandRoutes: Sendable {
     /// The routes where each master is another pool with data of its own. What is about a server is asked of the first pool.
     static let acrossPools = CommandRoutes(.standard, isAcrossPools: true)
 
-    private let table: CommandTable
+    public let table: CommandTable
     private let routes: [CommandRoute]
     /// The commands that several nodes run at once, by name.
     private let spread: Set<String>
@@ -80,6 +88,11 @@ public final class CommandRoutes: Sendable {
         return arity > 0 ? count == arity : arity < 0 && count >= -arity
     }
 
+    /// Returns the places of the keys in a whole request; nil if they cannot be told.
+    public func keys(of request: Span<UInt8>, in scope: CommandKeys.Scope = .options) -> [Range<Int>]? {
+        CommandKeys.all(of: request, in: scope, table)
+    }
+
     /// Returns whether a replica answers the row at `place` as the master would.
     @inline(__always) public func isForReplicas(at place: Int) -> Bool { forReplicas[place] }
 
@@ -99,8 +112,9 @@ public final class CommandRoutes: Sendable {
         switch traits.distribution.request {
         case .allMasters: return .everyMaster(merge(traits))
         case .allNodes: return .everyNode(merge(traits))
-        case .byKey: return .split(merge(traits))
-        case .special, .none: break
+        // Only a command that is nothing but keys with their values can be cut into parts.
+        case .byKey where traits.firstKey == 1 && traits.lastKey == -1 && !traits.flags.contains(.movableKeys): return .split(merge(traits))
+        case .byKey, .special, .none: break
         }
         if traits.flags.contains(.movableKeys) { return .keys }
         guard traits.firstKey > 0 else { return .oneMaster }

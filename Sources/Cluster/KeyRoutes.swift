@@ -111,6 +111,9 @@ public final class KeyRoutes: Sendable, Equatable {
 
     func pool(at place: Int) -> Int? { place >= 0 ? routes[place].pool : otherwise?.pool }
 
+    /// Whether a key decides anything.
+    public var hasPrefixes: Bool { !routes.isEmpty }
+
     var placeCount: Int { routes.count }
 
     /// Returns whether the routes at two places treat their keys alike.

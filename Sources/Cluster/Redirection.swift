@@ -13,6 +13,13 @@ public enum Redirection: Equatable, Sendable {
     /// Nobody serves the slot now, or the node is not ready.
     case unavailable
 
+    var slot: Int? {
+        switch self {
+        case .moved(let slot, _, _), .ask(let slot, _, _): slot
+        case .tryAgain, .unavailable: nil
+        }
+    }
+
     /// Returns nil for any other reply.
     public init?(_ reply: Span<UInt8>) {
         guard reply.count > 4, reply[0] == UInt8(ascii: "-") else { return nil }

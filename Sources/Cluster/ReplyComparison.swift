@@ -8,7 +8,8 @@ public final class ReplyComparison {
     /// Replies that differ between two servers with the same data.
     private static let incomparable: [StaticString] = [
         "TIME", "RANDOMKEY", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "SPOP", "TTL", "PTTL", "OBJECT", "MEMORY", "INFO", "SCAN", "HSCAN", "SSCAN",
-        "ZSCAN", "DEBUG", "XADD", "XINFO", "LASTSAVE",
+        "ZSCAN", "DEBUG", "XADD", "XINFO", "LASTSAVE", "EXPIRETIME", "PEXPIRETIME", "HTTL", "HPTTL", "HEXPIRETIME", "HPEXPIRETIME", "XPENDING",
+        "XCLAIM", "XAUTOCLAIM", "DUMP", "VRANDMEMBER", "TS.ADD", "TS.INCRBY", "TS.DECRBY",
     ]
 
     /// The command's name.

@@ -29,13 +29,13 @@ public struct RouteTally {
 
     /// Counts the keys of one whole request.
     ///
-    /// - Parameter place: the command's place in the standard ``CommandTable``.
-    public mutating func count(_ request: Span<UInt8>, _ frame: RequestFrame, at place: Int) {
+    /// - Parameter place: the command's place in the table of `commands`.
+    public mutating func count(_ request: Span<UInt8>, _ frame: RequestFrame, at place: Int, _ commands: CommandRoutes) {
         guard let routes else { return }
-        if CommandRoutes.acrossPools.hasOneKey(at: place, argumentCount: frame.argumentCount) {
+        if commands.hasOneKey(at: place, argumentCount: frame.argumentCount) {
             counts[routes.place(of: request.extracting(frame.second)) + 1] &+= 1
         } else {
-            for key in CommandKeys.all(of: request, in: .options) ?? [] { counts[routes.place(of: request.extracting(key)) + 1] &+= 1 }
+            for key in commands.keys(of: request) ?? [] { counts[routes.place(of: request.extracting(key)) + 1] &+= 1 }
         }
     }
 

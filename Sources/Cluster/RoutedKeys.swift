@@ -5,8 +5,8 @@ import RESP
 /// The keys of requests and replies where servers know them without their prefixes (``KeyRoutes``).
 enum RoutedKeys {
     /// Returns the request as the servers understand it; nil if no key of it changes.
-    static func shortened(_ request: Span<UInt8>, _ routes: KeyRoutes) -> [UInt8]? {
-        guard let keys = CommandKeys.all(of: request, in: .patterns) else { return nil }
+    static func shortened(_ request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [UInt8]? {
+        guard let keys = commands.keys(of: request, in: .patterns) else { return nil }
         let cuts = keys.compactMap { key -> (start: Int, count: Int)? in
             guard let route = routes.route(of: request.extracting(key)), route.removesPrefix else { return nil }
             return (key.lowerBound, route.prefix.count)
@@ -24,9 +24,9 @@ enum RoutedKeys {
     }
 
     /// Returns the keys of `request` by the names that the servers have for them.
-    static func names(in request: Span<UInt8>, _ routes: KeyRoutes) -> [[UInt8]: [UInt8]] {
+    static func names(in request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [[UInt8]: [UInt8]] {
         var names: [[UInt8]: [UInt8]] = [:]
-        for place in CommandKeys.all(of: request, in: .options) ?? [] {
+        for place in commands.keys(of: request) ?? [] {
             let key = request.extracting(place)
             var (full, short): ([UInt8], [UInt8]) = ([], [])
             full.append(key)

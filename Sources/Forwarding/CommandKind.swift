@@ -22,6 +22,8 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// Leaves no state behind, but needs a link for itself. Scripts, for example: while one runs too long, Redis answers BUSY on
     /// all other connections.
     case alone
+    /// A module's command about keys that is not flagged as fast: like ``alone``, because it may block without saying so.
+    case slow
     /// Answered once, but about its own connection, or not known to leave it unchanged: no other client gets the link afterwards.
     case spending
     /// CLIENT KILL and CLIENT UNBLOCK: like ``spending``, but may name another client (``NamedClient``).
@@ -62,7 +64,8 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// An error reply proves nothing: Redis applies the AUTH of a HELLO before it refuses the rest.
     public var leavesLinkClean: Bool {
         switch self {
-        case .read, .plain, .scan, .information, .readBlocksWhenTold, .blocksWhenTold, .blocking, .waitsForReplicas, .alone, .reconfigures, .eval,
+        case .read, .plain, .scan, .information, .readBlocksWhenTold, .blocksWhenTold, .blocking, .waitsForReplicas, .alone, .slow, .reconfigures,
+            .eval,
             .scriptLoad, .scriptFlush, .multi, .exec, .discard, .watch, .unwatch,
             .sentinelHello, .clusterQuestion:
             true
@@ -119,7 +122,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// Whether it always goes over the client's own link unchanged, whatever its arguments.
     var needsOwnLinkAsItIs: Bool {
         switch self {
-        case .multi, .watch, .blocking, .waitsForReplicas, .alone, .reconfigures, .spending, .namesClient, .eval, .subscribe, .psubscribe,
+        case .multi, .watch, .blocking, .waitsForReplicas, .alone, .slow, .reconfigures, .spending, .namesClient, .eval, .subscribe, .psubscribe,
             .ssubscribe:
             true
         default: false
@@ -146,32 +149,46 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     }
 }
 
-/// The kind of each command in a ``CommandTable``. Lookups do not allocate.
-public final class CommandKinds: Sendable {
-    public static let standard = CommandKinds(.standard)
-    /// For ports that present themselves as a cluster.
-    public static let presentingCluster = CommandKinds(.standard, presentsCluster: true)
+/// The kind of each command, for one thread: threads that share an object contend for its reference count. Lookups of known commands do not
+/// allocate.
+public final class CommandKinds {
+    /// The built-in commands alone.
+    public static var standard: CommandKinds { CommandKinds() }
 
-    private let table: CommandTable
-    private let kinds: [CommandKind]
-    private let repeatable: [Bool]
+    private struct Rows: Sendable {
+        static let standard = Rows(presentsCluster: false)
+        static let presentingCluster = Rows(presentsCluster: true)
 
-    public init(_ table: CommandTable, presentsCluster: Bool = false) {
-        self.table = table
-        var kinds = [CommandKind](repeating: .unknown, count: table.placeCount)
-        var repeatable = [Bool](repeating: false, count: table.placeCount)
-        table.forEachRow { name, place in
-            // A container's own place is found only for subcommands that the table does not have.
-            kinds[place] = table.isContainer(place) && Self.special[name] == nil ? .unknown : Self.kind(name, table[place])
-            if presentsCluster, name.hasPrefix("cluster") || ["readonly", "readwrite", "asking"].contains(name) { kinds[place] = .clusterQuestion }
-            repeatable[place] = table[place].isReadOnly || Self.harmless.contains(name)
+        var kinds = [CommandKind](repeating: .unknown, count: CommandTable.standard.placeCount)
+        var repeatable = [Bool](repeating: false, count: CommandTable.standard.placeCount)
+
+        init(presentsCluster: Bool) {
+            let table = CommandTable.standard
+            table.forEachRow { name, place in
+                // A container's own place is found only for subcommands that the table does not have.
+                kinds[place] = table.isContainer(place) && special[name] == nil ? .unknown : CommandKinds.kind(name, table[place])
+                if presentsCluster, name.hasPrefix("cluster") || ["readonly", "readwrite", "asking"].contains(name) {
+                    kinds[place] = .clusterQuestion
+                }
+                repeatable[place] = table[place].isReadOnly && name != "ft.cursor" || harmless.contains(name)
+            }
         }
-        self.kinds = kinds
-        self.repeatable = repeatable
     }
 
-    /// Creates a copy for one thread. Threads that share an object contend for its reference count.
-    public init(copying other: CommandKinds) { (table, kinds, repeatable) = (other.table, other.kinds, other.repeatable) }
+    private let table = CommandTable.standard
+    private let kinds: [CommandKind]
+    private let repeatable: [Bool]
+    private let catalog: CommandCatalog?
+    private let unlisted: ((_ name: String) -> Void)?
+
+    /// - Parameters:
+    ///   - catalog: has what servers have described.
+    ///   - presentsCluster: whether it is for a port that presents itself as a cluster.
+    ///   - unlisted: told of each command that a server should be asked about.
+    public init(_ catalog: CommandCatalog? = nil, presentsCluster: Bool = false, unlisted: ((_ name: String) -> Void)? = nil) {
+        let rows = presentsCluster ? Rows.presentingCluster : Rows.standard
+        (kinds, repeatable, self.catalog, self.unlisted) = (rows.kinds, rows.repeatable, catalog, unlisted)
+    }
 
     /// Returns the kind of the command `name` with `second` as its second argument.
     @inline(__always) public func kind(of name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
@@ -180,20 +197,39 @@ public final class CommandKinds: Sendable {
 
     /// Does the same for a command whose place in the table is known; nil if it is not listed.
     @inline(__always) public func kind(at place: Int?, _ name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
-        guard let place else { return Self.kindOfUnlisted(name) }
+        guard let place else { return kindOfUnlisted(name, second: second) }
         let kind = kinds[place]
         guard kind == .unknown || kind == .sentinelHello else { return kind }
-        // Unlisted subcommands are unknown. PUBLISH is plain on all other channels.
-        if kind == .unknown { return CommandWord.isPlain(second) ? .unknown : .disguised }
+        if kind == .unknown { return learnedKind(name, second: second) ?? (CommandWord.isPlain(second) ? .unknown : .disguised) }
+        // PUBLISH is plain on all other channels.
         return second.spells(SentinelChannel.hello) ? .sentinelHello : .plain
     }
 
     /// Returns whether the kind of the command at `place` also depends on its second argument, as for PUBLISH.
     public func dependsOnSecond(_ place: Int) -> Bool { kinds[place] == .sentinelHello || kinds[place] == .unknown }
 
-    private static func kindOfUnlisted(_ name: Span<UInt8>) -> CommandKind {
+    @inline(never) private func kindOfUnlisted(_ name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         if ASCII.equalsIgnoringCase(name, "POST") || ASCII.equalsIgnoringCase(name, "Host:") { return .crossProtocol }
-        return CommandWord.isPlain(name) ? .unknown : .disguised
+        guard CommandWord.isPlain(name) else { return .disguised }
+        if let kind = learnedKind(name, second: second) { return kind }
+        if let unlisted, let question = catalog?.question(about: name, at: catalog?.table.place(of: name, second: second)) { unlisted(question) }
+        return .unknown
+    }
+
+    private func learnedTraits(_ name: Span<UInt8>, second: Span<UInt8>) -> CommandTraits? {
+        guard let catalog, let place = catalog.table.place(of: name, second: second), !catalog.table.isContainer(place) else { return nil }
+        return catalog.table[place].flags.contains(.learned) ? catalog.table[place] : nil
+    }
+
+    /// Returns nil unless a server has described the command. Only one that is about keys is trusted to leave its connection as it is.
+    @inline(never) private func learnedKind(_ name: Span<UInt8>, second: Span<UInt8>) -> CommandKind? {
+        guard let traits = learnedTraits(name, second: second) else { return nil }
+        let flags = traits.flags
+        guard traits.firstKey > 0 || flags.contains(.movableKeys), !flags.isDisjoint(with: [.readOnly, .write]),
+            flags.isDisjoint(with: [.admin, .pubSub])
+        else { return .unknown }
+        if flags.contains(.blocking) || flags.contains(.noScript) || flags.contains(.module) && !flags.contains(.fast) { return .slow }
+        return traits.isReadOnly && !flags.contains(.mayReplicate) ? .read : .plain
     }
 
     /// Returns whether it is harmless to run `request` twice, a whole array of bulk strings: it only reads, or sets the same
@@ -205,8 +241,9 @@ public final class CommandKinds: Sendable {
         }
         var second = 0..<0
         if count > 1, case .bulkString(let range)? = reader.next(in: request) { second = range }
-        guard let place = table.place(of: request.extracting(name), second: request.extracting(second)) else { return false }
-        return repeatable[place]
+        if let place = table.place(of: request.extracting(name), second: request.extracting(second)) { return repeatable[place] }
+        // A module's read that is not fast may move a cursor, or run what a user has stored.
+        return learnedKind(request.extracting(name), second: request.extracting(second)) == .read
     }
 
     /// Returns whether any of the whole `requests` may change data. The last one may be incomplete, and counts as a write then.
@@ -276,6 +313,7 @@ public final class CommandKinds: Sendable {
         // Plain on any other channel.
         "publish": .sentinelHello, "spublish": .sentinelHello,
         "config|set": .reconfigures, "acl|setuser": .reconfigures, "acl|deluser": .reconfigures, "acl|load": .reconfigures,
+        "module|load": .reconfigures, "module|loadex": .reconfigures, "module|unload": .reconfigures,
         // The client may kill itself.
         "client|kill": .namesClient, "client|unblock": .namesClient,
         // Their errors can repeat a client's line ends, so that one request has several replies.
@@ -284,6 +322,8 @@ public final class CommandKinds: Sendable {
         "command": .spending,
         // It may store an updated count, although Redis 7.0 flags it as read-only.
         "pfcount": .plain,
+        // It moves a cursor, although it is flagged as read-only.
+        "ft.cursor": .plain,
         "monitor": .monitor, "sync": .endless, "psync": .endless,
         "replconf": .stays, "asking": .unknown, "readonly": .unknown, "readwrite": .unknown, "script|debug": .scriptDebug,
     ]

@@ -21,7 +21,7 @@ public enum CommandPlacement: Sendable, Equatable {
         case .read: self = .shared
         case .plain: self = serverIsPaused ? .exclusive : .shared
         case .readBlocksWhenTold, .blocksWhenTold: self = kind.blocks(request) ? .exclusive : .shared
-        case .scan, .information, .blocking, .waitsForReplicas, .alone, .reconfigures, .eval, .scriptLoad, .scriptFlush: self = .exclusive
+        case .scan, .information, .blocking, .waitsForReplicas, .alone, .slow, .reconfigures, .eval, .scriptLoad, .scriptFlush: self = .exclusive
         // The steps of a transaction leave a link clean only together.
         default: self = .last
         }

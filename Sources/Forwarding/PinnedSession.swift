@@ -159,7 +159,7 @@ struct PinnedSession: ~Copyable {
         }
         isUnconfirmed = false
         switch kind {
-        case .read, .plain, .scan, .information, .alone, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
+        case .read, .plain, .scan, .information, .alone, .slow, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
             .blocksWhenTold, .waitsForReplicas, .blocking, .clientGetName, .clientSetInfo, .sentinelHello:
             awaited.append(blocks && !asksForTransaction ? .blocking : .plain)
         case .multi:

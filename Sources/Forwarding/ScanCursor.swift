@@ -92,7 +92,9 @@ public enum ScanCursor {
     public static let staleReply = Array("-ERR cursor of the former master; start again at 0\r\n".utf8)
 
     /// Marks the cursor in a reply that begins with `bytes`.
-    public static func marked(_ bytes: Span<UInt8>, _ mark: Mark) -> ReplyTranslation.Outcome {
+    ///
+    /// - Parameter isStale: whether another server than that of `mark` may have answered. The scan must not seem to end then.
+    public static func marked(_ bytes: Span<UInt8>, _ mark: Mark, isStale: Bool = false) -> ReplyTranslation.Outcome {
         // *2\r\n$2\r\n17\r\n…
         let start: StaticString = "*2\r\n$"
         for index in 0..<min(start.utf8CodeUnitCount, bytes.count) where bytes[index] != start.utf8Start[index] { return .asItIs }
@@ -103,7 +105,7 @@ public enum ScanCursor {
         else { return .asItIs }
         let end = lineEnd + 1 + Int(length)
         guard bytes.count >= end else { return .incomplete }
-        guard let cursor = number(bytes.extracting((lineEnd + 1)..<end)), cursor > 0, cursor <= cursorMax else { return .asItIs }
+        guard let cursor = number(bytes.extracting((lineEnd + 1)..<end)), cursor > 0 || isStale, cursor <= cursorMax else { return .asItIs }
         let text = Array("\(UInt64(mark) << cursorBits | cursor)".utf8)
         return .replaced(count: end, by: Array("*2\r\n$\(text.count)\r\n".utf8) + text)
     }

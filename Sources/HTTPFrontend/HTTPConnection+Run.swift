@@ -75,6 +75,9 @@ extension HTTPConnection {
     /// Finds the link for a command, and sends it there. Returns false if it must wait.
     @inline(never) private func place(_ command: borrowing GatewayCommand, _ kind: CommandKind) -> Bool {
         let request = command.arguments.span
+        if kind == .unknown {
+            context.commands.met(request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0), at: pool)
+        }
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let isTimed = kind.callsScript && translation == nil && !command.isLarge
         let script = isTimed ? ShortScripts.Name(request.extracting(command.firstArgument ?? 0..<0)) : nil

@@ -13,11 +13,20 @@ public enum CommandKeys {
 
     /// Returns the places of the keys in `request`, a complete array of bulk strings. Nil if they cannot be determined: for
     /// commands that the table does not contain, and for those whose key positions only the command itself knows.
-    public static func all(of request: Span<UInt8>, in scope: Scope = .arguments) -> [Range<Int>]? {
+    public static func all(of request: Span<UInt8>, in scope: Scope = .arguments, _ table: CommandTable = .standard) -> [Range<Int>]? {
         guard let arguments = places(of: request), let name = arguments.first else { return nil }
         let second = arguments.count > 1 ? request.extracting(arguments[1]) : Span()
-        let traits = CommandTable.standard.traits(of: request.extracting(name), second: second)
-        guard traits.isKnown else { return nil }
+        guard let place = table.place(of: request.extracting(name), second: second) else { return nil }
+        let traits = table[place]
+        if traits.flags.contains(.learned), traits.flags.contains(.movableKeys) {
+            guard let specifications = table.specifications[place] else { return nil }
+            var keys: [Range<Int>] = []
+            for specification in specifications {
+                guard let more = specification.keys(among: arguments, in: request) else { return nil }
+                keys += more
+            }
+            return keys
+        }
         if let numbered = numbered(request.extracting(name)) { return counted(arguments, request, numbered) }
         if ASCII.equalsIgnoringCase(request.extracting(name), "XREAD") || ASCII.equalsIgnoringCase(request.extracting(name), "XREADGROUP") {
             return streams(arguments, request)

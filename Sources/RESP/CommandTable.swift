@@ -16,6 +16,8 @@ public struct CommandTable: Sendable {
 
     private var slots: [Slot]
     private var names: [Int: String] = [:]
+    /// For learned commands whose keys move.
+    private(set) var specifications: [Int: [KeySpecification]] = [:]
     private let mask: Int
 
     init(rows: StaticString) {
@@ -73,20 +75,36 @@ public struct CommandTable: Sendable {
         else { preconditionFailure("Cannot read the row '\(row)' of the command table") }
         var flags = CommandFlags()
         for letter in fields[2].utf8 where letter != UInt8(ascii: "-") { flags.insert(CommandFlags(letter: letter)) }
-        let name = Array(fields[0].utf8)
-        guard let folded = FoldedName(name.span) else { preconditionFailure("Cannot keep a name as long as '\(fields[0])'") }
-        var index = folded.hash & mask
-        while slots[index].name != nil { index = (index + 1) & mask }
-        slots[index].name = folded
-        slots[index].traits = CommandTraits(
+        let traits = CommandTraits(
             arity: arity, flags: flags, firstKey: first, lastKey: last, keyStep: step, isKnown: true,
             distribution: CommandDistribution(request: fields[6], response: fields[7]))
-        names[index] = String(fields[0])
         // The rows are sorted, so a container precedes its subcommands.
+        guard insert(String(fields[0]), traits) != nil else { preconditionFailure("Cannot keep a name as long as '\(fields[0])'") }
+    }
+
+    /// Adds what a server has described. Returns false if its name cannot be kept, or the table is full.
+    mutating func add(_ name: String, _ description: CommandDescription) -> Bool {
+        let bytes = Array(name.utf8)
+        // What is built in about Redis's own commands is more than any version says of them.
+        if find(bytes.span, second: nil).map({ slots[$0].traits.flags.contains(.module) }) != false {
+            guard bytes.allSatisfy({ (0x21...0x7E).contains($0) }), let place = insert(name, description.traits) else { return false }
+            specifications[place] = description.specifications
+        }
+        return description.subcommands.sorted { $0.key < $1.key }.allSatisfy { add("\(name)|\($0.key)", $0.value) }
+    }
+
+    /// Returns the place of the row; nil if there is no room for it.
+    private mutating func insert(_ text: String, _ traits: CommandTraits) -> Int? {
+        let name = Array(text.utf8)
+        guard let folded = FoldedName(name.span), names.count < slots.count * 3 / 4 else { return nil }
+        var index = folded.hash & mask
+        while let other = slots[index].name, other != folded { index = (index + 1) & mask }
+        (slots[index].name, slots[index].traits, names[index]) = (folded, traits, text)
         if let bar = name.firstIndex(of: UInt8(ascii: "|")) {
             slots[index].isSubcommand = true
             if let container = find(name.span.extracting(0..<bar), second: nil) { slots[container].hasSubcommands = true }
         }
+        return index
     }
 
     private func find(_ name: Span<UInt8>, second: Span<UInt8>?) -> Int? { find(FoldedName(name, second: second)) }

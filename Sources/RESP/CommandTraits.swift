@@ -46,6 +46,19 @@ public struct CommandFlags: OptionSet, Sendable, Equatable {
     public static let allowBusy = CommandFlags(rawValue: 1 << 13)
     public static let mayReplicate = CommandFlags(rawValue: 1 << 14)
     public static let module = CommandFlags(rawValue: 1 << 15)
+    /// Two servers with the same data may answer differently.
+    public static let nondeterministic = CommandFlags(rawValue: 1 << 16)
+    /// A server has described it.
+    public static let learned = CommandFlags(rawValue: 1 << 17)
+
+    /// Creates the flag that `COMMAND` calls so; none for one that the proxy does not use.
+    init(name: String) {
+        let flags: [String: CommandFlags] = [
+            "write": .write, "readonly": .readOnly, "admin": .admin, "pubsub": .pubSub, "noscript": .noScript, "blocking": .blocking, "fast": .fast,
+            "no_multi": .noMulti, "movablekeys": .movableKeys, "may_replicate": .mayReplicate, "module": .module,
+        ]
+        self = flags[name] ?? []
+    }
 
     init(letter: UInt8) {
         switch letter {
@@ -81,6 +94,17 @@ public struct CommandDistribution: Sendable, Equatable {
     public var response = Response.none
 
     public init() {}
+
+    init(tips: [String]) {
+        let requests: [String: Request] = ["all_shards": .allMasters, "all_nodes": .allNodes, "multi_shard": .byKey, "special": .special]
+        let responses: [String: Response] = [
+            "agg_sum": .sum, "agg_min": .least, "agg_logical_and": .everywhere, "all_succeeded": .succeeded, "one_succeeded": .oneSucceeded,
+        ]
+        for parts in tips.map({ $0.split(separator: ":").map(String.init) }) where parts.count == 2 {
+            if parts[0] == "request_policy" { request = requests[parts[1]] ?? .special }
+            if parts[0] == "response_policy" { response = responses[parts[1]] ?? .special }
+        }
+    }
 
     /// - Parameters: the letters in the generated table.
     init(request: Substring, response: Substring) {

@@ -16,7 +16,7 @@ extension SessionRules {
             inlineBytesMax: settings.listen.maxInlineBytes, nestingDepthMax: settings.listen.maxNesting,
             unauthenticatedBulkBytesMax: settings.listen.maxRequestBeforeAuthBytes)
         self.init(
-            kinds: settings.listen.presentsCluster ? .presentingCluster : kinds, tally: tally, knownLinkIDs: knownLinkIDs, newcomers: newcomers,
+            kinds: kinds, tally: tally, knownLinkIDs: knownLinkIDs, newcomers: newcomers,
             limits: limits,
             authentication: (credentials ?? settings.listen.credentials).map(ClientAuthentication.init),
             inFlightMax: settings.listen.maxPipeline,

@@ -9,10 +9,11 @@ extension SharedLink {
     public func submitTranslated(_ request: [UInt8], written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
         var sent = request
         if translation == .cursor {
-            guard let mark = link?.serverMark else { return false }
+            guard let mark = currentMark else { return false }
+            continuedMark = nil
             switch ScanCursor.verdict(on: request.span, mark: mark) {
             case .asItIs: break
-            case .rewritten(let rewritten): sent = rewritten
+            case .rewritten(let rewritten): (sent, continuedMark) = (rewritten, mark)
             case .stale(let restarted):
                 guard context.settings.failover.restartsScans else { return false }
                 pool.counters.scansRestarted += 1
@@ -27,11 +28,16 @@ extension SharedLink {
         return true
     }
 
+    /// A link to several masters outlives each of them, so their addresses stand for them all.
+    private var currentMark: ScanCursor.Mark? {
+        pool.cluster.map { ScanCursor.mark(of: $0.masterAddresses.joined(separator: " ").utf8) } ?? link?.serverMark
+    }
+
     /// Translates the beginning of a reply, then continues with the rest.
     func translate(_ bytes: UnsafeRawBufferPointer) {
         guard let link, var head = translatedHead else { return }
         head.append(contentsOf: bytes)
-        switch translated(head.span, link) {
+        switch translated(head.span) {
         case .incomplete: translatedHead = head
         case .asItIs:
             translatedHead = nil
@@ -52,9 +58,10 @@ extension SharedLink {
         return .replaced(count: none.utf8CodeUnitCount, by: Array(":1\r\n".utf8))
     }
 
-    private func translated(_ head: Span<UInt8>, _ link: UpstreamLink) -> ReplyTranslation.Outcome {
+    private func translated(_ head: Span<UInt8>) -> ReplyTranslation.Outcome {
         switch translation {
-        case .cursor: ScanCursor.marked(head, link.serverMark ?? ScanCursor.unmarked)
+        case .cursor:
+            ScanCursor.marked(head, continuedMark ?? currentMark ?? ScanCursor.unmarked, isStale: continuedMark.map { $0 != currentMark } ?? false)
         case .information where pool.settings.countsClients:
             InformationReply.counted(
                 head, difference: pool.clientsLessLinks, presentsCluster: context.settings.listen.presentsCluster)

@@ -89,6 +89,8 @@ public final class SharedLink: UpstreamLinkOwner {
     var heldUpSince: Int?
     /// The first bytes of the reply to be translated, until there are enough; nil if none is awaited.
     var translatedHead: [UInt8]?
+    /// The mark of the cursor with which the scan in flight continues; nil if it begins.
+    var continuedMark: ScanCursor.Mark?
     /// A large request until it is answered, and how much of it was given to the link.
     var large: (bytes: [UInt8], sentBytes: Int)?
     /// When the oldest unanswered request was sent, or the reply before it arrived.
@@ -135,7 +137,7 @@ public final class SharedLink: UpstreamLinkOwner {
         waitingSince = loop.nowMilliseconds
         link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isForRerun, for: self)
         if link == nil { return nil }
-        if translation == .cursor { link?.identifyServer() }
+        if translation == .cursor, pool.cluster == nil { link?.identifyServer() }
     }
 
     public var hasOnlyBlockingCommand: Bool { session.awaitsOnlyBlockingCommand }

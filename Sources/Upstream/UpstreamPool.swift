@@ -155,6 +155,8 @@ public final class UpstreamPool {
 
     /// Until when CLIENT PAUSE blocks writes, in monotonic milliseconds; 0 if it does not.
     var pausedUntilMilliseconds = 0
+    /// The address of the master, also while there is no route to it.
+    private(set) var lastAddress = ""
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
     public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds }
@@ -234,7 +236,7 @@ public final class UpstreamPool {
         if gate.generation != route.generation { term.masterChanged() }
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         isLost = false
-        serversID = route.serversID
+        (serversID, lastAddress) = (route.serversID, "\(route.address)")
         for link in links.values where !link.isUnblocking { link.resumeWriting() }
         // First, before waiting clients take all the room that the server has.
         if lacksPassword, access.hasHadNewcomers { accessProbe.check(now: loop.nowMilliseconds) }

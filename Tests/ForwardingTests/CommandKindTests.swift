@@ -138,7 +138,7 @@ import Testing
             ("UNSUBSCRIBE", false), ("RESET", false), ("MONITOR", false), ("SCRIPT DEBUG NO", false), ("SCRIPT NOSUCH", false),
             ("DEBUG SLEEP 0", false),
             ("SHUTDOWN", false), ("REPLICAOF NO ONE", false), ("FAILOVER", false), ("NOSUCH", false), ("READONLY", false), ("ASKING", false),
-            ("MODULE LOAD x", false),
+            ("MODULE LOAD x", true),
         ])
     func clean(line: String, expected: Bool) { #expect(kind(line).leavesLinkClean == expected) }
 

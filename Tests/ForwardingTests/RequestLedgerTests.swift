@@ -234,7 +234,7 @@ import Testing
 
     @Test("a large request is kept as it is and returned unchanged, alone or with others")
     func adopted() {
-        let kinds = CommandKinds(.standard)
+        let kinds = CommandKinds.standard
         let large = Array("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n".utf8)
         let small = Array("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n".utf8)
         for unsent in [0, 1, large.count] {

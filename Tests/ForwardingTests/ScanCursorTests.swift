@@ -72,6 +72,16 @@ import Testing
         ])
     func otherReplies(reply: String) { #expect(ScanCursor.marked(Array(reply.utf8).span, 9) == .asItIs) }
 
+    @Test("a scan that another master may have answered does not end, and its next call fails")
+    func staleEnd() {
+        let reply = Array("*2\r\n$1\r\n0\r\n*0\r\n".utf8)
+        let cursor = "\(UInt64(9) << 37)"
+        #expect(ScanCursor.marked(reply.span, 9, isStale: true) == .replaced(count: 9, by: Array("*2\r\n$13\r\n\(cursor)".utf8)))
+        let (next, restarted) = (request("SCAN", cursor), request("SCAN", "0"))
+        guard case .stale(let anew) = ScanCursor.verdict(on: next.span, mark: 10) else { return #expect(Bool(false)) }
+        #expect(anew == restarted)
+    }
+
     @Test("a reply may arrive byte by byte")
     func pieces() {
         let reply = Array("*2\r\n$2\r\n17\r\n*0\r\n".utf8)

@@ -29,7 +29,6 @@ class Issue:
 EMULATED = ("cluster", "routes", "replica_reads", "mirror")
 DIRECT = ("single", "sentinels", "cache")
 
-UNKNOWN_COMMAND = "commands and options that Redis 7.0 does not have count as having no keys"
 NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
 NO_BUSY = "during BUSY, a script that needs a new link in another database gets no answer"
 OLD_READ = "a read that has blocked for longer than failover.hold gets UNKNOWN instead of waiting on"
@@ -45,13 +44,9 @@ ISSUES = [
     Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT", since=(7, 0)),
     Issue("long_blocked_read_*", EMULATED, OLD_READ, "UNKNOWN|status=504"),
     Issue("long_blocked_read_*", DIRECT, OLD_READ, "status=504", (HTTP,)),
-    Issue("held_scan_*", ("cluster",), "a scan waits for the dead master instead of its successor", "silence", hangs=True),
-    Issue("*scan_is_complete_or_fails", EMULATED, "a cursor reaches the new master unchecked, so elements are missed", "missed"),
     Issue("busy_*_without_a_link", DIRECT, NO_BUSY, "silence", RESP, "script", hangs=True, valkey=False),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
     Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
-    Issue("command_reaches_*", ("routes",), UNKNOWN_COMMAND, "did not reach", variant="other"),
-    Issue("command_reaches_*", ("cluster",), UNKNOWN_COMMAND, "silence|did not reach", variant="other", hangs=True),
 ]
 
 

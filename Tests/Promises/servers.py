@@ -12,8 +12,9 @@ from processes import HOST, wait_until
 PASSWORD = "default-secret"
 # Redis does not replicate users, so every server is started with them.
 WRITER, READER, WATCHER = ("writer", "writer-secret"), ("reader", "reader-secret"), ("watcher", "watcher-secret")
-SETTER = ("setter", "setter-secret")
+SETTER, INCURIOUS = ("setter", "setter-secret"), ("incurious", "incurious-secret")
 RIGHTS = {WRITER: "+@all", SETTER: "+set +wait", READER: "+@read +@connection +@transaction +@scripting", WATCHER: "+@all"}
+RIGHTS[INCURIOUS] = "+@all -command"
 
 
 @functools.cache
@@ -93,11 +94,12 @@ def fields(text):
 
 
 class Server(Daemon):
-    def __init__(self, workspace, password=None, append_only=False, clustered=False):
+    def __init__(self, workspace, password=None, append_only=False, clustered=False, renamed=()):
         fixed_bus = clustered and version() < (7, 0)
         super().__init__(workspace, workspace.port(also_at=10000 if fixed_bus else 0), password)
         self.configuration += ['save ""', "repl-diskless-sync no", "repl-timeout 600"]
         self.configuration += [f"user {name} on >{secret} ~* &* {rights}" for (name, secret), rights in RIGHTS.items()]
+        self.configuration += [f'rename-command {name} "{new}"' for name, new in renamed]
         if password:
             self.configuration += [f"requirepass {password}", f"masterauth {password}"]
         if append_only:

@@ -94,6 +94,8 @@ ENDLESS_SCRIPT = Stage("calm", run_endless_script)
 CRASH = Stage("crash", crash, replicas=2)
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
+# Under other names, they are commands that only the server knows.
+RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN", "TEXT.LENGTH"), ("ZUNIONSTORE", "UNITE")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED]
+STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED, RENAMED]

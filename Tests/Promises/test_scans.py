@@ -14,10 +14,7 @@ CLIENTS = 5
 
 @promise(CRASH, command=["SCAN", "SSCAN"], mode=["plain", "restart"])
 def test_scan_is_complete_or_fails(cell, command, mode):
-    # Replica reads always keep a spare link. Once an earlier cell has used it on the new master, it can refuse all cursors in a row.
-    alone = mode == "plain" and "redis.read_policy" in cell.scene.topology.settings
-    # Links that change between protocols are joined by new ones, which would know the new master. So each protocol has its own gate.
-    gate = cell.gate(FEW_LINKS | {"scan.restart": mode == "restart"}, purpose=cell.name if alone else f"scans over {cell.protocol}")
+    gate = cell.gate(FEW_LINKS | {"scan.restart": mode == "restart"}, purpose="scans")
     yield from scan(cell, gate, command, mode, Moment.REPLACED)
 
 

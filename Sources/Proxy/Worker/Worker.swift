@@ -122,7 +122,8 @@ final class Worker {
         LoopService(
             pool: context.pools[service.pool],
             sessionRules: SessionRules(
-                context.settings, credentials: service.credentials, context.kinds, context.pools[service.pool].tally,
+                context.settings, credentials: service.credentials, context.kinds(forClientsOf: context.pools[service.pool]),
+                context.pools[service.pool].tally,
                 context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions,
                 context.pools[service.pool].shortScripts),
             gatewayRules: GatewayRules(

@@ -16,7 +16,7 @@ extension ClusterConnection {
     func describe(_ client: inout ListedClient) {
         subscriptions.describe(&client)
         (client.queuedCount, client.isTracking, client.redirection) = (session.queuedCount, !tracking.isEmpty, relay?.target)
-        client.command = lastPlace.flatMap { CommandTable.standard.name(at: $0) }
+        client.command = lastPlace.flatMap { session.commands.table.name(at: $0) }
         client.inputBytes += unfinished?.byteCount ?? 0
     }
 

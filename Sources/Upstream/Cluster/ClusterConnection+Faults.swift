@@ -7,10 +7,10 @@ import RESP
 extension ClusterConnection {
     /// Lets a fault hit the request, if it is due. Returns whether the request must not run.
     func injects(_ faults: FaultPlan, _ request: Span<UInt8>, _ frame: RequestFrame, _ place: Int?) -> Bool {
-        let name = place.flatMap { CommandTable.standard.name(at: $0) } ?? ""
+        let name = place.flatMap { session.commands.table.name(at: $0) } ?? ""
         let fault = faults.fault(for: name, draw: session.dice.draw()) { scope in
             guard !scope.prefix.isEmpty || scope.pool != nil else { return isClientMeant(scope) }
-            return CommandKeys.all(of: request, in: .options)?.contains { isMeant(request.extracting($0), scope) } == true && isClientMeant(scope)
+            return session.commands.keys(of: request)?.contains { isMeant(request.extracting($0), scope) } == true && isClientMeant(scope)
         }
         guard let fault else { return false }
         pool.counters.hitsByFault[fault.index, default: 0] += 1

@@ -128,7 +128,8 @@ extension ClusterConnection: ClusterLinks {
     }
 
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? {
-        guard context.pools.indices.contains(pool) else { return nil }
+        guard context.pools.indices.contains(pool), !session.commands.table.traits(of: name, second: Span()).flags.contains(.nondeterministic)
+        else { return nil }
         return ReplyComparison(name) { [context] isSame, comparison in
             context.pools[pool].counters.mirrorCompared += 1
             guard !isSame else { return }

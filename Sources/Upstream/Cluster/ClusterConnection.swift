@@ -64,8 +64,12 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     var unfinished: ConnectionRequest?
     /// Whether the masters have not confirmed the last request about subscriptions.
     var awaitsConfirmation = false
-    /// Whether later requests wait for one about the connection.
-    private var isHeldUp: Bool { unfinished != nil || awaitsConfirmation || isQuitting }
+    /// Since when the next request waits for what the masters say of its command, in monotonic milliseconds; nil if it does not.
+    private var inquirySince: Int?
+    /// Whether it is not tried again before ``proceed()``.
+    private var awaitsInquiry = false
+    /// Whether later requests wait for an earlier one.
+    private var isHeldUp: Bool { unfinished != nil || awaitsInquiry || awaitsConfirmation || isQuitting }
     /// Whether the client has sent QUIT, so that the connection ends after the last reply.
     private var isQuitting = false
     /// The client that is to be disconnected then; nil for none. It may give the link back with its last reply.
@@ -146,7 +150,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
                 scanner = RequestScanner()
                 session.hasMoreInput = frame.byteCount < rest.count
                 run(rest.extracting(0..<frame.byteCount), frame)
-                offset += frame.byteCount
+                if !awaitsInquiry { offset += frame.byteCount }
                 continue
             }
             switch scanner.scan(rest, limits: .checkedBefore) {
@@ -154,7 +158,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             case .nothing(let count): offset += count
             case .complete(let frame):
                 run(rest.extracting(0..<frame.byteCount), frame)
-                offset += frame.byteCount
+                if !awaitsInquiry { offset += frame.byteCount }
             case .malformed:
                 answerIsLost()
                 return span.count
@@ -165,13 +169,13 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     private func run(_ request: Span<UInt8>, _ frame: RequestFrame) {
         let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
-        let (place, kind) = command(name, second)
+        guard let (place, kind) = recentCommand(name) ?? command(request, name, second) else { return }
         let session = session
         if frame.byteCount > Self.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
         if kind == .plain, pool.serverIsPaused { usesOwnLinks = true }
         lastPlace = place
         if kind != .read { mayWrite = true }
-        if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place) }
+        if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place, session.commands) }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
             return session.submit(request, frame, kind, at: place, now: context.loop.nowMilliseconds)
@@ -199,23 +203,52 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         session.submit(request, frame, kind, now: context.loop.nowMilliseconds)
     }
 
-    /// Returns the command's place in the table, and its kind. Most clients send the same one again and again.
-    private func command(_ name: Span<UInt8>, _ second: Span<UInt8>) -> (place: Int?, kind: CommandKind) {
-        if name.count == recent.name.count, name.count > 0 {
-            var index = 0
-            while index < name.count, name[index] == recent.name[index] { index &+= 1 }
-            if index == name.count { return (recent.place, recent.kind) }
-        }
-        let place = CommandTable.standard.place(of: name, second: second)
+    /// Returns the command's place in the table and its kind, if it is the last one again. Most clients repeat theirs.
+    @inline(__always) private func recentCommand(_ name: Span<UInt8>) -> (place: Int?, kind: CommandKind)? {
+        guard name.count == recent.name.count, name.count > 0 else { return nil }
+        var index = 0
+        while index < name.count, name[index] == recent.name[index] { index &+= 1 }
+        return index == name.count ? (recent.place, recent.kind) : nil
+    }
+
+    /// Does the same for any command. Returns nil if the request waits for the masters to describe it, or was refused.
+    private func command(_ request: Span<UInt8>, _ name: Span<UInt8>, _ second: Span<UInt8>) -> (place: Int?, kind: CommandKind)? {
+        let catalog = context.commands.catalog
+        let place = catalog.table.place(of: name, second: second)
         let kind = context.kinds.kind(at: place, name, second: second)
-        if let place, kind == .read || kind == .plain, !CommandTable.standard.isContainer(name),
-            !context.kinds.dependsOnSecond(place)
-        {
+        if let question = catalog.question(about: name, at: place) {
+            return inquire(about: question, isListed: place.map { !catalog.table.isContainer($0) } ?? false) ? (place, kind) : nil
+        }
+        inquirySince = nil
+        guard let place else { return (nil, kind) }
+        if catalog.table[place].flags.contains(.learned) {
+            session.learned = context.commands.routes(isAcrossPools: server.map.isAcrossPools)
+            return CommandKeys.all(of: request, in: .options, catalog.table) != nil || mayRunWithUnknownKeys() ? (place, kind) : nil
+        }
+        if kind == .read || kind == .plain, !catalog.table.isContainer(name), !context.kinds.dependsOnSecond(place) {
             recent.name.removeAll(keepingCapacity: true)
             recent.name.append(name)
             (recent.place, recent.kind) = (place, kind)
         }
         return (place, kind)
+    }
+
+    /// Asks the masters about a command. Returns whether it can be sent as the table has it.
+    private func inquire(about name: String, isListed: Bool) -> Bool {
+        let (map, since) = (server.map, inquirySince ?? context.loop.nowMilliseconds)
+        // The nodes of a cluster have the same commands, and redirect one that is not theirs.
+        let asked = map.isAcrossPools ? map.masters : map.masters.first(where: isServing).map { [$0] } ?? []
+        let pools = asked.filter(context.pools.indices.contains).map { context.pools[$0] }
+        let verdict = context.commands.verdict(on: name, at: pools, since: since, holdMilliseconds: pool.holdMilliseconds)
+        (awaitsInquiry, inquirySince) = verdict == .awaited ? (true, since) : (false, nil)
+        return verdict == .absent || verdict == .untold && (isListed || mayRunWithUnknownKeys())
+    }
+
+    /// Refuses the request if its keys decide its pool. In the wrong one it would run without an error.
+    private func mayRunWithUnknownKeys() -> Bool {
+        guard server.map.routes?.hasPrefixes == true else { return true }
+        session.refuse(ClusterReply.unknownKeys, afterMilliseconds: 0)
+        return false
     }
 
     /// Returns Redis's error for a command that a subscribed client may not call with version 2 of the protocol; nil if it may, or if a
@@ -244,13 +277,14 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func proceed() {
         guard let socket else { return }
         // Nothing that was held back runs for a client that has left.
-        if session.holdsRequests, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
+        if session.holdsRequests || awaitsInquiry, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
             return socket.carrierReachedEnd()
         }
         if unfinished != nil { finishConnectionRequest() }
         if mustTrackAnew { keepTracking() }
         session.pump(now: context.loop.nowMilliseconds)
         if unfinished != nil { finishConnectionRequest() }
+        awaitsInquiry = false
         processInput()
         sent()
     }
@@ -263,7 +297,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             mustReportRoom = false
             context.loop.atTurnEnd { [self] in socket?.carrierHasRoom() }
         }
-        guard session.isWaiting || unfinished != nil || mustTrackAnew, retryTimer == nil, socket != nil else { return }
+        guard session.isWaiting || unfinished != nil || awaitsInquiry || mustTrackAnew, retryTimer == nil, socket != nil else { return }
         retryTimer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds) { [unowned self] in
             retryTimer = nil
             proceed()

@@ -79,6 +79,11 @@ public final class ClusterServer {
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }
 
+    /// Where the masters are, or were last, in their order.
+    var masterAddresses: [String] {
+        map.masters.filter(context.pools.indices.contains).flatMap { context.pools[$0].cluster?.masterAddresses ?? [context.pools[$0].lastAddress] }
+    }
+
     func connection(_ number: Int) -> ClusterConnection? { connections[number] }
 
     func closed(_ connection: ClusterConnection) { connections[connection.number] = nil }

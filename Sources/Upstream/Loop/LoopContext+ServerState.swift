@@ -15,8 +15,13 @@ extension LoopContext {
 
     /// Notes on all loops that a client changed the server's configuration or its users.
     public func serverReconfigured(_ pool: UpstreamPool) {
-        pool.serverReconfigured()
-        tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { $0.pools[index].serverReconfigured() } }
+        serverReconfigured(pool: pool.index)
+        tellOthers { [index = pool.index] in $0.serverReconfigured(pool: index) }
+    }
+
+    private func serverReconfigured(pool: Int) {
+        if pools.indices.contains(pool) { pools[pool].serverReconfigured() }
+        commands.askAgain()
     }
 
     /// Notes on all loops that a link from this address is set up with `count` commands; nil if it will serve no clients.

@@ -51,7 +51,8 @@ public final class LoopContext {
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
 
-    public let kinds = CommandKinds(copying: .standard)
+    package let commands = LearnedCommands()
+    public let kinds: CommandKinds
     package var counters = LoopCounters()
     package internal(set) var samples = CommandSamples()
     /// The limits for new clients while the size of their replies is unknown.
@@ -95,6 +96,7 @@ public final class LoopContext {
         self.log = log
         self.post = post
         self.postToLoop = postToLoop
+        kinds = CommandKinds(commands.catalog)
         memory = MemoryBounds(settings.memory)
         notices = LoopNotices(log, loopIndex: index)
         checkMemory()
@@ -102,6 +104,11 @@ public final class LoopContext {
 
     /// The gateway's rules for the first service.
     public var gatewayRules: GatewayRules { services[0].gatewayRules }
+
+    /// Returns the kinds of commands for the Redis clients of `pool`, whose master is asked about those that are unknown.
+    package func kinds(forClientsOf pool: UpstreamPool) -> CommandKinds {
+        CommandKinds(commands.catalog, presentsCluster: settings.listen.presentsCluster) { [commands, unowned pool] in commands.met($0, at: pool) }
+    }
 
     /// Runs a closure on the loop `index`. Returns false if there is none.
     func tell(_ index: Int, _ message: @escaping @Sendable (LoopContext) -> Void) -> Bool {
