@@ -238,14 +238,9 @@ private struct LostLink {
         guard var request = sent.request else { return ran ? .unknown : .notExecuted }
         if index == 0, case .subscribe(_, let left)? = box.session.awaited.first { request = Self.withLast(left, of: request) }
         let age = now - sent.entry.sentAt
-        guard sent.entry.kind.blocks(request.span) else {
-            let verdict = ReturnedRequest(request, wasHandedOver: ran, kinds: rules.kinds, age: age, ageMax: rules.rerunAgeMax)
-            return sent.entry.isRerun ? verdict.afterRerun : verdict
-        }
-        request = BlockingRequest.resumed(request, elapsedMilliseconds: age)
-        let verdict = ReturnedRequest(request, wasHandedOver: ran, kinds: rules.kinds)
+        let verdict = ReturnedRequest(request, wasHandedOver: ran, kinds: rules.kinds, age: age, ageMax: rules.rerunAgeMax)
         // A command that has blocked for a while since it lost a link did not cause that loss.
-        return sent.entry.isRerun && age <= rules.rerunAgeMax ? verdict.afterRerun : verdict
+        return sent.entry.isRerun && (age <= rules.rerunAgeMax || !sent.entry.kind.blocks(request.span)) ? verdict.afterRerun : verdict
     }
 
     /// Returns the request with its last `count` arguments only, because the others are already confirmed.

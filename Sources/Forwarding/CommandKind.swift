@@ -246,6 +246,15 @@ public final class CommandKinds {
         return learnedKind(request.extracting(name), second: request.extracting(second)) == .read
     }
 
+    /// Returns whether `request`, a whole array of bulk strings, may block.
+    func blocks(_ request: Span<UInt8>) -> Bool {
+        var reader = ReplyReader()
+        guard case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request),
+            let place = table.place(of: request.extracting(name), second: Span())
+        else { return false }
+        return kinds[place].blocks(request)
+    }
+
     /// Returns whether any of the whole `requests` may change data. The last one may be incomplete, and counts as a write then.
     public func mayWrite(_ requests: Span<UInt8>) -> Bool {
         var start = 0

@@ -89,6 +89,8 @@ public final class SharedLink: UpstreamLinkOwner {
     var heldUpSince: Int?
     /// The first bytes of the reply to be translated, until there are enough; nil if none is awaited.
     var translatedHead: [UInt8]?
+    /// Whether it has ended while its next reply was that of a command that may block.
+    private(set) var endedBlocked = false
     /// The mark of the cursor with which the scan in flight continues; nil if it begins.
     var continuedMark: ScanCursor.Mark?
     /// A large request until it is answered, and how much of it was given to the link.
@@ -119,7 +121,7 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Returns nil while there is no master.
     init?(
         _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
-        isForNewcomers: Bool = false, isForRerun: Bool = false, isOwn: Bool = false, translation: ReplyTranslation? = nil
+        isForNewcomers: Bool = false, isForRerun: Bool = false, isOwn: Bool = false, isNew: Bool = false, translation: ReplyTranslation? = nil
     ) {
         self.isOwn = isOwn
         self.translation = translation
@@ -135,7 +137,7 @@ public final class SharedLink: UpstreamLinkOwner {
         session = SharedLinkSession(
             kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.nestingDepthMax, discardedBytesMax: pool.largeReplyBytes)
         waitingSince = loop.nowMilliseconds
-        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isForRerun, for: self)
+        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew || isForRerun, for: self)
         if link == nil { return nil }
         if translation == .cursor, pool.cluster == nil { link?.identifyServer() }
     }
@@ -383,6 +385,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     private func returnRequests(unsentBytes: Int) {
         let mayBeBlocked = session.nextKind == .readBlocksWhenTold
+        endedBlocked = session.mayBeBlocked
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds)
         if let closedByServer { pool.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer) }

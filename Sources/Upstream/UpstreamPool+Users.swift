@@ -148,6 +148,9 @@ extension UpstreamPool {
     /// Whether Redis recently refused a link without a password.
     public var refusesWithoutPassword: Bool { lacksPassword && access.verdict(now: loop.nowMilliseconds) == .refused }
 
+    /// Returns whether Redis refused the last link without a password, however long ago. If that is not recent, it is checked again.
+    func isKnownToWantPassword() -> Bool { lacksPassword && demandsPassword && accessOfNewcomers() != .served }
+
     /// Whether Redis recently served a link without a password.
     public var servesWithoutPassword: Bool { access.verdict(now: loop.nowMilliseconds) == .served }
 
@@ -208,8 +211,8 @@ extension UpstreamPool {
         }
         let wanted = link.state.shared
         guard groups.contains(where: { $0.state == wanted }) else { return false }
-        // The nodes of a cluster remember their own refusals, until their passwords change. The cluster itself refuses databases.
-        guard cluster == nil || wanted.database != 0 else { return true }
+        // The nodes of a cluster remember their own refusals, until their passwords change. The cluster itself refuses databases, and HELLO.
+        guard cluster == nil || wanted.database != 0 || text.hasPrefix("ERR unknown command") else { return true }
         for index in groups.indices where groups[index].state == wanted { groups[index].refusal = (text, loop.nowMilliseconds) }
         return true
     }

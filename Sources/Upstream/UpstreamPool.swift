@@ -156,7 +156,9 @@ public final class UpstreamPool {
     /// Until when CLIENT PAUSE blocks writes, in monotonic milliseconds; 0 if it does not.
     var pausedUntilMilliseconds = 0
     /// The address of the master, also while there is no route to it.
-    private(set) var lastAddress = ""
+    private var lastAddress = ""
+    /// The same, or the addresses of all masters that the pool stands for.
+    var masterAddresses: [String] { cluster?.masterAddresses ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
     public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds }

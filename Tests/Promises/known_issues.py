@@ -29,24 +29,17 @@ class Issue:
 EMULATED = ("cluster", "routes", "replica_reads", "mirror")
 DIRECT = ("single", "sentinels", "cache")
 
-NO_LOGIN = "without redis.password, the commands of a client that has logged in are never answered"
+NO_CLUSTER = "without redis.password, the cluster is never found"
 NO_BUSY = "during BUSY, a script that needs a new link in another database gets no answer"
-OLD_READ = "a read that has blocked for longer than failover.hold gets UNKNOWN instead of waiting on"
-LOST_MESSAGE = "subscriptions are made in the default pool, but the message is published in the pool of the key"
 
 ISSUES = [
-    Issue("blocked_pop_follows_the_setting", EMULATED, "failover.blocking: close is ignored", "UNKNOWN", RESP, "close"),
     Issue("large_request_needs_little_memory", EMULATED, "a request is read whole, and copied", "memory has grown"),
-    Issue("client_brings_*", EMULATED, NO_LOGIN, "silence", hangs=True),
-    Issue("stranger_gets_nothing", EMULATED, NO_LOGIN, "silence", hangs=True),
-    Issue("message_reaches_its_subscriber", ("routes",), LOST_MESSAGE, "silence", hangs=True),
-    Issue("subscription_is_restored", ("routes",), LOST_MESSAGE, "silence", variant="SSUBSCRIBE", hangs=True),
     Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT", since=(7, 0)),
-    Issue("long_blocked_read_*", EMULATED, OLD_READ, "UNKNOWN|status=504"),
-    Issue("long_blocked_read_*", DIRECT, OLD_READ, "status=504", (HTTP,)),
     Issue("busy_*_without_a_link", DIRECT, NO_BUSY, "silence", RESP, "script", hangs=True, valkey=False),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
-    Issue("wrong_password_is_refused", ("cluster",), "without redis.password, the cluster is never found", "silence", hangs=True),
+    Issue("client_brings_its_login", ("cluster",), NO_CLUSTER, "silence", hangs=True),
+    Issue("stranger_gets_nothing", ("cluster",), NO_CLUSTER, "silence", hangs=True),
+    Issue("wrong_password_is_refused", ("cluster",), NO_CLUSTER, "silence", hangs=True),
 ]
 
 

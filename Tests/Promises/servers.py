@@ -102,6 +102,8 @@ class Server(Daemon):
         self.configuration += [f'rename-command {name} "{new}"' for name, new in renamed]
         if password:
             self.configuration += [f"requirepass {password}", f"masterauth {password}"]
+        if version() >= (7, 0):
+            self.configuration.append("enable-debug-command local")
         if append_only:
             self.configuration += ["appendonly yes", "appendfsync always"]
         if clustered:

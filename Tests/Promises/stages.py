@@ -96,6 +96,8 @@ DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
 RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN", "TEXT.LENGTH"), ("ZUNIONSTORE", "UNITE")]})
+# As before Redis 6.
+WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED, RENAMED]
+STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED, RENAMED, WITHOUT_HELLO]

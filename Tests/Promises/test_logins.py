@@ -30,6 +30,9 @@ def test_client_brings_the_only_login(cell, login):
     client = log_in(cell, cell.gate(HTTP_LOGINS, ready=False), DEFAULT if login == "password" else WRITER)
     expect_equal(client.call("SET", cell.key(), "value"), "OK", "SET")
     expect_equal(client.call("GET", cell.key()), "value", "GET")
+    # Mastergate must ask the masters about a name that it does not know.
+    reply = client.call("NOSUCH", cell.key())
+    expect(is_error(reply, "ERR") and "unknown command" in reply.text, f"NOSUCH: {reply}")
 
 
 @promise(LOCKED, login=["password", "user"])

@@ -69,11 +69,13 @@ def test_message_reaches_its_subscriber(cell, sender):
         publisher.must("EVAL", "return redis.call('PUBLISH', ARGV[1], 'news')", 1, cell.key(), channel)
     subscriber.patience = cell.patience
     expect_equal(subscriber.message(), ["message", channel, "news"], "the message")
+    publisher.must("PUBLISH", channel, "next")
+    expect_equal(subscriber.message(), ["message", channel, "next"], "the message after it")
 
 
 def expect_invalidation(listener, key, by_name):
     """Reads messages up to the one that names the key. Unless `by_name`, one that drops all keys will do."""
-    for _ in range(100_000):
+    for _ in range(10):
         message = listener.message()
         expect(not isinstance(message, NoReply), f"no invalidation: {message}")
         if message[-1] == [key] or (message[-1] is None and not by_name):

@@ -14,6 +14,8 @@ struct NodeLink {
     let number: Int
     /// Whether it has the client's CLIENT TRACKING.
     var isPrepared = false
+    /// Whether it has CLIENT NO-TOUCH ON.
+    var isNotTouching = false
     /// See ``ClusterConnection/stateNumber``.
     var stateNumber: Int
 }
@@ -49,6 +51,10 @@ extension ClusterConnection: ClusterLinks {
                     pool.addWaiter(self)
                     return false
                 }
+                if known.isNotTouching != isNotTouching {
+                    nodeLinks[place].isNotTouching = isNotTouching
+                    session.prepare(node, by: OwnCommand.encode("CLIENT", ["NO-TOUCH", isNotTouching ? "ON" : "OFF"].map { Array($0.utf8) }))
+                }
                 if !tracking.isEmpty, !known.isPrepared {
                     guard let requests = trackingRequests(for: node) else { return false }
                     nodeLinks[place].isPrepared = true
@@ -60,7 +66,7 @@ extension ClusterConnection: ClusterLinks {
             guard session.awaitedCount(of: node) == 0 else { return false }
             // It may watch keys.
             if known.isOwn { known.link.spend() }
-            if !tracking.isEmpty { trackingWasLost() }
+            if !tracking.isEmpty { linkWasLost(hasTracked: known.isPrepared) }
             release(known)
             nodeLinks.remove(at: place)
         }
@@ -77,7 +83,8 @@ extension ClusterConnection: ClusterLinks {
     private func newLink(to pool: UpstreamPool) -> SharedLink? {
         guard let state = state(at: pool), pool.hasRoute else { return nil }
         if usesOwnLinks {
-            let link = SharedLink(pool, context, state: state, mayCallScripts: true, isOwn: true)
+            let link = SharedLink(pool, context, state: state, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
+            if link != nil { hasLostLink = false }
             if !tracking.isEmpty || session.protocolVersion == 3 { link?.listener = owner }
             return link
         }
@@ -168,7 +175,7 @@ extension ClusterConnection: ClusterLinks {
     /// Returns links that nobody else may use, once nothing ties the client to them.
     private func releaseOwnLinks() {
         // What is queued for a transaction may leave traces when it runs.
-        guard usesOwnLinks, session.isIdle, !session.isInTransaction, tracking.isEmpty else { return }
+        guard usesOwnLinks, session.isIdle, !session.isInTransaction, tracking.isEmpty, !isNotTouching else { return }
         for place in nodeLinks where place.isOwn { release(place) }
         nodeLinks.removeAll(where: \.isOwn)
         (usesOwnLinks, leavesTraces, sentScripts) = (false, false, (false, false))
@@ -216,11 +223,19 @@ extension ClusterConnection: ClusterLinks {
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard let node = node(of: link) else { return }
+        let hasTracked = nodeLinks.contains { $0.link === link && $0.isPrepared }
         nodeLinks.removeAll { $0.link === link }
+        hasLostLink = true
         guard socket != nil else { return end() }
+        // The frontend decides what a blocked client is told, as if its own link were lost.
+        let settings = server.map.isAcrossPools ? link.pool.settings : pool.settings
+        if link.endedBlocked, requests.first == .unknown, settings.closesBlocked, !wantsSealedVerdicts {
+            server.mapIsDoubted()
+            return answerIsLost()
+        }
         // A write may have run although its reply is lost.
         if server.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
-        if !tracking.isEmpty { trackingWasLost() }
+        if !tracking.isEmpty { linkWasLost(hasTracked: hasTracked) }
         session.returned(requests, replyHasBegun: replyHasBegun, from: node, now: context.loop.nowMilliseconds)
         server.mapIsDoubted()
         sent()

@@ -84,9 +84,16 @@ extension ClusterConnection {
         trackingWasLost()
     }
 
+    /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
+    func linkWasLost(hasTracked: Bool) { if hasTracked { trackingWasLost() } else { mustTrackAnew = true } }
+
     /// Notes that a master no longer tracks for the client, which therefore must forget everything.
     func trackingWasLost() {
-        mustTrackAnew = true
+        (mustTrackAnew, hasTrackingGap) = (true, true)
+        invalidateAll()
+    }
+
+    private func invalidateAll() {
         if let relay { relay.pass(on: Self.allKeys) } else { invalidate(Self.allKeys) }
     }
 
@@ -94,6 +101,9 @@ extension ClusterConnection {
     func keepTracking() {
         relay?.follow()
         mustTrackAnew = !tracking.isEmpty && !server.map.masters.allSatisfy { canSend(to: $0) }
+        guard !mustTrackAnew, exchange(&hasTrackingGap, with: false) else { return }
+        // A broadcast also stands for what the client has read over other connections meanwhile.
+        if tracking.contains(where: { $0.contains { CommandWord.equals($0, "BCAST") } }) { invalidateAll() }
     }
 
     /// Handles CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request, and for one that a

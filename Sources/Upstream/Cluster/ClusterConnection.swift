@@ -33,6 +33,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     let replyEnds = ReplyEnds()
     /// Whether the client's commands need links that nobody else uses.
     var usesOwnLinks = false
+    /// Whether the next of these must be a new one: idle links may have ended together with the one that was lost.
+    var hasLostLink = false
     /// Whether its commands may have left something on its own links, which nobody gets afterwards.
     var leavesTraces = false
     /// Whether it has sent scripts over them, and whether in a transaction.
@@ -57,6 +59,10 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
     /// Whether a master may not track for the client.
     var mustTrackAnew = false
+    /// Whether tracking was lost, and does not stand everywhere yet.
+    var hasTrackingGap = false
+    /// Whether the client has sent CLIENT NO-TOUCH ON, which every link must know.
+    var isNotTouching = false
     /// A node's answer to the question that the unfinished request needs.
     var answer: ReplyValue?
     var isAsking = false
@@ -235,11 +241,15 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     /// Asks the masters about a command. Returns whether it can be sent as the table has it.
     private func inquire(about name: String, isListed: Bool) -> Bool {
+        // The master refuses this client whatever it sends.
+        if credentials == nil, anyMaster?.isKnownToWantPassword() == true { return true }
         let (map, since) = (server.map, inquirySince ?? context.loop.nowMilliseconds)
         // The nodes of a cluster have the same commands, and redirect one that is not theirs.
         let asked = map.isAcrossPools ? map.masters : map.masters.first(where: isServing).map { [$0] } ?? []
         let pools = asked.filter(context.pools.indices.contains).map { context.pools[$0] }
-        let verdict = context.commands.verdict(on: name, at: pools, since: since, holdMilliseconds: pool.holdMilliseconds)
+        let verdict = context.commands.verdict(on: name, at: pools, since: since, holdMilliseconds: pool.holdMilliseconds) {
+            state(at: $0)?.identity ?? 0
+        }
         (awaitsInquiry, inquirySince) = verdict == .awaited ? (true, since) : (false, nil)
         return verdict == .absent || verdict == .untold && (isListed || mayRunWithUnknownKeys())
     }

@@ -81,7 +81,7 @@ public final class ClusterServer {
 
     /// Where the masters are, or were last, in their order.
     var masterAddresses: [String] {
-        map.masters.filter(context.pools.indices.contains).flatMap { context.pools[$0].cluster?.masterAddresses ?? [context.pools[$0].lastAddress] }
+        map.masters.filter(context.pools.indices.contains).flatMap { context.pools[$0].masterAddresses }
     }
 
     func connection(_ number: Int) -> ClusterConnection? { connections[number] }

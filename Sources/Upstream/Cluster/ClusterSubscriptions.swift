@@ -7,7 +7,8 @@ import RESP
 /// What one client of a cluster hears without asking again: its subscriptions, or what MONITOR tells.
 ///
 /// The nodes pass every published message on to each other, so one master is enough for all channels, and each message comes once.
-/// Shard channels are heard where their slot is; events about keys on every master, because each tells only its own.
+/// Shard channels are heard where their slot is; events about keys on every master, because each tells only its own. Pools behind
+/// routes pass nothing on, and a transaction or script publishes in the pool of its keys, so there every topic is heard in every pool.
 ///
 /// Source: https://redis.io/docs/latest/develop/interact/pubsub/
 final class ClusterSubscriptions {
@@ -24,6 +25,8 @@ final class ClusterSubscriptions {
         let topics: [Topic]
         /// Whether it is a SUBSCRIBE, not an UNSUBSCRIBE.
         let isNew: Bool
+        /// When it came, in monotonic milliseconds.
+        let since: Int
     }
 
     private struct Subscription {
@@ -33,6 +36,9 @@ final class ClusterSubscriptions {
         /// The masters that have not confirmed its end.
         var leaving: Set<ClusterMap.Node> = []
     }
+
+    /// How long a request waits for the pools behind routes that it needs only for messages of transactions and scripts.
+    private static let patienceMilliseconds = 500
 
     private unowned let connection: ClusterConnection
     private var context: LoopContext { connection.context }
@@ -78,7 +84,7 @@ final class ClusterSubscriptions {
             topics.append(Subscription(topic: topic))
             for node in nodes(for: topic) { listener(at: node).send(Self.request(topic, isNew: true)) }
         }
-        requests.append(Request(place: place, topics: wanted, isNew: true))
+        requests.append(Request(place: place, topics: wanted, isNew: true, since: context.loop.nowMilliseconds))
         answerConfirmed()
     }
 
@@ -93,7 +99,7 @@ final class ClusterSubscriptions {
                 topics[index].leaving.insert(node)
             }
         }
-        requests.append(Request(place: place, topics: gone, isNew: false))
+        requests.append(Request(place: place, topics: gone, isNew: false, since: context.loop.nowMilliseconds))
         answerConfirmed()
     }
 
@@ -133,8 +139,22 @@ final class ClusterSubscriptions {
     // MARK: Nodes
 
     private func nodes(for topic: Topic) -> [ClusterMap.Node] {
-        if topic.kind == .shard { return connection.session.owner(ofKey: topic.name.span).map { [$0] } ?? [] }
+        connection.server.map.isAcrossPools ? connection.server.map.masters : neededNodes(for: topic)
+    }
+
+    /// Returns the masters without which a subscription does not stand.
+    private func neededNodes(for topic: Topic) -> [ClusterMap.Node] {
+        if topic.kind == .shard, !connection.server.map.isAcrossPools { return connection.session.owner(ofKey: topic.name.span).map { [$0] } ?? [] }
         return Self.mayBeAboutKeys(topic) ? connection.server.map.masters : (nextHome ?? home).map { [$0] } ?? []
+    }
+
+    /// Returns whether a message that `node` passes on is heard from no other one.
+    private func isSource(_ node: ClusterMap.Node, isOfShard: Bool) -> Bool {
+        let map = connection.server.map
+        guard map.isAcrossPools, node != home else { return node == home || isOfShard }
+        // A mirror repeats what another pool has published, and two pools may be one server.
+        let servers = { [context] (pool: Int) in context.pools[pool].masterAddresses }
+        return map.routes?.mirrors.contains(node) != true && map.masters.first { servers($0) == servers(node) } == node
     }
 
     /// Returns whether messages about keys may belong to the topic.
@@ -205,7 +225,7 @@ final class ClusterSubscriptions {
         guard !isMonitoring else { return monitored(message) }
         var reader = ReplyReader()
         guard let head = reader.next(in: message) else { return }
-        if case .simpleError = head { return refused(message) }
+        if case .simpleError = head { return refused(message, by: node) }
         guard case .bulkString(let word)? = reader.next(in: message), case .bulkString(let name)? = reader.next(in: message) else { return }
         let isPattern = message.extracting(word).spells("pmessage")
         guard isPattern || message.extracting(word).spells("message") || message.extracting(word).spells("smessage") else {
@@ -214,7 +234,7 @@ final class ClusterSubscriptions {
         var channel = name
         if isPattern, case .bulkString(let place)? = reader.next(in: message) { channel = place }
         // Other masters are asked for events about their keys only.
-        let isOrdinary = node == home || message.extracting(word).spells("smessage")
+        let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
         let isEvent = message.extracting(channel).begins(with: "__keyspace@") || message.extracting(channel).begins(with: "__keyevent@")
         if isOrdinary || isEvent { connection.session.push(message) }
     }
@@ -240,11 +260,14 @@ final class ClusterSubscriptions {
     }
 
     /// Moves to the master through which messages are published, if that is another one by now.
-    func follow() { if isActive, !isMonitoring, nextHome == nil, home != connection.session.channelMaster { mapChanged() } }
+    func follow() {
+        if isActive, !isMonitoring, nextHome == nil, home != connection.session.channelMaster { mapChanged() }
+        answerConfirmed()
+    }
 
     private func answerConfirmed() {
         while let request = requests.first {
-            guard request.topics.allSatisfy({ isConfirmed($0, isNew: request.isNew) }) else { return }
+            guard request.topics.allSatisfy({ isConfirmed($0, for: request) }) else { return }
             requests.removeFirst()
             guard request.isNew else {
                 let output = request.topics.flatMap { topic in
@@ -268,15 +291,20 @@ final class ClusterSubscriptions {
         }
     }
 
-    private func isConfirmed(_ topic: Topic, isNew: Bool) -> Bool {
+    private func isConfirmed(_ topic: Topic, for request: Request) -> Bool {
         guard let known = topics.first(where: { $0.topic == topic }) else { return true }
-        guard isNew else { return known.leaving.isEmpty }
-        let nodes = nodes(for: topic)
-        return !nodes.isEmpty && nodes.allSatisfy { known.confirmed.contains($0) }
+        let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
+        let needed = neededNodes(for: topic)
+        guard request.isNew else {
+            return known.leaving.isEmpty || connection.server.map.isAcrossPools && !isPatient && known.leaving.isDisjoint(with: needed)
+        }
+        let awaited = needed + (isPatient ? nodes(for: topic).filter(connection.isServing) : [])
+        return !needed.isEmpty && awaited.allSatisfy(known.confirmed.contains)
     }
 
-    private func refused(_ error: Span<UInt8>) {
+    private func refused(_ error: Span<UInt8>, by node: ClusterMap.Node) {
         guard let request = requests.first else { return }
+        if connection.server.map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
         // A node that does not own the slot of a shard channel.
         guard Redirection(error) == nil else {
             context.loop.atTurnEnd { [weak self] in self?.mapChanged() }

@@ -37,7 +37,7 @@ struct ConnectionRequest {
 
 extension ConnectionRequest {
     /// Whether later requests need other links, so that earlier ones must be on their way first.
-    fileprivate var changesLinks: Bool { kind == .select || kind == .hello || kind == .auth || kind == .reset }
+    fileprivate var changesLinks: Bool { kind == .select || kind == .hello || kind == .auth || kind == .reset || kind == .clientNoTouch }
 
     /// Returns whether a server accepts the last argument. If not, it knows the right words.
     private static func isValid(_ argument: [UInt8], for kind: CommandKind) -> Bool {
@@ -112,11 +112,14 @@ extension ClusterConnection {
             var output: [UInt8] = []
             ReplyWriter.append(name.isEmpty ? .null : .bulkString(name), protocolVersion: session.protocolVersion, to: &output)
             return output
+        case .clientNoTouch:
+            isNotTouching = CommandWord.equals(arguments[2], "ON")
+            if isNotTouching { (usesOwnLinks, leavesTraces) = (true, true) }
         case .clientID: return Array(":\(number)\r\n".utf8)
         case .namesClient, .spending: return replyAboutClients(arguments)
         case .reset:
             (credentials, name, session.protocolVersion, database) = (nil, [], 2, 0)
-            (tracking, relay) = ([], nil)
+            (tracking, relay, isNotTouching) = ([], nil, false)
             subscriptions.stop()
             return Array("+RESET\r\n".utf8)
         case .read, .plain:
@@ -132,7 +135,7 @@ extension ClusterConnection {
 
     /// Returns the error for a client that has shown no password although the servers want one; nil if it may go on.
     private func refusalWithoutPassword(_ request: ConnectionRequest) -> [UInt8]? {
-        guard credentials == nil, anyMaster?.refusesWithoutPassword == true else { return nil }
+        guard credentials == nil, anyMaster?.isKnownToWantPassword() == true else { return nil }
         switch request.kind {
         case .auth, .quit, .reset: return nil
         case .hello: return request.arguments.contains { CommandWord.equals($0, "AUTH") } ? nil : Self.wantsPasswordFirst
@@ -197,9 +200,11 @@ extension ClusterConnection {
         }
         guard let master = anyMaster else { return nil }
         guard let facts = master.facts(protocolVersion: 2) ?? master.facts(protocolVersion: 3) else {
-            // Without a password, the next attempt tells the client.
+            // Each new link asks for them. Without a password, the next attempt tells the client.
+            if case .ready = master.sharedLink(carrying: SessionState(identity: state(at: master)?.identity ?? 0), slot: 0) {
+                return Array("-ERR unknown command 'HELLO'\r\n".utf8)
+            }
             master.addWaiter(self)
-            _ = master.sharedLink(carrying: SessionState(), slot: 0)
             return nil
         }
         if session.protocolVersion != version {
@@ -224,7 +229,7 @@ extension ClusterConnection {
             return Array("+OK\r\n".utf8)
         }
         guard !isAsking, let master = anyMaster else { return nil }
-        let state = SessionState(identity: master.refusesWithoutPassword ? SessionState.unauthenticated : 0)
+        let state = SessionState(identity: master.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
         ask(master, [Array("AUTH".utf8)] + (client.user.map { [$0] } ?? []) + [client.password], carrying: state) { [weak self] answered in
             answered?.link.discard()
             self?.answered(answered?.answer)

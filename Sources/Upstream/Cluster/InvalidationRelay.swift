@@ -44,14 +44,16 @@ final class InvalidationRelay {
         state.protocolVersion = 3
         let listener = PersistentLink(pool, context, state: state)
         listeners[node] = listener
+        var hasListened = false
         listener.greeting = { [unowned self] in
+            hasListened = true
             // Its id is another one.
             connection.trackAnew(at: node)
             context.loop.atTurnEnd { [weak connection] in connection?.proceed() }
             return []
         }
         listener.received = { [unowned self] in heard($0, from: node) }
-        listener.lost = { [unowned self] in pass(on: Array("_\r\n".utf8)) }
+        listener.lost = { [unowned self] in connection.linkWasLost(hasTracked: exchange(&hasListened, with: false)) }
         listener.start()
     }
 

@@ -27,6 +27,8 @@ final class CommandInquiry: FrontConnection {
     private var described: Set<String> = []
     private var generation: UInt64?
     private var refusedUntil = 0
+    /// The user that asks: the proxy's own, or a client's if the master serves nobody else.
+    var identity = 0
 
     init(_ pool: UpstreamPool, _ catalog: CommandCatalog) {
         (self.pool, self.catalog) = (pool, catalog)
@@ -57,7 +59,7 @@ final class CommandInquiry: FrontConnection {
     private func ask() {
         let now = pool.loop.nowMilliseconds
         guard asked.isEmpty, !wanted.isEmpty, now >= askedAt + Self.paceMilliseconds else { return }
-        switch pool.sharedLink(carrying: SessionState(), slot: Int(owner.slot)) {
+        switch pool.sharedLink(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
         case .ready(let link):
             (asked, wanted, askedAt, generation) = (Array(wanted), [], now, pool.route?.generation)
             let request = OwnCommand.encode("COMMAND", (["INFO"] + asked).map { Array($0.utf8) })

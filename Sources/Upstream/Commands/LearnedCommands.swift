@@ -42,8 +42,11 @@ package final class LearnedCommands {
 
     /// Asks the masters of `pools` about a command that must wait for the answer.
     ///
-    /// - Parameter since: when the command came, in monotonic milliseconds.
-    func verdict(on name: String, at pools: [UpstreamPool], since: Int, holdMilliseconds: Int) -> Verdict {
+    /// - Parameters:
+    ///   - since: when the command came, in monotonic milliseconds.
+    ///   - identity: of the client in a pool.
+    func verdict(on name: String, at pools: [UpstreamPool], since: Int, holdMilliseconds: Int, identity: (UpstreamPool) -> Int) -> Verdict {
+        for pool in pools { inquiry(at: pool).identity = pool.isKnownToWantPassword() ? identity(pool) : 0 }
         let verdicts = pools.map { inquiry(at: $0).verdict(on: name, since: since) }
         guard verdicts.contains(.awaited), let waited = pools.first.map({ $0.loop.nowMilliseconds - since }) else {
             return verdicts.contains(.untold) ? .untold : .absent

@@ -78,7 +78,8 @@ public final class HotKeys {
             fetchers[idle.key] = nil
         }
         guard fetchers.count < Self.fetchersMax else { return nil }
-        let fetcher = KeyFetcher(pool, context, source.state, valueBytesMax: keys.valueBytesMax) { [unowned self] in
+        let master = source.master.flatMap { context.pools.indices.contains($0) ? context.pools[$0] : nil } ?? pool
+        let fetcher = KeyFetcher(pool, master: master, context, source.state, valueBytesMax: keys.valueBytesMax) { [unowned self] in
             fetched($0, $1, $2, wasHeldUp: $3)
         }
         fetchers[source] = fetcher

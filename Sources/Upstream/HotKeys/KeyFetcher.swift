@@ -4,12 +4,16 @@ import Observability
 import RESP
 
 /// Reads keys for all clients that wait for them, over the link that clients of the same kind share. After each read, it asks how long the
-/// key lives.
+/// key lives, and the fields of a hash.
 final class KeyFetcher: FrontConnection {
     private struct Reading {
         let number: Int
         /// Nil until the reply is complete.
         var value: Value?
+        /// The read, if it is of a hash whose fields can expire.
+        var hashRead: [UInt8]?
+        /// How long the key lives, once the answer about its fields is all that is missing.
+        var keyExpiry: KeyCache.Expiry?
     }
 
     private enum Value {
@@ -18,6 +22,10 @@ final class KeyFetcher: FrontConnection {
     }
 
     let pool: UpstreamPool
+    /// The pool of the master itself, if ``pool`` stands for several.
+    private let master: UpstreamPool
+    /// Whether the master has said that it does not know HPTTL.
+    private var lacksFieldExpiry = false
     private let context: LoopContext
     private let state: SessionState
     private let valueBytesMax: Int
@@ -32,10 +40,11 @@ final class KeyFetcher: FrontConnection {
     private let done: (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
 
     init(
-        _ pool: UpstreamPool, _ context: LoopContext, _ state: SessionState, valueBytesMax: Int,
+        _ pool: UpstreamPool, master: UpstreamPool, _ context: LoopContext, _ state: SessionState, valueBytesMax: Int,
         _ done: @escaping (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
     ) {
         (self.pool, self.context, self.state, self.valueBytesMax, self.done) = (pool, context, state, valueBytesMax, done)
+        self.master = master
         owner = context.clients.reserve(countsAsClient: false)
         context.clients.fill(owner, self)
     }
@@ -52,7 +61,7 @@ final class KeyFetcher: FrontConnection {
         CommandWriter.appendHead(argumentCount: 2, to: &requests)
         requests.append("$4\r\nPTTL\r\n" as StaticString)
         request.extracting(key).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &requests) }
-        awaited.append(Reading(number: number))
+        awaited.append(Reading(number: number, hashRead: !lacksFieldExpiry && FieldExpiry.concerns(request) ? [UInt8](request) : nil))
         requests.withUnsafeBytes { link.submit($0, count: 2, for: owner) }
         return true
     }
@@ -62,7 +71,7 @@ final class KeyFetcher: FrontConnection {
 
     /// Ends all reads without a result.
     func stop() {
-        link?.clientLeft(owner, awaiting: 2 * awaited.count)
+        link?.clientLeft(owner, awaiting: awaited.all.reduce(0) { $0 + ($1.value == nil ? 2 : 1) })
         giveUp()
         _ = context.clients.remove(owner)
     }
@@ -104,6 +113,11 @@ final class KeyFetcher: FrontConnection {
         }
         awaited.dropFirst()
         var reader = ReplyReader()
+        if let ofKey = reading.keyExpiry, case .reply(let text) = value {
+            let answer = ReplyValue(reply.span, reader: &reader)
+            if case .error(let words)? = answer, words.hasPrefix("ERR unknown command") { lacksFieldExpiry = true }
+            return done(reading.number, text, lacksFieldExpiry ? ofKey : answer.flatMap { FieldExpiry.earliest(ofKey, $0) }, false)
+        }
         let expiry: KeyCache.Expiry? =
             switch reader.next(in: reply.span) {
             case .integer(-1): .never
@@ -112,7 +126,21 @@ final class KeyFetcher: FrontConnection {
             case .simpleError: .refused
             default: nil
             }
-        if case .reply(let text) = value { done(reading.number, text, expiry, false) } else { done(reading.number, nil, expiry, false) }
+        guard case .reply(let text) = value else { return done(reading.number, nil, expiry, false) }
+        guard let request = reading.hashRead, let expiry, mayExpireFields else { return done(reading.number, text, expiry, false) }
+        switch FieldExpiry.verdict(on: request, reply: text) {
+        case .unaffected: done(reading.number, text, expiry, false)
+        case .ask(let question) where link?.isAccepting == true:
+            reading.keyExpiry = expiry
+            awaited.append(reading)
+            question.withUnsafeBytes { link?.submit($0, count: 1, for: owner) }
+        case .ask, .unknown: done(reading.number, text, nil, false)
+        }
+    }
+
+    private var mayExpireFields: Bool {
+        let facts = master.facts(protocolVersion: 2) ?? master.facts(protocolVersion: 3)
+        return facts.flatMap(ServerVersion.init).map { $0 >= FieldExpiry.firstVersion } ?? false
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { if link === self.link { giveUp() } }

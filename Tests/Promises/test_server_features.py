@@ -1,0 +1,63 @@
+"""What only some servers can do works, or fails, as it does at the server."""
+
+import time
+
+import pytest
+from clients import RESP, RESP2, is_error
+from matrix import expect, expect_equal, needs_version, promise
+from stages import CALM, WITHOUT_HELLO
+
+READS = {"HGET": ["code"], "HMGET": ["user", "missing", "code"], "HEXISTS": ["code"], "HSTRLEN": ["code"], "HGETALL": [], "HKEYS": [], "HVALS": []}
+AGE = "redis.call('SET', KEYS[1], 1) return redis.call('RESTORE', KEYS[1], 0, redis.call('DUMP', KEYS[1]), 'REPLACE', 'IDLETIME', 1000)"
+
+
+@promise(CALM)
+def test_expired_field_is_not_read(cell):
+    server, client = cell.home.master.direct, cell.connect()
+    if is_error(server.call("HPTTL", cell.key(), "FIELDS", 1, "code")):
+        pytest.skip("this server's fields do not expire")
+    server.must("HSET", cell.key("kept"), "user", "ann")
+    cell.home.settle()
+    expected = {name: client.must(name, cell.key("kept"), *fields) for name, fields in READS.items()}
+    # A sweep would report the change.
+    server.must("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+    try:
+        for name in READS:
+            server.must("HSET", cell.key(name), "user", "ann", "code", "1234")
+            server.must("HPEXPIRE", cell.key(name), 200, "FIELDS", 1, "code")
+        end = time.monotonic() + 0.21
+        cell.home.settle()
+        for name, fields in list(READS.items()) * 2:
+            client.must(name, cell.key(name), *fields)
+        time.sleep(max(0, end - time.monotonic()))
+        for name, fields in READS.items():
+            expect_equal(client.call(name, cell.key(name), *fields), expected[name], name)
+    finally:
+        server.must("DEBUG", "SET-ACTIVE-EXPIRE", 1)
+
+
+@promise(CALM, RESP)
+def test_no_touch_leaves_the_idle_time(cell):
+    needs_version(7, 2, feature="CLIENT NO-TOUCH")
+    client, key = cell.connect(), cell.key()
+    cell.home.master.direct.must("EVAL", AGE, 1, key)
+    cell.home.settle()
+
+    def idle_times():
+        # The replicas of a cluster redirect.
+        return [idle for server in cell.home.servers if isinstance(idle := server.direct.call("OBJECT", "IDLETIME", key), int)]
+
+    expect_equal([client.call("CLIENT", "NO-TOUCH", "ON"), client.call("GET", key)], ["OK", "1"], "the replies")
+    expect(min(idle_times()) >= 1000, f"the idle times after a read: {idle_times()}")
+    expect_equal([client.call("CLIENT", "NO-TOUCH", "OFF"), client.call("GET", key)], ["OK", "1"], "the replies")
+    expect(min(idle_times()) < 1000, f"the idle times after a usual read: {idle_times()}")
+
+
+@promise(WITHOUT_HELLO, [RESP2])
+def test_missing_hello_gets_an_error(cell):
+    """Libraries try it first, and go on without it."""
+    client = cell.connect()
+    for version in (3, 2):
+        reply = client.call("HELLO", version)
+        expect(is_error(reply, "ERR") and "unknown command" in reply.text, f"HELLO {version}: {reply}")
+        expect_equal(client.call("SET", cell.key(), version), "OK", "SET")
