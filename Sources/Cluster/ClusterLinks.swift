@@ -35,6 +35,8 @@ public protocol ClusterLinks: AnyObject {
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison?
     /// Counts what has become of a request, or of a part of one, that its node has not answered.
     func count(_ verdict: ReturnedRequest)
+    /// Whether a scan whose key has moved begins again, instead of failing.
+    var restartsScans: Bool { get }
     /// A node has refused a command for a slot that the map gives it.
     func mapIsDoubted()
     /// Whether the client's reads may go to other links than its writes.
@@ -47,6 +49,7 @@ public protocol ClusterLinks: AnyObject {
 
 extension ClusterLinks {
     public var isMonitored: Bool { false }
+    public var restartsScans: Bool { false }
     public func count(_ verdict: ReturnedRequest) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
     public var wantsSealedVerdicts: Bool { false }

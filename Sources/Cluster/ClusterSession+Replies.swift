@@ -179,6 +179,15 @@ extension ClusterSession {
         let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
         gathered[next.place] = answer
         if answer.refusedSince == 0 { answer.refusedSince = now }
+        // A cursor means nothing to the node that has the key now.
+        if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
+            guard links.restartsScans else {
+                links.mapIsDoubted()
+                ScanCursor.staleReply.withUnsafeBytes { answer.append($0, to: 0) }
+                return completed(next.place, 0)
+            }
+            again.request = restarted
+        }
         if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next) { return probe(script, lane) }
         // However often it is repeated, it is given up in time.
         again.since = answer.refusedSince

@@ -47,9 +47,10 @@ public final class CommandRoutes: Sendable {
     /// For the commands whose only key is their first argument: the number of their arguments as the table has it; 0 for others.
     private let arities: [Int8]
     private let forReplicas: [Bool]
+    private let isAcrossPools: Bool
 
     public init(_ table: CommandTable, isAcrossPools: Bool = false) {
-        self.table = table
+        (self.table, self.isAcrossPools) = (table, isAcrossPools)
         var routes = [CommandRoute](repeating: .oneMaster, count: table.placeCount)
         var spread: Set<String> = []
         table.forEachRow { name, place in
@@ -90,7 +91,14 @@ public final class CommandRoutes: Sendable {
 
     /// Returns the places of the keys in a whole request; nil if they cannot be told.
     public func keys(of request: Span<UInt8>, in scope: CommandKeys.Scope = .options) -> [Range<Int>]? {
-        CommandKeys.all(of: request, in: scope, table)
+        var reader = ReplyReader()
+        // Only a cluster treats a shard channel as a key.
+        if isAcrossPools, case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request),
+            ASCII.equalsIgnoringCase(request.extracting(name), "SPUBLISH")
+        {
+            return []
+        }
+        return CommandKeys.all(of: request, in: scope, table)
     }
 
     /// Returns whether a replica answers the row at `place` as the master would.

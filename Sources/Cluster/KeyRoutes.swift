@@ -111,6 +111,14 @@ public final class KeyRoutes: Sendable, Equatable {
 
     func pool(at place: Int) -> Int? { place >= 0 ? routes[place].pool : otherwise?.pool }
 
+    /// Returns whether either pool gets copies of what runs in the other.
+    public func areMirrored(_ one: Int, _ other: Int) -> Bool {
+        hasMirrors
+            && (routes + (otherwise.map { [$0] } ?? [])).contains { route in
+                route.mirrors.contains { [route.pool, $0.pool] == [one, other] || [route.pool, $0.pool] == [other, one] }
+            }
+    }
+
     /// Whether a key decides anything.
     public var hasPrefixes: Bool { !routes.isEmpty }
 

@@ -237,7 +237,8 @@ public struct ClientSession: ~Copyable {
         case .complete(let frame):
             guard inFlight < windowNow else { return .wait }
             let end = start + frame.byteCount
-            guard let request = ClientRequest(frame, rest, kinds: rules.kinds) else {
+            // The server is not asked about the words of a stranger.
+            guard let request = ClientRequest(frame, rest, kinds: isAuthenticated ? rules.kinds : rules.builtInKinds) else {
                 return inFlight > 0 ? .wait : .close(RequestError(.unbalancedQuotes, at: 0).reply)
             }
             if request.isEmpty { return .skip(end: end) }

@@ -85,6 +85,17 @@ public enum ScanCursor {
     /// Returns whether `request`, an array of bulk strings, continues a scan.
     public static func continuesScan(_ request: Span<UInt8>) -> Bool { cursor(in: request).map { $0.number > 0 } ?? false }
 
+    /// Returns the request that begins the scan again; nil unless `request`, an array of bulk strings, continues one of a key.
+    public static func restarted(_ request: Span<UInt8>) -> [UInt8]? {
+        guard continuesScan(request) else { return nil }
+        var arguments = RequestArguments.all(of: request)
+        guard arguments.count > 2, ["HSCAN", "SSCAN", "ZSCAN"].contains(where: { CommandWord.equals(arguments[0], $0) }) else { return nil }
+        arguments[2] = Array("0".utf8)
+        var output: [UInt8] = []
+        CommandWriter.append(arguments, to: &output)
+        return output
+    }
+
     /// Returns whether the cursor in `request`, an array of bulk strings, has a mark.
     public static func isMarked(_ request: Span<UInt8>) -> Bool { verdict(on: request, mark: 0) != .asItIs }
 

@@ -3,6 +3,7 @@ import RESP
 /// The rules that all RESP clients of one service on one loop share.
 public final class SessionRules {
     let kinds: CommandKinds
+    let builtInKinds = CommandKinds.standard
     /// Counts the clients' commands.
     let tally: CommandTally
     let limits: RESPLimits

@@ -24,7 +24,9 @@ public final class CommandCatalog {
         if let place, !table.isContainer(place), !table[place].flags.contains(.module) || table[place].firstKey > 0 { return nil }
         guard name.count <= Self.nameBytesMax else { return nil }
         let text = String(decoding: [UInt8](name).map(ASCII.lowercased), as: UTF8.self)
-        if let place, descriptions[text] != nil || table.isContainer(place) && !Self.containersWithKeys.contains(text) { return nil }
+        // COMMAND INFO describes `config|get`, but no server runs a command of that name.
+        guard descriptions[text] == nil, !text.utf8.contains(UInt8(ascii: "|")) else { return nil }
+        if let place, table.isContainer(place), !Self.containersWithKeys.contains(text) { return nil }
         return text
     }
 

@@ -64,6 +64,8 @@ final class MasterScripts {
         self.nestingDepthMax = nestingDepthMax
     }
 
+    var known: [[UInt8]] { cache.scripts }
+
     /// Whether the scripts are being loaded, so that none may be called yet.
     var isLoading: Bool { loader != nil }
 

@@ -100,8 +100,9 @@ extension RealServers {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--client-password", "secret"])
             let stream = try BlockingStream(SocketAddress(try #require(Resolver.loopbackV4), port: proxy.respPort), timeoutMilliseconds: 500)
-            let chunk = Array(String(repeating: "x\r\n", count: 20_000).utf8)
-            // 60 MB of requests would give 700 MB of error replies.
+            // With shorter requests, one read keeps a debug build busy for seconds.
+            let chunk = Array(String(repeating: "GET 0123456789abcd\r\n", count: 3000).utf8)
+            // 60 MB of requests would give 100 MB of error replies.
             #expect(throws: IOError.self) { for _ in 0..<1000 { try stream.write(chunk) } }
             #expect(try proxy.resp().command("AUTH", "secret") == .ok)
         }

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import signal
 
 from processes import HOST, wait_until
 
@@ -39,6 +40,11 @@ class Gate:
 
     def await_ready(self):
         wait_until(lambda: self.status_of(self.admin_port, "GET", "/readyz") == 200, "Mastergate is ready")
+
+    def reload(self, changes):
+        self.settings |= changes
+        self.file.write_text(json.dumps(self.settings, indent=2))
+        self.process.child.send_signal(signal.SIGHUP)
 
     def status_of(self, port, method, path):
         self.process.assert_alive()

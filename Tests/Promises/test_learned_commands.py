@@ -63,5 +63,6 @@ def test_new_command_is_never_guessed(cell):
 
 @promise(RENAMED)
 def test_missing_command_gets_the_servers_error(cell):
-    reply = cell.connect().call("NOSUCH", cell.key())
-    expect(is_error(reply, "ERR") and "unknown command" in reply.text, f"the reply: {reply}")
+    for name in ("NOSUCH", "object|encoding"):
+        reply = cell.connect().call(name, cell.key())
+        expect(is_error(reply, "ERR") and "unknown command" in reply.text, f"{name}: {reply}")

@@ -69,6 +69,15 @@ def test_stranger_gets_nothing(cell):
     expect_equal(cell.stored(cell.key()), "value", "the value")
 
 
+@promise(LOCKED, [RESP2], where=lambda layout: layout is not Cluster)
+def test_stranger_is_told_to_log_in(cell):
+    gate = cell.gate(WATCHED, ready=False)
+    log_in(cell, gate, WRITER).must("SET", cell.key(), "value")
+    for command in (["SUBSCRIBE", "news"], ["PSUBSCRIBE", "*"], ["UNSUBSCRIBE"], ["MONITOR"], ["CLIENT", "TRACKING", "ON"], ["MULTI"], ["PING"]):
+        reply = cell.open(gate).call(*command)
+        expect(is_error(reply, "NOAUTH"), f"{command[0]}: {reply}")
+
+
 @promise(LOCKED, RESP)
 def test_wrong_password_is_refused(cell):
     client = cell.open(cell.gate(WATCHED, ready=False))

@@ -2,7 +2,9 @@
 
 from clients import NoReply, is_error
 from matrix import expect, promise
-from stages import CRASH, Moment
+from processes import HOST
+from stages import CALM, CRASH, Moment
+from topologies import Cluster
 
 # Each server has an order of its own. The chance that a foreign cursor misses none of so many is nil.
 COUNT = 200
@@ -22,6 +24,31 @@ def test_scan_is_complete_or_fails(cell, command, mode):
 def test_held_scan_is_complete_or_fails(cell):
     """The cursor has to wait for the new master, and cannot be judged by what Mastergate knew when it came."""
     yield from scan(cell, cell.own_gate(FEW_LINKS), "SCAN", "plain", Moment.DEAD)
+
+
+@promise(CALM, where=lambda layout: layout is Cluster, mode=["plain", "restart"])
+def test_redirected_scan_is_complete_or_fails(cell, mode):
+    source, target, key = cell.home.master, cell.layout.other.master, cell.key()
+    names = {f"{number:070}" for number in range(COUNT)}
+    source.direct.must("SADD", key, *names)
+    client = cell.connect(cell.gate({"scan.restart": mode == "restart"}))
+    cursor, page = client.must("SSCAN", key, 0, "COUNT", COUNT // 2)
+    assert cursor != "0"
+    slot = source.direct.must("CLUSTER", "KEYSLOT", key)
+    target.direct.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.direct.must("CLUSTER", "MYID"))
+    source.direct.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.direct.must("CLUSTER", "MYID"))
+    try:
+        source.direct.must("MIGRATE", HOST, target.port, key, 0, 60_000)
+        reply = client.call("SSCAN", key, cursor, "COUNT", 10_000)
+    finally:
+        target.direct.must("ASKING")
+        target.direct.must("DEL", key)
+        for node in (source, target):
+            node.direct.must("CLUSTER", "SETSLOT", slot, "STABLE")
+    if mode == "plain":
+        expect(is_error(reply) and "cursor" in reply.text, f"SSCAN: {str(reply)[:200]}")
+    else:
+        expect(isinstance(reply, list) and {*page, *reply[1]} == names, f"SSCAN: {str(reply)[:200]}")
 
 
 def scan(cell, gate, command, mode, resumed):

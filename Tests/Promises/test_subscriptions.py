@@ -6,6 +6,7 @@ from clients import HTTP, RESP, RESP2, NoReply
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from stages import CALM, CRASH, Moment
+from topologies import Routed
 
 
 def subscribe(client, command, name):
@@ -71,6 +72,44 @@ def test_message_reaches_its_subscriber(cell, sender):
     expect_equal(subscriber.message(), ["message", channel, "news"], "the message")
     publisher.must("PUBLISH", channel, "next")
     expect_equal(subscriber.message(), ["message", channel, "next"], "the message after it")
+
+
+LAYOUTS = {
+    "removed_prefix": [{"prefix": "home:", "pool": "home", "remove_prefix": True}, {"pool": "other"}],
+    "mirror_in_default_pool": [{"prefix": "home:", "pool": "home", "mirrors": [{"pool": "other"}]}, {"pool": "other"}],
+}
+
+
+@promise(CALM, RESP, where=lambda layout: layout is Routed, routes=LAYOUTS, command=["PUBLISH", "SPUBLISH"])
+def test_routed_message_arrives_once(cell, routes, command):
+    if command == "SPUBLISH":
+        needs_version(7, 0, feature=command)
+    gate = cell.gate({"routes": LAYOUTS[routes], "pools": {"home": cell.home.pool(), "other": cell.layout.other.pool()}})
+    subscriber, publisher, channel = cell.connect(gate), cell.connect(gate), cell.key("channel")
+    subscribe(subscriber, "SSUBSCRIBE" if command == "SPUBLISH" else "SUBSCRIBE", channel)
+    for text in ("first", "second", "third"):
+        publisher.transaction(["SET", cell.key(), 1], [command, channel, text])
+        expect_equal(subscriber.message()[1:], [channel, text], "the message of a transaction")
+        publisher.must(command, channel, text.upper())
+        expect_equal(subscriber.message()[1:], [channel, text.upper()], "the plain message")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Routed)
+def test_frozen_pool_keeps_no_subscription(cell):
+    subscriber, server, kept, ended = cell.connect(), cell.home.master, cell.key("kept"), cell.key("ended")
+    subscribe(subscriber, "SUBSCRIBE", kept)
+    wait_until(lambda: server.direct.must("PUBSUB", "NUMSUB", kept)[1], "the pool has the first subscription")
+    server.process.freeze()
+    try:
+        for command, count in [("subscribe", 2), ("unsubscribe", 1)]:
+            subscriber.send(command, ended)
+            expect_equal(subscriber.message(), [command, ended, count], "the confirmation")
+    finally:
+        server.process.thaw()
+    for channel in (ended, kept):
+        server.direct.must("PUBLISH", channel, "news")
+    expect_equal(subscriber.message(), ["message", kept, "news"], "the next message")
+    expect_equal(server.direct.must("PUBSUB", "NUMSUB", ended), [ended, 0], "the subscribers")
 
 
 def expect_invalidation(listener, key, by_name):

@@ -147,6 +147,8 @@ extension ClusterConnection: ClusterLinks {
 
     func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
 
+    var restartsScans: Bool { context.settings.failover.restartsScans }
+
     func mapIsDoubted() { server.mapIsDoubted() }
 
     /// A replica does not track keys for the client.

@@ -81,18 +81,17 @@ extension ClusterConnection {
     /// Notes that the routes have changed: nobody reports what the client has read in another pool, or by another name.
     func trackElsewhere() {
         for index in nodeLinks.indices { nodeLinks[index].isPrepared = false }
-        trackingWasLost()
-    }
-
-    /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
-    func linkWasLost(hasTracked: Bool) { if hasTracked { trackingWasLost() } else { mustTrackAnew = true } }
-
-    /// Notes that a master no longer tracks for the client, which therefore must forget everything.
-    func trackingWasLost() {
-        (mustTrackAnew, hasTrackingGap) = (true, true)
+        mustTrackAnew = true
         invalidateAll()
     }
 
+    /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
+    func linkWasLost(hasTracked: Bool) {
+        (mustTrackAnew, hasTrackingGap) = (true, true)
+        if hasTracked { invalidateAll() }
+    }
+
+    /// Makes the client forget everything.
     private func invalidateAll() {
         if let relay { relay.pass(on: Self.allKeys) } else { invalidate(Self.allKeys) }
     }

@@ -186,6 +186,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
             return session.submit(request, frame, kind, at: place, now: context.loop.nowMilliseconds)
         }
+        if !session.isInTransaction, let refusal = refusalWithoutPassword(kind, RequestArguments.all(of: request)) { return session.answer(refusal) }
         // These are never queued.
         if kind == .reset || kind == .quit, frame.argumentCount == 1 { session.reset() }
         if subscriptionCount > 0, session.protocolVersion == 2, !session.isInTransaction, let refusal = refusalWhileSubscribed(kind, request, frame) {

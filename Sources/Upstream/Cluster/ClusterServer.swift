@@ -74,7 +74,9 @@ public final class ClusterServer {
                 link.stop()
                 mirrors[node]?[former] = nil
             }
-            mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity)
+            let sources = (map.masters + [pool.index]).filter(context.pools.indices.contains)
+            let known = sources.flatMap { context.pools[$0].scripts.known }
+            mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity, scripts: known)
         }
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }

@@ -94,7 +94,8 @@ final class ClusterSubscriptions {
             return connection.session.complete(place, reply(Topic(kind: kind, name: []), isNew: false, isNameless: true))
         }
         for index in topics.indices where gone.contains(topics[index].topic) {
-            for node in topics[index].confirmed where listeners[node]?.isReady == true {
+            // A slow master may have a subscription that it has not confirmed.
+            for node in topics[index].confirmed.union(nodes(for: topics[index].topic)) where listeners[node]?.isReady == true {
                 listeners[node]?.send(Self.request(topics[index].topic, isNew: false))
                 topics[index].leaving.insert(node)
             }
@@ -152,9 +153,11 @@ final class ClusterSubscriptions {
     private func isSource(_ node: ClusterMap.Node, isOfShard: Bool) -> Bool {
         let map = connection.server.map
         guard map.isAcrossPools, node != home else { return node == home || isOfShard }
-        // A mirror repeats what another pool has published, and two pools may be one server.
-        let servers = { [context] (pool: Int) in context.pools[pool].masterAddresses }
-        return map.routes?.mirrors.contains(node) != true && map.masters.first { servers($0) == servers(node) } == node
+        // Two pools may be one server, and a mirror repeats what its pool has published.
+        let servers = context.pools[node].masterAddresses
+        return !map.masters.prefix { $0 != node }.contains {
+            context.pools[$0].masterAddresses == servers || map.routes?.areMirrored($0, node) == true
+        }
     }
 
     /// Returns whether messages about keys may belong to the topic.
@@ -236,7 +239,13 @@ final class ClusterSubscriptions {
         // Other masters are asked for events about their keys only.
         let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
         let isEvent = message.extracting(channel).begins(with: "__keyspace@") || message.extracting(channel).begins(with: "__keyevent@")
-        if isOrdinary || isEvent { connection.session.push(message) }
+        guard isOrdinary || isEvent else { return }
+        // The client may have been told of the end of its subscription without waiting for this pool.
+        if node != home, connection.server.map.isAcrossPools {
+            let kind: Kind = isPattern ? .pattern : message.extracting(word).spells("smessage") ? .shard : .channel
+            guard topics.contains(where: { $0.topic.kind == kind && $0.topic.name.span.isEqual(to: message.extracting(name)) }) else { return }
+        }
+        connection.session.push(message)
     }
 
     private func confirmed(_ word: Span<UInt8>, _ name: Span<UInt8>, _ node: ClusterMap.Node) {

@@ -98,7 +98,8 @@ extension ClusterConnection {
     /// Returns nil while a node must be asked.
     private func reply(to request: ConnectionRequest) -> [UInt8]? {
         let arguments = request.arguments
-        if let refusal = refusalWithoutPassword(request) { return refusal }
+        // The master may have been found to want one while the request waited.
+        if let refusal = refusalWithoutPassword(request.kind, arguments) { return refusal }
         switch request.kind {
         case .hello: return greeting(arguments)
         case .auth:
@@ -134,11 +135,11 @@ extension ClusterConnection {
     }
 
     /// Returns the error for a client that has shown no password although the servers want one; nil if it may go on.
-    private func refusalWithoutPassword(_ request: ConnectionRequest) -> [UInt8]? {
+    func refusalWithoutPassword(_ kind: CommandKind, _ arguments: @autoclosure () -> [[UInt8]]) -> [UInt8]? {
         guard credentials == nil, anyMaster?.isKnownToWantPassword() == true else { return nil }
-        switch request.kind {
+        switch kind {
         case .auth, .quit, .reset: return nil
-        case .hello: return request.arguments.contains { CommandWord.equals($0, "AUTH") } ? nil : Self.wantsPasswordFirst
+        case .hello: return arguments().contains { CommandWord.equals($0, "AUTH") } ? nil : Self.wantsPasswordFirst
         default: return Array("-\(UpstreamPool.wantsPassword)\r\n".utf8)
         }
     }

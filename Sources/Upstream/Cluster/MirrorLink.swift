@@ -32,7 +32,9 @@ final class MirrorLink {
     /// More replies are not compared at a time.
     private static let comparisonsMax = 10_000
 
-    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int) {
+    /// - Parameter known: the scripts that clients have loaded before there was this mirror.
+    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int, scripts known: [[UInt8]]) {
+        for script in known { _ = scripts.insert(script) }
         (self.pool, self.context) = (pool, context)
         link = PersistentLink(pool, context, state: SessionState(identity: identity))
         link.loginRefused = { [unowned self] in
