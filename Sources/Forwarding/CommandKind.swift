@@ -152,7 +152,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
 /// The kind of each command, for one thread: threads that share an object contend for its reference count. Lookups of known commands do not
 /// allocate.
 public final class CommandKinds {
-    /// The built-in commands alone.
+    /// The built-in commands alone. Each use allocates.
     public static var standard: CommandKinds { CommandKinds() }
 
     private struct Rows: Sendable {

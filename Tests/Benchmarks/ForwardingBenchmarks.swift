@@ -74,8 +74,9 @@ enum ForwardingBenchmarks {
         let replies = Input("+OK\r\n+QUEUED\r\n*1\r\n:1\r\n")
         return Benchmark("session/whole transaction", isAllocationFree: true) { stopwatch in
             var link = SharedLinkSession()
+            let kinds = CommandKinds.standard
             stopwatch.measure {
-                guard let whole = WholeTransaction(requests.hidden.span, .standard) else { preconditionFailure("Cannot share the transaction") }
+                guard let whole = WholeTransaction(requests.hidden.span, kinds) else { preconditionFailure("Cannot share the transaction") }
                 requests.hidden.span.withUnsafeBytes {
                     link.ledger.append(RequestLedger.Owner(slot: 1, generation: 1), transaction: $0, replyCount: whole.commandCount)
                 }

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
 import servers
-from clients import HTTP, PROTOCOLS, RESP, RESP2
+from clients import PROTOCOLS, RESP, RESP2
 
 
 @dataclass(frozen=True)

@@ -95,9 +95,8 @@ final class CommandInquiry: FrontConnection {
         if reply.count < Self.replyBytesMax { reply.append(contentsOf: bytes) }
         guard count > 0 else { return }
         var reader = ReplyReader()
-        let value = ReplyValue(reply.span, reader: &reader, depthMax: 16)
-        reply = []
-        answered(value, about: exchange(&asked, with: []))
+        let whole = exchange(&reply, with: [])
+        answered(ReplyValue(whole.span, reader: &reader, depthMax: 16), about: exchange(&asked, with: []))
     }
 
     /// Whoever still waits asks again.
