@@ -82,7 +82,7 @@ extension ClusterSession {
         }
         let (route, traits) = commands.route(of: request.extracting(frame.name), second: request.extracting(frame.second))
         let fits = traits.accepts(argumentCount: frame.argumentCount)
-        guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > 1 else {
+        guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > abs(traits.arity) else {
             // A server knows the right words. It refuses the command again at EXEC, and the transaction with it.
             add(request)
             return tryOut(request, slot: -1)
@@ -120,8 +120,10 @@ extension ClusterSession {
     /// - Parameter fits: whether it has as many arguments as the table expects. If not, a server must say whether it takes them.
     private func enqueue(_ request: Span<UInt8>, fits: Bool) {
         add(request)
-        // Whoever has sent more already reads the outcome of EXEC. And a trial would end the watching of keys.
-        if hasMoreInput && fits || watch != nil { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
+        // A trial would end the watching of keys, so only another master can make it.
+        if let watch { return !fits && trialMaster != map.owner(of: watch.slot) ? tryOut(request, slot: -1) : answer(ClusterReply.queued) }
+        // Whoever has sent more already reads the outcome of EXEC.
+        if hasMoreInput && fits { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
     }
 
     private func add(_ request: Span<UInt8>) {

@@ -241,7 +241,7 @@ extension ClusterSession {
     var oneMaster: ClusterMap.Node? { map.isAcrossPools ? map.masters.first : map.masters.first { links.isServing($0) } ?? map.masters.first }
 
     /// The master that tries out commands: preferably not the one that watches keys, because DISCARD would end that.
-    private var trialMaster: ClusterMap.Node? {
+    var trialMaster: ClusterMap.Node? {
         guard let watching = watch?.node, watching == oneMaster else { return oneMaster }
         return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
     }
