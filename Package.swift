@@ -45,7 +45,9 @@ let package = Package(
         pure("Access", ["Bytes"]),
         pure("Sentinel", ["RESP", "Bytes"]),
         pure("Forwarding", ["RESP", "Access", "Bytes"]),
-        pure("Cluster", ["Forwarding", "RESP", "Access", "Bytes"]),
+        pure("Cache", ["Forwarding", "RESP", "Bytes"]),
+        pure("Routing", ["RESP", "Access", "Bytes"]),
+        pure("Cluster", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
         pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
         pure("Observability", ["Bytes"]),
@@ -63,34 +65,37 @@ let package = Package(
         .target(
             name: "Upstream",
             dependencies: [
-                "Logs", "EventLoop", "Gateway", "Cluster", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP", "Bytes",
+                "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
         .target(
             name: "RESPFrontend",
-            dependencies: ["Upstream", "EventLoop", "Cluster", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes"],
+            dependencies: ["Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes"],
             swiftSettings: hot),
         .target(
             name: "HTTPFrontend",
             dependencies: [
-                "Upstream", "EventLoop", "Gateway", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
+                "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
                 "WebSocket", "Access", "RESP", "Bytes",
             ],
             swiftSettings: hot),
         .target(
             name: "Watch",
             dependencies: [
-                "Logs", "Certificates", "EventLoop", "Cluster", "Forwarding", "Sentinel", "Settings", "Observability", "HTTP1", "Access", "RESP",
+                "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
                 "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
         .target(
+            name: "Kubernetes",
+            dependencies: ["Watch", "EventLoop", "Settings", "HTTP1", "Bytes", .product(name: "Logging", package: "swift-log")],
+            swiftSettings: hot),
+        .target(
             name: "Proxy",
             dependencies: [
-                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Cluster", "Forwarding",
-                "Sentinel",
+                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding", "Sentinel", "Kubernetes",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
@@ -98,7 +103,7 @@ let package = Package(
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Cluster", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+                "Proxy", "HTTPFrontend", "Watch", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -109,7 +114,7 @@ let package = Package(
         .target(name: "CMeasurement", path: "Tests/Benchmarks/CMeasurement"),
         .executableTarget(
             name: "benchmarks",
-            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Forwarding", "RESP", "Bytes"],
+            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Routing", "Cache", "Forwarding", "RESP", "Bytes"],
             path: "Tests/Benchmarks", exclude: ["CMeasurement"], swiftSettings: hot),
 
         tests("BytesTests", ["Bytes", "TestSupport"]),
@@ -120,14 +125,17 @@ let package = Package(
         tests("RenderingTests", ["Rendering", "RESP", "Bytes", "TestSupport"]),
         tests("AccessTests", ["Access", "Bytes"]),
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
-        tests("ForwardingTests", ["Forwarding", "RESP", "Access", "Bytes"]),
-        tests("ClusterTests", ["Cluster", "Forwarding", "RESP", "Bytes", "TestSupport"]),
+        tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes"]),
+        tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
+        tests(
+            "UpstreamTests",
+            ["Upstream", "EventLoop", "Routing", "Forwarding", "Settings", "Observability", "RESP", "Bytes", .product(name: "Logging", package: "swift-log")]),
         tests("WatchTests", ["Watch", "Sentinel", "RESP"]),
-        tests("SimulationTests", ["Sentinel", "Cluster", "Forwarding", "RESP", "Bytes", "TestSupport"]),
+        tests("SimulationTests", ["Sentinel", "Routing", "Cache", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests(
             "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes", "TestSupport"],
             exclude: ["Webdis/corpus.jsonl", "Webdis/configs"]),

@@ -1,5 +1,6 @@
 import Bytes
 import RESP
+import Routing
 
 /// Answers the questions by which cluster clients find their nodes, for a port that presents itself as a cluster of one node: itself
 /// (`listen.presents: cluster`). So programs that only speak to clusters can use any master or cluster behind the port.

@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import RESP
+import Routing
 
 /// The keys of requests and replies where servers know them without their prefixes (``KeyRoutes``).
 enum RoutedKeys {

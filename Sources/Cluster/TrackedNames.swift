@@ -1,5 +1,6 @@
 import Bytes
 import RESP
+import Routing
 
 /// CLIENT TRACKING where routes remove prefixes: the servers report their own names of the changed keys, and the client learns its
 /// names.

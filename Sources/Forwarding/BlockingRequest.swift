@@ -40,3 +40,10 @@ public enum BlockingRequest {
         return output
     }
 }
+
+extension CommandKinds {
+    /// Returns a whole request as it is sent again: one that blocks has what is left of its timeout.
+    public func resumed(_ request: [UInt8], after milliseconds: Int) -> [UInt8] {
+        milliseconds > 0 && blocks(request.span) ? BlockingRequest.resumed(request, elapsedMilliseconds: milliseconds) : request
+    }
+}

@@ -6,7 +6,7 @@ import RESP
 ///
 ///     answering ──an error by which the server denies being a usable master──▶ disowned
 ///         │                                                                       │ every reply has arrived
-///         └──────────────────────────── the link is lost ─────────────────────────┴──▶ over: ``ended(unsentBytes:isRerun:now:ageMax:)``
+///         └──────────────────────────── the link is lost ─────────────────────────┴──▶ over: ``ended(unsentBytes:isRerun:now:ageMax:busyMilliseconds:)``
 ///
 /// A server that denied being a master runs no write after that reply, unless it is promoted again meanwhile. Its replies to later
 /// reads are discarded, and those reads run again elsewhere.
@@ -363,9 +363,16 @@ public struct SharedLinkSession: ~Copyable {
     ///   - isRerun: whether the requests have lost a link before, so that they do not run a third time.
     ///   - now: monotonic milliseconds.
     ///   - ageMax: the longest time in flight of a request that may run again, in milliseconds.
-    public mutating func ended(unsentBytes: Int, isRerun: Bool = false, now: Int = 0, ageMax: Int = .max) -> [Returned] {
+    ///   - busyMilliseconds: how long the link has had requests in flight without a break.
+    public mutating func ended(unsentBytes: Int, isRerun: Bool = false, now: Int = 0, ageMax: Int = .max, busyMilliseconds: Int = 0) -> [Returned] {
         let replyOwner = partialBytes > 0 && !isPush && disowned == nil ? ledger.next : nil
-        var all = (disowned?.requests ?? []).map { Returned(owner: $0.owner, requests: $0.requests) }
+        var all = (disowned?.requests ?? []).map { [kinds] owner, requests in
+            let resumed = requests.map { returned -> ReturnedRequest in
+                guard case .resend(let request) = returned else { return returned }
+                return .resend(kinds.resumed(request, after: busyMilliseconds))
+            }
+            return Returned(owner: owner, requests: resumed)
+        }
         var places = Dictionary(uniqueKeysWithValues: all.indices.map { (all[$0].owner, $0) })
         for (owner, lost) in ledger.removeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax) {
             let requests = isRerun ? lost.map(\.afterRerun) : lost

@@ -8,7 +8,7 @@ public final class TransactionTrust {
     /// With more users, the one that has been trusted longest starts again.
     private static let identitiesMax = 64
     /// Whether the pool's links can carry the transactions of several clients at all.
-    public var isPossible: Bool { didSet { forget() } }
+    private let isPossible: Bool
 
     public init(isPossible: Bool) { self.isPossible = isPossible }
 

@@ -38,10 +38,12 @@ public struct WholeTransaction {
 
 extension ClientSession {
     /// Returns the step for the transaction at `start`; nil if it needs the client's own link.
-    func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int) -> Step? {
+    mutating func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int) -> Step? {
         guard !isOverdue, !isRerunning, !serverIsPaused, rules.transactions.includes(state.identity),
             let whole = WholeTransaction(bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax)
         else { return nil }
+        // It may get a link of its own after all.
+        (unsharedKind, needsLinkForLogin) = (.multi, false)
         return .shareTransaction(end: start + whole.byteCount, count: whole.commandCount, reads: whole.readCount)
     }
 }

@@ -14,5 +14,7 @@ extension HTTPConnection {
 
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
 
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(inFlight.count, of: pool) }
+
     var inFlightWhileHeld: Int { pool.hasRoute || isBlocked && unfinished?.blocked != nil ? 0 : inFlight.count }
 }

@@ -7,9 +7,9 @@ import Upstream
 extension HTTPConnection {
     func writesWereOverlooked() { link?.writesWereOverlooked() }
 
-    /// Answers a read from memory, with `link` ready for it. Returns false if it must wait, and nil if it must be sent.
-    @inline(__always) func answerFromMemory(_ command: borrowing GatewayCommand, _ link: SharedLink) -> Bool? {
-        guard let hotKeys = pool.hotKeys(of: service), inFlight.isEmpty else { return nil }
+    /// Answers a read from memory. Returns false if it must wait, and nil if it must be sent.
+    @inline(__always) func answerFromMemory(_ command: borrowing GatewayCommand, _ client: Dispatcher.Client) -> Bool? {
+        guard let hotKeys = pool.hotKeys(of: service), inFlight.isEmpty, let link = dispatcher.acceptingLink(at: pool, for: client) else { return nil }
         return answer(command, from: hotKeys, link)
     }
 
@@ -22,6 +22,7 @@ extension HTTPConnection {
             waitForMaster()
             return false
         case .reply(let reply, let age):
+            stopWaiting()
             context.counters.countHTTPCommands(1)
             pool.tally.sentRun(1, reads: 1)
             inFlight.append(command.presentation.reading(true).fromMemory(age: age), &http.presentationReserve)

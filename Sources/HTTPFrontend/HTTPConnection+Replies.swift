@@ -19,6 +19,7 @@ extension HTTPConnection {
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === self.link, !inFlight.isEmpty else { return }
         unfinished?.cutShortCount = 0
+        dispatcher.repliesArrived(at: pool, for: owner)
         pool.timeScripts(bytes, completing: count, for: owner)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
         if unfinished?.long != nil { return hold(bytes, isWhole: count > 0) }
@@ -113,57 +114,64 @@ extension HTTPConnection {
         socket.abort()
     }
 
-    /// Handles the end of a link. Requests that can safely run again come before everything received since.
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === self.link else { return }
-        forgetPartOfReply()
         // Nothing runs again for a client that has left.
         if hasEnded { return leave() }
-        var steps: [Step] = []
-        var transaction: (answer: BatchAnswer, mayHaveRun: Bool)?
+        let verdicts = dispatcher.recover(requests, at: pool, for: owner)
+        requeue(awaitsSharedTransaction ? Array(verdicts.suffix(1)) : verdicts, database: link.state.database, isCounted: true)
+    }
+
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard link === self.link else { return }
+        let verdicts = dispatcher.recover(refused: request, inFlight: inFlight.count - answeredInFlight, at: pool, for: owner)
+        requeue(verdicts, database: link.state.database, isCounted: false)
+    }
+
+    /// Puts the steps for the requests in flight before everything received since.
+    ///
+    /// - Parameter isCounted: whether the metrics count the verdicts. They do not count redirections.
+    private func requeue(_ verdicts: [ReturnedRequest], database: Int, isCounted: Bool) {
+        forgetPartOfReply()
         let awaited = inFlight.takeAll()
         let answeredCount = min(answeredInFlight, awaited.count)
         for shown in awaited.prefix(answeredCount) { inFlight.append(shown) }
-        for (shown, returned) in zip(awaited.dropFirst(answeredCount), awaitsSharedTransaction ? requests.suffix(1) : requests[...]) {
-            if let batch = shown.batch, batch.isTransaction {
-                // Either all of it has run or nothing. The verdict on EXEC, its last command, decides.
-                let mayHaveRun =
-                    switch returned {
-                    case .unknown, .rerun, .reply: true
-                    case .resend, .notExecuted: false
-                    }
-                transaction = (batch, mayHaveRun)
-                continue
-            }
-            switch returned {
-            case .resend(let arguments) where isCutShortAgain(arguments):
-                pool.counters.refusedNoMaster += 1
-                steps.append(.refusedPart(.masterUnavailable, shown))
-            case .resend(let arguments), .rerun(let arguments):
-                pool.counters.requestsRunAgain += 1
-                let elapsed = context.loop.nowMilliseconds - (unfinished?.sentAt ?? 0)
-                let request = isLinkExclusive ? BlockingRequest.resumed(arguments, elapsedMilliseconds: elapsed) : arguments
-                let isRerun = if case .rerun = returned { true } else { false }
-                let sender = unfinished?.blocked?.sender
-                steps.append(.run(GatewayCommand(again: request, database: linkDatabase, shown, isRerun: isRerun, sender: sender)))
-            case .unknown:
-                pool.counters.unknownOutcomes += 1
-                steps.append(.refusedPart(.outcomeUnknown, shown))
-            case .notExecuted:
-                pool.counters.refusedNoMaster += 1
-                steps.append(.refusedPart(.masterUnavailable, shown))
-            case .reply(let reply): steps.append(.reply(shown, reply))
-            }
+        var returned = Array(zip(awaited.dropFirst(answeredCount), verdicts))
+        // Either all of a transaction has run or nothing. The verdict on EXEC, its last command, decides.
+        if returned.last?.0.batch?.isTransaction == true { returned.removeFirst(returned.count - 1) }
+        let steps = returned.map { shown, verdict in
+            let verdict = possible(verdict, for: shown)
+            if isCounted { pool.count(verdict) }
+            return step(for: verdict, shown, database: database)
         }
-        if let transaction {
-            if transaction.mayHaveRun { pool.counters.unknownOutcomes += 1 } else { pool.counters.refusedNoMaster += 1 }
-            let shown = transaction.answer.presentation
-            steps.append(.respond(transaction.mayHaveRun ? .outcomeUnknown : .masterUnavailable, shown.framing))
-        }
-        dropLink()
         begunWork.backlog.putFirst(steps)
         // The other links to a lost server may not be closed yet, and a large request should not be sent often.
         if begunWork.cutShortCount > 0, pool.hasRoute { waitForMaster() } else { pump() }
+    }
+
+    /// Returns what can be done of `verdict`. The replies to a transaction on a dedicated link are read one by one, so it cannot begin again.
+    private func possible(_ verdict: ReturnedRequest, for shown: ReplyPresentation) -> ReturnedRequest {
+        let isTransaction = shown.batch?.isTransaction == true
+        return switch verdict {
+        case .resend where isTransaction: awaitsSharedTransaction ? verdict : .notExecuted
+        case .resend(let arguments) where isCutShortAgain(arguments): .notExecuted
+        case .rerun where isTransaction, .reply where isTransaction: .unknown
+        default: verdict
+        }
+    }
+
+    private func step(for verdict: ReturnedRequest, _ shown: ReplyPresentation, database: Int) -> Step {
+        let transaction = shown.batch?.isTransaction == true ? shown.batch : nil
+        switch verdict {
+        case .resend(let request), .rerun(let request):
+            if transaction != nil, let batch = unfinished?.transaction { return .transaction(batch) }
+            let isRerun = if case .rerun = verdict { true } else { false }
+            return .run(GatewayCommand(again: request, database: database, shown, isRerun: isRerun, sender: unfinished?.blocked?.sender))
+        case .unknown, .notExecuted:
+            let answer: GatewayAnswer = verdict == .unknown ? .outcomeUnknown : .masterUnavailable
+            return transaction.map { .respond(answer, $0.presentation.framing) } ?? .refusedPart(answer, shown)
+        case .reply(let reply): return .reply(shown, reply)
+        }
     }
 
     /// Returns whether a large request was cut short for the second time. Without this limit, it might be sent forever.
@@ -215,6 +223,7 @@ extension HTTPConnection {
     }
 
     private func respond(_ batch: BatchAnswer) {
+        if batch.isTransaction { unfinished?.transaction = nil }
         if batch.hasRunTransaction, let link, !link.isSpent { pool.transactions.transactionRan(as: link.state.identity) }
         http.scratch.removeAll(keepingCapacity: true)
         let status = batch.append(rules, to: &http.scratch)

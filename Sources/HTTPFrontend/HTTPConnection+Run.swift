@@ -36,7 +36,7 @@ extension HTTPConnection {
             }
             if inFlight.count >= min(batch.window, pipelineMax) || !hasRoomForReplies { return false }
         }
-        if command.isRerun, pool.hasRoute, !pool.mayRerun {
+        if command.isRerun, !pool.mayRerun {
             guard inFlight.isEmpty else { return false }
             pool.counters.unknownOutcomes += 1
             respond(.outcomeUnknown, command.presentation)
@@ -47,33 +47,36 @@ extension HTTPConnection {
 
     /// Sends a command with one reply that nothing holds up but its link. Returns false if it must wait.
     private func send(_ command: borrowing GatewayCommand) -> Bool {
+        let client: Dispatcher.Client
+        switch admit(command.presentation, database: command.database) {
+        case .admitted(let admitted): client = admitted
+        case .waits: return false
+        case .done: return true
+        }
         let request = command.arguments.span
         let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
-        if kind == .read || kind == .plain && !pool.serverIsPaused, let link, isUsual(command, for: link) {
-            if kind == .read, let isAnswered = answerFromMemory(command, link) { return isAnswered }
-            noteSending(command, kind)
+        guard kind == .read || kind == .plain && !pool.serverIsPaused, !command.isLarge, !command.isRerun else { return place(command, kind, client) }
+        if kind == .read, let isAnswered = answerFromMemory(command, client) { return isAnswered }
+        let answer = dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: inputCount > 0, at: pool, for: client)
+        switch take(answer, client, for: command.presentation) {
+        case .waits: return false
+        case .done: return true
+        case .ready(let link):
+            noteSending(command, kind, link)
             submit(command.arguments, count: 1, link)
             return true
         }
-        return place(command, kind)
     }
 
-    /// Returns whether a command that may share a link can follow the last one on `link`, without the questions of `takeLink`.
-    @inline(__always) private func isUsual(_ command: borrowing GatewayCommand, for link: SharedLink) -> Bool {
-        guard command.presentation.options == nil, !command.isLarge, !command.isRerun, command.database == linkDatabase else { return false }
-        return isServedWithoutPassword && hasRepliesOfUsualSize && !isLinkExclusive && !awaitsSharedTransaction && heldSince == nil
-            && link.state.identity == 0 && !link.isForNewcomers && link.takesMore
-    }
-
-    @inline(__always) private func noteSending(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
+    @inline(__always) private func noteSending(_ command: borrowing GatewayCommand, _ kind: CommandKind, _ link: SharedLink) {
         context.counters.countHTTPCommands(1)
         pool.tally.count(kind)
-        if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: owner, to: pool) } }
+        if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: owner, to: link.pool) } }
         inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &http.presentationReserve)
     }
 
-    /// Finds the link for a command, and sends it there. Returns false if it must wait.
-    @inline(never) private func place(_ command: borrowing GatewayCommand, _ kind: CommandKind) -> Bool {
+    /// Sends any other command than a plain read or write. Returns false if it must wait.
+    @inline(never) private func place(_ command: borrowing GatewayCommand, _ kind: CommandKind, _ client: Dispatcher.Client) -> Bool {
         let request = command.arguments.span
         if kind == .unknown {
             context.commands.met(request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0), at: pool)
@@ -81,21 +84,20 @@ extension HTTPConnection {
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let isTimed = kind.callsScript && translation == nil && !command.isLarge
         let script = isTimed ? ShortScripts.Name(request.extracting(command.firstArgument ?? 0..<0)) : nil
-        let placement = mayShare(script, command.presentation) ? .shared : CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused)
-        let isExclusive = placement != .shared || command.isLarge || command.isRerun
-        switch takeLink(
-            command.database, isExclusive: isExclusive, mayBlock: placement != .shared && translation == nil, isRerun: command.isRerun, translation,
-            for: command.presentation)
-        {
+        let placement = CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused)
+        var answer = Dispatcher.Answer.needsDedicatedLink
+        if !command.isLarge, !command.isRerun, placement == .shared || script.map({ pool.mayShare($0, as: client.identity) }) == true {
+            answer = dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: client)
+        }
+        let use = DedicatedUse(isRerun: command.isRerun, translation: translation)
+        switch take(answer, or: use, mayBlock: placement != .shared && translation == nil, client, for: command.presentation) {
         case .waits: return false
         case .done: return true
         case .ready(let link):
-            if kind == .read, !isExclusive, let isAnswered = answerFromMemory(command, link) { return isAnswered }
-            heedSyncToken(command.presentation)
+            let isExclusive = link.isDedicated
             if let script { pool.shortScripts.called(script, by: owner, after: inFlight.count, now: context.loop.turnStamp) }
-            noteSending(command, kind)
+            noteSending(command, kind, link)
             if isExclusive {
-                begunWork.sentAt = context.loop.nowMilliseconds
                 begunWork.blocked = linkMayBlock && command.mayLast ? copy command : nil
                 if placement == .last { link.spend() }
                 if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
@@ -117,20 +119,15 @@ extension HTTPConnection {
         }
     }
 
-    @inline(__always) private func mayShare(_ script: ShortScripts.Name?, _ shown: borrowing ReplyPresentation) -> Bool {
-        guard let script, let identity = identity(of: shown) else { return false }
-        return pool.mayShare(script, as: identity)
-    }
-
     /// Answers a command whose cursor is another server's.
     private func refuseCursor(_ link: SharedLink) {
         ScanCursor.staleReply.withUnsafeBytes { received($0, completing: 1, from: link) }
     }
 
     @inline(__always) private func submit(_ requests: borrowing [UInt8], count: Int, _ link: SharedLink) {
-        if requests.count > LargeRequest.bytesMin, isLinkExclusive { return link.submitLarge(copy requests, count: count, for: owner) }
+        if requests.count > LargeRequest.bytesMin, link.isDedicated { return link.submitLarge(copy requests, count: count, for: owner) }
         requests.withUnsafeBytes { link.submit($0, count: count, for: owner) }
-        if !isLinkExclusive, !hasRepliesOfUsualSize { context.newcomers.noteQueue(link.session.ledger.count) }
+        if !hasRepliesOfUsualSize, !link.isDedicated { context.newcomers.noteQueue(link.session.ledger.count) }
     }
 
     /// Sends the commands of a batch. Returns false while some must wait.
@@ -152,21 +149,30 @@ extension HTTPConnection {
     /// Sends a transaction, with nothing else of the client in flight. Returns false if it must wait.
     func run(_ batch: GatewayBatch) -> Bool {
         guard inFlight.isEmpty else { return false }
+        let client: Dispatcher.Client
+        switch admit(batch.answer.presentation, database: rules.database) {
+        case .admitted(let admitted): client = admitted
+        case .waits: return false
+        case .done: return true
+        }
         let (requests, count) = batch.transaction
-        let isShared =
-            !pool.serverIsPaused && identity(of: batch.answer.presentation).map(pool.transactions.includes) == true
-            && WholeTransaction(requests.span, context.kinds, countMax: pipelineMax)?.commandCount == count
-        switch takeLink(rules.database, isExclusive: !isShared, mayBlock: !isShared, for: batch.answer.presentation) {
+        var answer = Dispatcher.Answer.needsDedicatedLink
+        if !pool.serverIsPaused, pool.transactions.includes(client.identity),
+            let whole = WholeTransaction(requests.span, context.kinds, countMax: pipelineMax), whole.commandCount == count
+        {
+            answer = dispatcher.link(for: requests.span, .transaction(count), reads: whole.readCount, at: pool, for: client)
+        }
+        switch take(answer, or: DedicatedUse(), mayBlock: true, client, for: batch.answer.presentation) {
         case .waits: return false
         case .done: return true
         case .ready(let link):
-            heedSyncToken(batch.answer.presentation)
             context.counters.countHTTPCommands(count)
-            requests.withUnsafeBytes { context.writes.sent($0, of: owner, to: pool) }
+            requests.withUnsafeBytes { context.writes.sent($0, of: owner, to: link.pool) }
             var shown = batch.answer.presentation
             shown.belong(to: batch.answer)
-            if isShared {
+            if !link.isDedicated {
                 awaitsSharedTransaction = true
+                begunWork.transaction = batch
                 inFlight.append(shown)
                 requests.withUnsafeBytes { link.submit($0, count: count, isTransaction: true, for: owner) }
                 return true
@@ -174,7 +180,6 @@ extension HTTPConnection {
             if !leavesLinkClean(batch) { link.spend() }
             if !batch.allCommands({ !context.kinds.kind(of: $0, second: $1).mayForgeReplies }) { link.noteScripts(inTransaction: true) }
             for _ in 0..<count { inFlight.append(shown) }
-            begunWork.sentAt = context.loop.nowMilliseconds
             let hasWait = !batch.allCommands { context.kinds.kind(of: $0, second: $1) != .waitsForReplicas }
             submit(hasWait && !link.mayQueueWait(of: owner) ? ReplicaWait.replaced(in: requests.span, context.kinds) : requests, count: count, link)
             return true
@@ -190,77 +195,67 @@ extension HTTPConnection {
         }
     }
 
-    private func takeLink(
-        _ database: Int, isExclusive: Bool, mayBlock: Bool, isRerun: Bool = false, _ translation: ReplyTranslation? = nil,
-        for shown: borrowing ReplyPresentation
+    private enum Admission { case admitted(Dispatcher.Client), waits, done }
+
+    /// Finds out as whom a command runs, and whether Redis serves that user.
+    @inline(__always) private func admit(_ shown: borrowing ReplyPresentation, database: Int) -> Admission {
+        var identity = 0
+        if shown.options != nil || !isServedWithoutPassword {
+            guard let known = self.identity(of: shown) else {
+                guard inFlight.isEmpty else { return .waits }
+                respond(.tooManyRedisUsers, copy shown)
+                return .done
+            }
+            if known == 0, let answer = refusalWithoutPassword(shown) { return if case .waits = answer { .waits } else { .done } }
+            identity = known
+        }
+        if shown.options != nil { heedSyncToken(shown) }
+        if awaitsSharedTransaction {
+            guard inFlight.isEmpty else { return .waits }
+            awaitsSharedTransaction = false
+        }
+        return .admitted(Dispatcher.Client(owner, identity: identity, database: database, inFlight: inFlight.count, isProven: hasRepliesOfUsualSize))
+    }
+
+    /// Does the same as ``take(_:_:for:)``, with a dedicated link if `answer` asks for one.
+    private func take(
+        _ answer: Dispatcher.Answer, or use: DedicatedUse, mayBlock: Bool, _ client: Dispatcher.Client, for shown: borrowing ReplyPresentation
     ) -> LinkAnswer {
-        guard let identity = identity(of: shown) else { return inFlight.isEmpty ? refuse(.tooManyRedisUsers, shown) : .waits }
-        if identity == 0, !isServedWithoutPassword, let answer = refusalWithoutPassword(shown) { return answer }
-        let state = SessionState(identity: identity, database: database)
-        let fits =
-            link != nil && database == linkDatabase && isLinkExclusive == isExclusive && link?.state.identity == identity
-            && link?.isForRerun == isRerun && link?.translation == translation
-        // If the link is lost, the commands in flight are answered first.
-        if !inFlight.isEmpty, !fits || isLinkExclusive || awaitsSharedTransaction || link?.isGone == true { return .waits }
-        awaitsSharedTransaction = false
+        guard case .needsDedicatedLink = answer else { return take(answer, client, for: shown) }
+        guard inFlight.isEmpty else { return .waits }
         // Nothing should block for a client that has left.
-        if hasEnded, isExclusive, mayBlock || isRerun {
+        if hasEnded, mayBlock || use.isRerun {
             leave()
             return .done
         }
-        if isExclusive {
-            // If Redis refuses a shared link of this kind, it will refuse this one as well.
-            if case .refused(let text) = pool.sharedLink(carrying: state, slot: Int(owner.slot)) { return refuse(text, identity, shown) }
-            if !fits || link?.isGone == true {
-                dropLink()
-                isLinkExclusive = true
-                linkDatabase = database
-                link = ownLink(carrying: state, isRerun: isRerun, translation)
-            }
-            return readyLink(mayBlock: mayBlock)
-        }
-        let isNewcomer = !hasRepliesOfUsualSize && context.newcomers.isCautious
-        if !fits || link?.isAccepting != true || link?.isForNewcomers != isNewcomer {
-            let answer = pool.sharedLink(
-                after: link, inFlight: inFlight.count, carrying: state, slot: Int(owner.slot), isNewcomer: isNewcomer)
-            switch answer {
-            case .ready(let ready):
-                dropLink()
-                linkDatabase = database
-                link = ready
-            case .refused(let text): return refuse(text, identity, shown)
-            case .accessChanged: return refuse(UpstreamPool.wantsPassword, identity, shown)
-            case .waiting, .exhausted:
-                waitForMaster()
-                return .waits
-            case nil: return .waits
-            }
-        }
-        return readyLink(mayBlock: mayBlock)
+        linkMayBlock = mayBlock
+        return take(dispatcher.dedicatedLink(use, at: pool, for: client), client, for: shown)
     }
 
-    /// Returns the link once it is settled and has room.
-    private func readyLink(mayBlock: Bool) -> LinkAnswer {
-        guard let link, link.isReady else {
+    /// Returns the link in `answer`, or lets the command wait, or refuses it.
+    @inline(__always) private func take(_ answer: Dispatcher.Answer, _ client: Dispatcher.Client, for shown: borrowing ReplyPresentation)
+        -> LinkAnswer
+    {
+        switch answer {
+        case .ready(let link):
+            stopWaiting()
+            return .ready(link)
+        case .full(let link):
+            // Its replies tell when there is room again. Without any, nothing would.
+            guard inFlight.isEmpty else { return .waits }
+            stopWaiting()
+            return .ready(link)
+        case .awaitsReplies, .needsDedicatedLink: return .waits
+        case .awaitsLink, .exhausted:
             waitForMaster()
             return .waits
+        case .refused(let text): return refuse(text, client.identity, shown)
+        case .accessChanged: return refuse(UpstreamPool.wantsPassword, client.identity, shown)
         }
-        guard link.hasRoom || inFlight.isEmpty else { return .waits }
-        stopWaiting()
-        linkMayBlock = mayBlock
-        return .ready(link)
-    }
-
-    private func ownLink(carrying state: SessionState, isRerun: Bool, _ translation: ReplyTranslation?) -> SharedLink? {
-        if isRerun { return pool.rerunLink(carrying: state, translation) }
-        if let translation { return pool.translatingLink(carrying: state, translation) }
-        return pool.exclusiveLink(identity: state.identity, database: state.database)
     }
 
     func dropLink() {
-        if isLinkExclusive { link?.release() } else { link?.clientDrained(owner) }
-        link = nil
-        isLinkExclusive = false
+        dispatcher.detach()?.clientLeft(owner, awaiting: 0)
         forgetPartOfReply()
     }
 

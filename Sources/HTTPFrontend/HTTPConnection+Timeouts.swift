@@ -20,7 +20,7 @@ extension HTTPConnection {
         if isLinkExclusive, !linkMayBlock, commandTimeout > 0 { link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
         let settings = context.settings.http
         if inFlight.isEmpty { inFlight.releaseMemory() }
-        if unfinished?.isEmpty == true, !isLinkExclusive { unfinished = nil }
+        if unfinished?.isEmpty == true, !isLinkExclusive, inFlight.isEmpty || !awaitsSharedTransaction { unfinished = nil }
         // Responses are sent in order, so the timeout is reported once all earlier requests are answered.
         if isQuiet, let headStartedAt = unfinished?.headStartedAt, now - headStartedAt > settings.headerTimeoutMilliseconds {
             return respond(.requestTimeout, ResponseFraming())

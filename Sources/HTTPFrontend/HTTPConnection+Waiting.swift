@@ -3,25 +3,13 @@ import Upstream
 
 /// Waiting for a master.
 extension HTTPConnection {
-    func waitForMaster() {
-        if heldSince == nil {
-            begunWork.heldSince = context.loop.nowMilliseconds
-            if !pool.hasRoute { pool.counters.clientsHeld += 1 }
-        }
-        pool.addWaiter(self)
-    }
+    func waitForMaster() { dispatcher.wait(for: .link, at: pool, self) }
 
-    func stopWaiting() {
-        guard let unfinished, unfinished.heldSince != nil else { return }
-        unfinished.heldSince = nil
-        pool.removeWaiter(self)
-    }
+    func stopWaiting() { if isHeld { dispatcher.stopWaiting(at: pool, self) } }
 
     func masterMayBeReachable() { pump() }
 
-    func giveUpWaiting(now: Int) {
-        if let heldSince, now - heldSince >= pool.holdMilliseconds { refuseHeld() }
-    }
+    func giveUpWaiting(now: Int) { if dispatcher.isOverdue(at: pool, now: now) { refuseHeld() } }
 
     /// Refuses everything that is waiting, because the hold time is over.
     private func refuseHeld() {

@@ -19,16 +19,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     let owner: RequestLedger.Owner
     /// The socket, until it is closed.
     var connection: StreamSocket?
-    var link: SharedLink?
+    var dispatcher = Dispatcher()
     var unfinished: UnfinishedWork?
     // The rest is ordered by size, so that an idle client takes no memory for gaps.
     /// How to present the awaited replies on `link`, oldest first.
     var inFlight = FirstInFirstOut<ReplyPresentation>()
-    private var linkDatabaseNumber: Int32 = 0
     private(set) var intake = HTTPIntake()
     /// How requests arrive.
     var wire: Wire
-    var isLinkExclusive = false
     /// Whether what is in flight, if anything, is a transaction on a shared link. Its replies arrive as one.
     var awaitsSharedTransaction = false
     /// Whether Redis is known to serve this client without a password. Matters if the proxy has none of its own.
@@ -49,10 +47,10 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     /// The client's socket; nil once its service has ended.
     var socket: StreamSocket? { hasLeft ? nil : connection }
 
-    var linkDatabase: Int {
-        get { Int(linkDatabaseNumber) }
-        set { linkDatabaseNumber = Int32(clamping: newValue) }
-    }
+    var link: SharedLink? { dispatcher.link }
+    var isLinkExclusive: Bool { dispatcher.link?.isDedicated == true }
+    /// Whether the client waits for a master.
+    var isHeld: Bool { dispatcher.wait == .link }
 
     var context: LoopContext { http.context }
     var service: Int { Int(serviceNumber) }
@@ -136,7 +134,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     func streamReachedEnd(_ socket: StreamSocket) {
         hasEnded = true
         // A blocking command would take an element for nobody, and requests are not kept for a later master.
-        if stream != nil || isBlocked || (heldSince != nil && !pool.isServing) { leave() } else { pump() }
+        if stream != nil || isBlocked || (isHeld && !pool.isServing) { leave() } else { pump() }
     }
 
     func streamDrained(_ socket: StreamSocket) {
@@ -186,7 +184,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         // Requests that were sent before the client closed its side wait for room like all others.
         if isSettled, hasEnded && (hasRoom || inputCount == 0) || (isDraining && !intake.isMidRequest && inputCount == 0) { return leave() }
         // While something is waiting, some more input is read, so that the client's end is noticed.
-        let readsOn = (stream != nil || isBlocked || heldSince != nil ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
+        let readsOn = (stream != nil || isBlocked || isHeld ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 

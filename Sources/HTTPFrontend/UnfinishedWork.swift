@@ -1,7 +1,7 @@
 import Bytes
 import Gateway
 
-/// State of an HTTP client that lasts longer than one call: a partial request or reply, a wait for a master, a continuing
+/// State of an HTTP client that lasts longer than one call: a partial request or reply, a continuing
 /// response. An idle connection has none, and takes only one word for it.
 final class UnfinishedWork {
     /// Steps that are planned, but not started.
@@ -41,12 +41,10 @@ final class UnfinishedWork {
     var memorySince: Int?
     /// Whether the client continues in the loop's next turn.
     var isPostponed = false
-    /// Since when the client waits for a master.
-    var heldSince: Int?
     /// When the current, incomplete head began to arrive.
     var headStartedAt: Int?
-    /// When the command on the exclusive link was sent.
-    var sentAt = 0
+    /// The transaction on the shared link, which is sent again if it did not run.
+    var transaction: GatewayBatch?
     /// The command on the exclusive link, if it may block: later rules apply to it too.
     var blocked: GatewayCommand?
     /// Large requests in a row that were cut short.
@@ -59,7 +57,6 @@ final class UnfinishedWork {
     /// Whether nothing is left.
     var isEmpty: Bool {
         input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && skipped == nil && long == nil && planning == nil
-            && heldSince == nil
             && memorySince == nil && !isPostponed && stream == nil && webSocket == nil
     }
 }
@@ -67,5 +64,4 @@ final class UnfinishedWork {
 extension HTTPConnection {
     var stream: HTTPStream? { unfinished?.stream }
     var webSocket: WebSocketSession? { unfinished?.webSocket }
-    var heldSince: Int? { unfinished?.heldSince }
 }

@@ -64,6 +64,9 @@ public struct RequestScanner: Sendable {
 
     private static let subcommandBytesMax = 64
 
+    /// The least length of an ``Outcome/incomplete`` request, in bytes: what has come, and what its current argument has announced.
+    public var announcedBytes: Int { phase == .bulkBody ? position + bulkBytes : position }
+
     /// Returns the request at the start of `bytes` if it is a complete and valid array of bulk strings. Otherwise returns nil,
     /// and ``scan(_:limits:isAuthenticated:)`` finds out why. Keeps no state.
     @inline(__always) public static func wholeRequest(_ bytes: Span<UInt8>, limits: RESPLimits) -> RequestFrame? {

@@ -68,13 +68,15 @@ extension RESPConnection {
         link.carried = session.state
     }
 
+    /// False if state from its last link could not be restored, or the commands after a refused MULTI would run outside a transaction.
+    var survivesRefusedLink: Bool { !session.needsRestoration && !hasReturnedRequests && !session.isMidRequest && !session.needsLinkForTransaction }
+
     /// Handles a refusal of the client's own link: the request that needed it gets the error, and the client goes on.
     func ownLinkRefused(_ words: String) {
         let reply = Array("-\(words)\r\n".utf8)
         let isUserRefused = ClientAuthentication.isRefusal(reply)
         if isUserRefused { noteRefusal(reply, of: Span()) }
-        // State from its last link could not be restored, or the commands after a refused MULTI would run outside a transaction.
-        guard !isUserRefused, !session.needsRestoration, !hasReturnedRequests, !session.isMidRequest, !session.needsLinkForTransaction else {
+        guard !isUserRefused, survivesRefusedLink else {
             answer(reply)
             return leave()
         }

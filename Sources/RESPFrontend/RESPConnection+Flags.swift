@@ -2,7 +2,7 @@ import Bytes
 
 /// The truth values, which share a byte.
 extension RESPConnection {
-    enum Flag: UInt8 { case knowsNumber, isAccessKnown, cameWhileServed, takesShortcuts, hasEnded, hasLeft }
+    enum Flag: UInt8 { case knowsNumber, isAccessKnown, cameWhileServed, hasEnded, hasLeft }
 
     /// Whether the client was told its number, which is its id from then on.
     var knowsNumber: Bool {
@@ -20,12 +20,6 @@ extension RESPConnection {
     var cameWhileServed: Bool {
         get { flags[.cameWhileServed] }
         set { flags[.cameWhileServed] = newValue }
-    }
-
-    /// Whether shortcuts are tried.
-    var takesShortcuts: Bool {
-        get { flags[.takesShortcuts] }
-        set { flags[.takesShortcuts] = newValue }
     }
 
     var hasEnded: Bool {

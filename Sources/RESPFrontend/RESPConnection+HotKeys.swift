@@ -1,6 +1,6 @@
 import Bytes
+import Cache
 import EventLoop
-import Forwarding
 import RESP
 import Upstream
 
@@ -10,18 +10,19 @@ extension RESPConnection {
     /// the next request begins.
     func share(_ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int) -> (next: Int, StepResult) {
         let requests = UnsafeRawBufferPointer(rebasing: input[range])
-        if let cluster = pool.cluster, takeShortcut(requests, count: count, reads: reads, cluster) { return (range.upperBound, .done) }
         if reads > 0, session.inFlight == 0, let hotKeys = pool.hotKeys(of: service),
             let (answered, result) = answerFromMemory(requests.bindMemory(to: UInt8.self).span, hotKeys)
         {
             return (range.lowerBound + answered, result)
         }
-        return (range.upperBound, share(requests, count, reads: reads))
+        if reads == 1, count == 1, pool.cluster != nil, splitRead(requests.bindMemory(to: UInt8.self).span) { return (range.upperBound, .done) }
+        return (range.upperBound, share(requests, .commands(count), reads: reads))
     }
 
     /// Answers the first requests from memory. Returns how many bytes they have; nil if the first one must be sent.
     private func answerFromMemory(_ requests: Span<UInt8>, _ hotKeys: HotKeys) -> (byteCount: Int, StepResult)? {
-        guard !isRefusing, !session.isRerunning, hasAcceptingLink else { return nil }
+        let client = dispatchClient(session.state)
+        guard !isRefusing, !session.isRerunning, dispatcher.acceptingLink(at: pool, for: client) != nil else { return nil }
         var offset = 0
         while offset < requests.count {
             // The rest is sent to Redis, whose replies wait while the client does not read.
@@ -49,19 +50,7 @@ extension RESPConnection {
     func noteTouchedKeys() { for key in own?.touched.keys ?? [] { KeyVersions.shared.changed(key) } }
 
     func writesWereOverlooked() {
-        shared?.writesWereOverlooked()
+        dispatcher.link?.writesWereOverlooked()
         own?.touched.insert(.any)
-    }
-
-    /// Whether the client has a shared link that would take its request, so that Redis serves it and the master is not in doubt.
-    private var hasAcceptingLink: Bool {
-        if shared?.isAccepting == true, !isOnShortcut { return true }
-        let isNewcomer = !session.isProven && context.newcomers.isCautious
-        guard
-            case .ready(let link)? = pool.sharedLink(
-                after: shared, inFlight: 0, carrying: session.state, slot: Int(owner.slot), isNewcomer: isNewcomer)
-        else { return false }
-        shared = link
-        return true
     }
 }

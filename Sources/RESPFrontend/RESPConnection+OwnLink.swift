@@ -1,4 +1,5 @@
 import Bytes
+import Cache
 import EventLoop
 import Forwarding
 import RESP
@@ -25,8 +26,7 @@ extension RESPConnection {
             own = OwnLink(link: link, replies: pool.ownReplies.take(nestingDepthMax: pool.nestingDepthMax))
         }
         session.pinned(now: context.loop.nowMilliseconds)
-        // The client may change its state on its own link, and need another shared one afterwards.
-        shared = nil
+        dropSharedLink()
         if own?.link.isReady == true {
             if session.showsLibrary { own?.link.show(session.library) }
             stopWaiting()
@@ -227,8 +227,8 @@ extension RESPConnection {
     private func refusal(in reason: LinkEnd) -> String? {
         switch reason {
         // These states are temporary, and the link is opened again later.
-        case .handshake(.refused(let words))
-        where words.hasPrefix("BUSY") || words.hasPrefix("LOADING") || pool.findsIntroducer(session.state, words): nil
+        case .handshake(.refused(let words)) where words.hasPrefix("LOADING") || pool.findsIntroducer(session.state, words): nil
+        case .handshake(.refused(let words)) where words.hasPrefix("BUSY") && !survivesRefusedLink: nil
         case .handshake(.refused(let words)): words
         case .handshake(.full) where session.state.identity == SessionState.unauthenticated && !session.needsLinkForLogin: UpstreamPool.wantsPassword
         case .handshake(.authentication(let words)) where session.state.identity != 0: words

@@ -7,23 +7,32 @@ import Upstream
 extension RESPConnection {
     /// Handles the end of the shared link.
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
-        guard link === shared, socket != nil else { return }
-        shared = nil
+        guard link === dispatcher.link, socket != nil else { return }
+        guard !pool.keepsClients || replyHasBegun else { return readsHandedOver(requests, from: link) }
         session.sharedLinkLost(requests.count)
-        guard pool.keepsClients, !replyHasBegun else {
-            pool.counters.unknownOutcomes += requests.count
-            return leave()
-        }
-        if link.pool !== pool { pool.cluster?.mapIsDoubted() }
-        requeue(link.pool === pool ? requests : leaveShortcut(requests))
+        pool.counters.unknownOutcomes += requests.count
+        leave()
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
-        guard link === shared, socket != nil else { return }
-        shared = nil
+        guard link === dispatcher.link, socket != nil else { return }
         session.sharedLinkLost(reads.count)
-        requeue(link.pool === pool ? reads : leaveShortcut(reads))
+        requeue(dispatcher.recover(reads, at: pool, for: owner))
     }
+
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard link === dispatcher.link, socket != nil else { return }
+        follow(dispatcher.recover(refused: request, inFlight: session.inFlight, at: pool, for: owner))
+    }
+
+    /// Sends all requests in flight to where a server has redirected them, even for a client that has closed its side.
+    func follow(_ requests: [ReturnedRequest]) {
+        session.sharedLinkLost(requests.count)
+        returnedRequests.insert(contentsOf: requests, at: 0)
+        masterMayBeReachable()
+    }
+
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(session.inFlight, of: pool) }
 
     /// Puts `requests` before everything that the client has sent since, and continues with them.
     func requeue(_ requests: [ReturnedRequest]) {
@@ -37,7 +46,7 @@ extension RESPConnection {
     /// Continues with what is waiting, of which `requests` have just returned.
     private func resume(after requests: [ReturnedRequest]) {
         // A lost master is not tried again at once. The pool notifies the client.
-        if pool.hasRoute, !isWaiting, attempt == .first, requests.contains(where: \.isToRun) {
+        if pool.hasRoute, !isWaiting, !dispatcher.hasRepeats, requests.contains(where: \.isToRun) {
             waitForLink()
         } else {
             processPending()
@@ -64,7 +73,7 @@ extension RESPConnection {
                 }
             case .rerun(let request):
                 guard session.awaitedCount == 0 else { return false }
-                guard !isRefusing, pool.mayRerun || !pool.hasRoute else {
+                guard !isRefusing, pool.mayRerun else {
                     pool.counters.unknownOutcomes += 1
                     answer(ReturnedRequest.unknownReply)
                     break
@@ -90,18 +99,6 @@ extension RESPConnection {
         session.isRerunning = true
         defer { session.isRerunning = false }
         return request.withUnsafeBytes { process($0) } >= request.count
-    }
-
-    /// Sends one request that runs again, on a link that no other client uses.
-    func shareAlone(_ request: UnsafeRawBufferPointer, reads: Int) -> StepResult {
-        // Otherwise a link that the server refuses would be opened again at once, without end.
-        if pool.accessChanged(for: session.state.identity) { return adoptChangedAccess() }
-        if let text = pool.refusal(of: session.state) { return refuse(1, text) }
-        if shared?.isForRerun != true || shared?.isGone != false { shared = pool.rerunLink(carrying: session.state) }
-        guard let shared, shared.isReady else { return refuseIfOverdue(1) }
-        submit(request, 1, reads: reads, to: shared)
-        shared.retire()
-        return .done
     }
 
     // MARK: The client's own link

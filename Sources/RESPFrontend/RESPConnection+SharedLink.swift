@@ -1,6 +1,7 @@
 import Bytes
 import EventLoop
 import Forwarding
+import Routing
 import Upstream
 
 /// Requests and replies on the link that a client shares with others.
@@ -14,35 +15,54 @@ extension RESPConnection {
         case waits
     }
 
-    /// Sends `count` requests over the shared link.
-    ///
-    /// - Parameter isTransaction: whether they are one transaction, from MULTI to EXEC.
-    func share(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int, isTransaction: Bool = false) -> StepResult {
+    /// The client with `state`, as the dispatcher sees it.
+    @inline(__always) func dispatchClient(_ state: borrowing SessionState) -> Dispatcher.Client {
+        Dispatcher.Client(
+            owner, identity: state.identity, database: state.database, protocolVersion: state.protocolVersion, inFlight: session.inFlight,
+            isProven: session.isProven)
+    }
+
+    /// Sends whole requests that leave no state behind.
+    func share(_ requests: UnsafeRawBufferPointer, _ unit: Plan.Unit, reads: Int) -> StepResult {
+        let count = unit.count
         if isAccessOverdue { return refuseIfOverdue(count) }
-        if session.isRerunning { return shareAlone(requests, reads: reads) }
-        let isNewcomer = !session.isProven && context.newcomers.isCautious
-        if let shared, shared.pool === pool, shared.takesMore, shared.isForNewcomers == isNewcomer {
-            submit(requests, count, reads: reads, isTransaction: isTransaction, to: shared)
-            return .done
-        }
-        let answer = pool.sharedLink(
-            after: shared, inFlight: session.inFlight, carrying: session.state, slot: Int(owner.slot), isNewcomer: isNewcomer)
+        let (client, isRerun) = (dispatchClient(session.state), session.isRerunning)
+        let answer =
+            isRerun
+            ? dispatcher.dedicatedLink(DedicatedUse(isRerun: true), at: pool, for: client)
+            : dispatcher.link(for: requests.bindMemory(to: UInt8.self).span, unit, reads: reads, at: pool, for: client)
+        guard case .ready(let link) = answer else { return withoutLink(answer, count: count) }
+        let isTransaction = if case .transaction = unit { true } else { false }
+        stopWaiting()
+        context.counters.commands &+= count
+        pool.tally.sentRun(count, reads: reads)
+        if reads < count { context.writes.sent(requests, of: owner, to: link.pool) }
+        link.submit(requests, count: count, isTransaction: isTransaction, for: owner)
+        session.shared(isTransaction ? 1 : count)
+        if !session.isProven { context.newcomers.noteQueue(link.session.ledger.count) }
+        if isRerun { link.retire() }
+        return .done
+    }
+
+    /// Handles `count` commands for which no link is ready.
+    private func withoutLink(_ answer: Dispatcher.Answer, count: Int = 1) -> StepResult {
         switch answer {
-        case .ready(let link):
-            shared = link
-            guard link.hasRoom else {
-                waitForRoom()
-                return .waits
-            }
-            submit(requests, count, reads: reads, isTransaction: isTransaction, to: link)
-            return .done
+        case .ready, .awaitsReplies: return .waits
+        case .full:
+            dispatcher.wait(for: .room, at: pool, self)
+            return .waits
+        case .awaitsLink: return refuseIfOverdue(count)
+        case .needsDedicatedLink: return session.inFlight > 0 ? .waits : useOwnLink(endsHere: true)
         case .refused(let text): return refuse(count, text)
         case .accessChanged: return adoptChangedAccess()
-        case .waiting: return refuseIfOverdue(count)
-        case .exhausted: return pinForGood(count)
-        case nil: return .waits
+        case .exhausted:
+            guard !isRefusing, takeOwnLink() else { return refuseIfOverdue(count) }
+            session.pinForGood()
+            return .again
         }
     }
+
+    func dropSharedLink() { dispatcher.detach()?.clientLeft(owner, awaiting: session.inFlight) }
 
     /// Sends a request on a link for itself, and translates its reply.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
@@ -55,26 +75,18 @@ extension RESPConnection {
     ///   - request: as the client sent it, in case the link is lost.
     func translate(_ translation: ReplyTranslation, sent: [UInt8], _ request: [UInt8]) -> StepResult {
         if isAccessOverdue { return refuseIfOverdue(1) }
-        switch pool.sharedLink(carrying: session.state, slot: Int(owner.slot)) {
-        case .refused(let text): return refuse(1, text)
-        case .accessChanged: return adoptChangedAccess()
-        case .exhausted: return pinForGood()
-        case .ready, .waiting: break
-        }
-        let isRerun = session.isRerunning
-        if shared?.translation != translation || shared?.isForRerun != isRerun || shared?.isGone != false {
-            shared = isRerun ? pool.rerunLink(carrying: session.state, translation) : pool.translatingLink(carrying: session.state, translation)
-        }
-        guard let shared, shared.isReady else { return refuseIfOverdue(1) }
-        if isWaiting { stopWaiting() }
-        if shared.submitTranslated(sent, written: request, for: owner) {
+        let (use, client) = (DedicatedUse(isRerun: session.isRerunning, translation: translation), dispatchClient(session.state))
+        let choice = dispatcher.dedicatedLink(use, at: pool, for: client)
+        guard case .ready(let link) = choice else { return withoutLink(choice) }
+        stopWaiting()
+        if link.submitTranslated(sent, written: request, for: owner) {
             context.counters.commands &+= 1
             pool.tally.count(translation.kind)
             session.shared(1)
         } else {
             answer(ScanCursor.staleReply)
         }
-        shared.retire()
+        link.retire()
         return .done
     }
 
@@ -94,70 +106,49 @@ extension RESPConnection {
         return .done
     }
 
-    private func pinForGood(_ count: Int = 1) -> StepResult {
-        guard !isRefusing, takeOwnLink() else { return refuseIfOverdue(count) }
-        session.pinForGood()
-        return .again
-    }
-
-    func submit(_ requests: UnsafeRawBufferPointer, _ count: Int, reads: Int, isTransaction: Bool = false, to link: SharedLink) {
-        if isWaiting { stopWaiting() }
-        context.counters.commands &+= count
-        pool.tally.sentRun(count, reads: reads)
-        if reads < count { context.writes.sent(requests, of: owner, to: link.pool) }
-        link.submit(requests, count: count, isTransaction: isTransaction, for: owner)
-        session.shared(isTransaction ? 1 : count)
-        if !session.isProven { context.newcomers.noteQueue(link.session.ledger.count) }
+    /// Returns nil if Redis has accepted a link with the `wanted` state.
+    private func awaitLink(carrying wanted: SessionState) -> StepResult? {
+        if isAccessOverdue { return refuseIfOverdue(1) }
+        let client = dispatchClient(wanted)
+        return switch dispatcher.sharedLink(at: pool, for: client) {
+        case .ready, .full: nil
+        case let answer: withoutLink(answer)
+        }
     }
 
     /// Answers a SELECT as soon as there is a link with the database.
     func answerSelect(_ database: Int) -> StepResult {
-        if isAccessOverdue { return refuseIfOverdue(1) }
         var wanted = session.state
         wanted.database = database
-        switch pool.sharedLink(carrying: wanted, slot: Int(owner.slot)) {
-        case .ready(let link):
-            shared = link
-            stopWaiting()
-            answer(session.selected(database))
-            return .done
-        case .refused(let text): return refuse(1, text)
-        case .accessChanged: return adoptChangedAccess()
-        case .waiting: return refuseIfOverdue(1)
-        case .exhausted: return pinForGood()
-        }
+        if let result = awaitLink(carrying: wanted) { return result }
+        stopWaiting()
+        answer(session.selected(database))
+        return .done
     }
 
     /// Answers a HELLO as soon as there is a link with the protocol version.
     func answerHello(_ version: Int, _ name: [UInt8]?) -> StepResult {
-        if isAccessOverdue { return refuseIfOverdue(1) }
         var wanted = session.state
         wanted.protocolVersion = version
-        switch pool.sharedLink(carrying: wanted, slot: Int(owner.slot)) {
-        case .ready(let link):
-            guard pool.hasFreshFacts(for: wanted) else { return refuseIfOverdue(1) }
-            guard let facts = pool.facts(protocolVersion: version) else {
-                // A server that does not know HELLO answers it itself.
-                return !isRefusing && takeOwnLink() ? .again : refuseIfOverdue(1)
-            }
-            shared = link
-            session.greeted(version, name: name)
-            pool.expects(session.state)
-            guard name == nil || nameChanged() else { return .waits }
-            stopWaiting()
-            knowsNumber = true
-            answer(GreetingReply.make(facts, protocolVersion: version, clientID: Int64(number.value)))
-            return .done
-        case .refused(let text): return refuse(1, text)
-        case .accessChanged: return adoptChangedAccess()
-        case .waiting: return refuseIfOverdue(1)
-        case .exhausted: return pinForGood()
+        if let result = awaitLink(carrying: wanted) { return result }
+        guard pool.hasFreshFacts(for: wanted) else { return refuseIfOverdue(1) }
+        guard let facts = pool.facts(protocolVersion: version) else {
+            // A server that does not know HELLO answers it itself.
+            return !isRefusing && takeOwnLink() ? .again : refuseIfOverdue(1)
         }
+        session.greeted(version, name: name)
+        pool.expects(session.state)
+        guard name == nil || nameChanged() else { return .waits }
+        stopWaiting()
+        knowsNumber = true
+        answer(GreetingReply.make(facts, protocolVersion: version, clientID: Int64(number.value)))
+        return .done
     }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
-        guard let socket, link === shared else { return }
+        guard let socket, link === dispatcher.link else { return }
         noteReplies(bytes, completing: count)
+        dispatcher.repliesArrived(at: pool, for: owner)
         pool.timeScripts(bytes, completing: count, for: owner)
         if link.session.ledger.isEmpty { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
         if socket.unsentBytes > context.comfortableOutputBytes { tooMuchUnsent(socket, link) }
@@ -182,14 +173,36 @@ extension RESPConnection {
     }
 
     func receivesLargeReply(from link: SharedLink) {
-        if link === shared { session.sawLargeReply() }
+        if link === dispatcher.link { session.sawLargeReply() }
     }
 
     var hasRepliesOfUsualSize: Bool { session.isProven }
 
     func linkGaveUpWaiting(_ link: SharedLink) {
-        guard link === shared, socket != nil else { return }
+        guard link === dispatcher.link, socket != nil else { return }
         if let socket { context.cutsForOutput(socket) }
         cutOff()
     }
+}
+
+extension RESPConnection: SplitReadClient {
+    /// Sends an MGET in parts to the nodes. Nothing holds its reply back, so the client must have read all earlier ones.
+    func splitRead(_ request: Span<UInt8>) -> Bool {
+        let client = dispatchClient(session.state)
+        guard isAccessKnown, !session.isRerunning, bufferedBytes == 0, dispatcher.split(request, at: pool, for: client, self) else { return false }
+        stopWaiting()
+        context.counters.commands &+= 1
+        pool.tally.sentRun(1, reads: 1)
+        session.shared(1)
+        return true
+    }
+
+    func splitReadAnswered(_ reply: UnsafeRawBufferPointer) {
+        guard let socket else { return }
+        noteReplies(reply, completing: 1)
+        socket.sendSoon(reply)
+        continueAfterReplies(1)
+    }
+
+    func splitReadFailed(_ request: ReturnedRequest) { if socket != nil { follow(dispatcher.recover([request], at: pool, for: owner)) } }
 }

@@ -4,7 +4,7 @@ import Upstream
 
 /// Large strings that go from Redis to the client unread.
 extension RESPConnection {
-    func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === shared ? socket : nil }
+    func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === dispatcher.link ? socket : nil }
 
     func noteSpliced(_ count: Int) {
         context.counters.bytesToClients &+= count

@@ -34,7 +34,7 @@ extension RESPConnection {
         let before = session.inFlight
         let isShared = refusalInProgress == nil && pool.mayShare(script, as: session.state.identity)
         guard isShared || before == 0 else { return .waits }
-        let result = isShared ? share(request, 1, reads: 0) : useOwnLink(endsHere: true)
+        let result = isShared ? share(request, .script, reads: 0) : useOwnLink(endsHere: true)
         if session.inFlight > before { pool.tally.recountWrite(as: kind) }
         if session.inFlight > before || session.isPinned { pool.shortScripts.called(script, by: owner, after: before, now: context.loop.turnStamp) }
         return result
@@ -76,7 +76,7 @@ extension RESPConnection {
     func reset(_ reply: [UInt8]) {
         dropOwnLink()
         forgetAll()
-        shared = nil
+        dropSharedLink()
         answer(reply)
     }
 

@@ -1,5 +1,4 @@
 import Bytes
-import Cluster
 import EventLoop
 import Forwarding
 import RESP
@@ -19,8 +18,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     let owner: RequestLedger.Owner
     /// The socket, until it is closed.
     var connection: StreamSocket?
-    /// The shared link in use. The session counts the requests in flight on it.
-    var shared: SharedLink?
+    /// The session counts the requests in flight on its link.
+    var dispatcher = Dispatcher()
     /// Nil while all is well.
     var setbacks: Setbacks?
     // From here on the order is such that an idle client takes no memory for gaps.
@@ -44,7 +43,6 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         session = Self.newSession(context.services[service])
         connectedAt = ShortStamp(context.loop.nowMilliseconds)
         lastActivity = connectedAt
-        takesShortcuts = true
         cameWhileServed = pool.servesWithoutPassword
     }
 
@@ -110,7 +108,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     func streamDrained(_ socket: StreamSocket) {
         own?.link.resumeReading()
-        shared?.clientDrained(owner)
+        dispatcher.link?.clientDrained(owner)
         balanceReading()
     }
 
@@ -139,10 +137,9 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
     func process(_ bytes: UnsafeRawBufferPointer) -> Int {
-        if attempt != .first, !mayFollowRepeated() { return 0 }
         let span = bytes.bindMemory(to: UInt8.self).span
         var offset = 0
-        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, isRefusing)
+        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, refusalInProgress != nil)
         session.isMessageBegun = own?.replies.isClean == false
         session.timePassed(now: context.loop.nowMilliseconds)
         let ownBefore = session.ownAwaitedCount
@@ -160,9 +157,9 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
                 (next, progress) = share(bytes, offset..<end, count: count, reads: reads)
             case .shareTransaction(let end, let count, let reads):
                 next = end
-                progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), count, reads: reads, isTransaction: true)
+                progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), .transaction(count), reads: reads)
             case .callScript(let name, let kind, let end): (next, progress) = (end, call(name, kind, .init(rebasing: bytes[offset..<end])))
-            case .shareRewritten(let request, let end, let reads): (next, progress) = (end, request.withUnsafeBytes { share($0, 1, reads: reads) })
+            case .shareRewritten(let request, let end, let reads): (next, progress) = (end, request.withUnsafeBytes { share($0, .commands(1), reads: reads) })
             case .translate(let translation, let rewritten, let end):
                 next = end
                 progress = translate(translation, rewritten ?? Array(bytes[offset..<end]))
@@ -244,27 +241,11 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     /// Whether the pool must notify the client once there is a link, or room on it.
-    var isWaiting: Bool { waiting != .no }
+    var isWaiting: Bool { dispatcher.wait != .none }
 
-    func waitForLink() {
-        if waiting != .forLink {
-            waiting = .forLink
-            setbacks?.heldSince = ShortStamp(context.loop.nowMilliseconds)
-            if !pool.hasRoute { pool.counters.clientsHeld += 1 }
-        }
-        pool.addWaiter(self)
-    }
+    func waitForLink() { dispatcher.wait(for: .link, at: pool, self) }
 
-    func waitForRoom() {
-        if waiting == .no { waiting = .forRoom }
-        pool.addWaiter(self)
-    }
-
-    func stopWaiting() {
-        guard isWaiting else { return }
-        waiting = .no
-        pool.removeWaiter(self)
-    }
+    func stopWaiting() { if isWaiting { dispatcher.stopWaiting(at: pool, self) } }
 
     func masterMayBeReachable() {
         processPending()
@@ -272,7 +253,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
     }
 
     func giveUpWaiting(now: Int) {
-        guard let setbacks, setbacks.waiting == .forLink, setbacks.heldSince.milliseconds(until: now) >= pool.holdMilliseconds else { return }
+        guard dispatcher.isOverdue(at: pool, now: now) else { return }
         stopWaiting()
         dropOwnLink()
         let isCut = session.isMidRequest
@@ -358,8 +339,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         setbacks?.returnedRequests = []
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
-        shared?.clientLeft(owner, awaiting: session.inFlight)
-        shared = nil
+        dropSharedLink()
         pool.identityChanged(from: heldIdentity, to: 0)
         defer { hasLeft = true }
         return socket

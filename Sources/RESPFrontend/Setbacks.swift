@@ -1,24 +1,15 @@
 import Bytes
-import Cluster
 import EventLoop
 import Forwarding
 import Upstream
 
 /// What keeps a client from being served at once on a shared link. Few clients have any at a time, and all others pay one word for it.
 final class Setbacks {
-    /// What the pool must notify the client of.
-    enum Waiting { case no, forRoom, forLink }
-
     /// Input that is incomplete, or waits for earlier replies or for a link.
     var input = ByteBuffer()
     var own: OwnLink?
     /// Requests that have returned from a lost link. They come before everything that the client has sent since.
     var returnedRequests: [ReturnedRequest] = []
-    var waiting = Waiting.no
-    /// Since when the client has been waiting for a link, if it is.
-    var heldSince = ShortStamp(0)
-    /// What has happened on a shortcut to the requests in flight.
-    var attempt = Shortcut.Attempt.first
     /// Whether reading is paused because there is no memory for the client's large input.
     var waitsForMemory = false
     /// Whether the server could not show the client's last name.
@@ -28,8 +19,7 @@ final class Setbacks {
     var isDraining = false
 
     var areOver: Bool {
-        input.isEmpty && own == nil && returnedRequests.isEmpty && waiting == .no && attempt == .first
-            && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+        input.isEmpty && own == nil && returnedRequests.isEmpty && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }
 
@@ -54,16 +44,6 @@ extension RESPConnection {
         get { setbacks?.returnedRequests ?? [] }
         // In place: a setter would copy all requests to remove one.
         _modify { yield &begunSetbacks.returnedRequests }
-    }
-
-    var waiting: Setbacks.Waiting {
-        get { setbacks?.waiting ?? .no }
-        set { if newValue != waiting { begunSetbacks.waiting = newValue } }
-    }
-
-    var attempt: Shortcut.Attempt {
-        get { setbacks?.attempt ?? .first }
-        set { if newValue != attempt { begunSetbacks.attempt = newValue } }
     }
 
     var waitsForMemory: Bool {

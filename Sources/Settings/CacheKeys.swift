@@ -36,7 +36,10 @@ extension Settings {
         services.filter { $0.cache != nil }.compactMap { service in
             let pool = pools[service.pool]
             let asksReplicas = pool.redis.reading.policy != .master || pool.routes.contains(where: \.asksReplicas)
-            guard asksReplicas || pool.routes.contains(where: \.removesPrefix) else { return nil }
+            guard asksReplicas || pool.routes.contains(where: \.removesPrefix) else {
+                guard case .routes(_, let faults) = pool.source, !faults.isEmpty else { return nil }
+                return "the service \(service.name) answers nothing from memory while its faults are in effect; they are meant to hit every read"
+            }
             let reason = asksReplicas ? "it reads from replicas" : "a route has remove_prefix"
             return "the service \(service.name) answers nothing from memory, because \(reason); its cache.keys can be empty"
         }

@@ -1,11 +1,11 @@
 /// Makes untrusted text safe for messages and YAML files.
-enum QuotedText {
+package enum QuotedText {
     /// Longer texts are cut in messages.
     private static let messageCharactersMax = 80
 
     /// Returns `text` in quotes for a message: in one line, cut to a maximum length, and without anything before an `@` or after
     /// `password=`, where URLs and connection strings contain passwords.
-    static func message(_ text: String) -> String {
+    package static func message(_ text: String) -> String {
         var shown = text
         if let sign = text.indices.first(where: { text[$0] == "=" && text[..<$0].suffix(8).lowercased() == "password" }) {
             shown = text[...sign] + "…"

@@ -30,7 +30,7 @@ extension Settings {
         /// Whether to count the replies that differ from those of the pool itself.
         package var comparesReplies = false
 
-        var yaml: String {
+        package var yaml: String {
             let options = "\(excludesReads ? ", exclude_read_commands: true" : "")\(comparesReplies ? ", compare: true" : "")"
             return "{pool: \(QuotedText.yaml(pool)), percentage: \(Percentage.text(frequency))\(options)}"
         }

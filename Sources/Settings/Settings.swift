@@ -105,6 +105,8 @@ package struct Settings: Sendable, Equatable {
     /// The links to Redis.
     package struct Redis: Sendable, Equatable {
         package var credentials: Credentials?
+        /// For the questions of the watch alone; nil for ``credentials``.
+        package var watchCredentials: Credentials?
         /// Nil for plain connections.
         package var tls: UpstreamTLS?
         package var connectTimeoutMilliseconds: Int

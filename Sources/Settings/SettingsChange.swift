@@ -61,7 +61,7 @@ extension SettingKey {
     private static let live = Set(
         ([
             .sentinelUser, .sentinelPassword, .sentinelRedisUser, .sentinelRedisPassword, .sentinelOnQuorumLoss, .sentinelLease, .redisUser,
-            .redisPassword, .redisInfo, .redisTLSCA, .redisTLSCert, .redisTLSKey,
+            .redisPassword, .redisWatchUser, .redisWatchPassword, .redisInfo, .redisTLSCA, .redisTLSCert, .redisTLSKey,
             .sentinelTLSCA, .sentinelTLSCert, .sentinelTLSKey, .listenTLSCert, .listenTLSKey, .listenTLSClientCA, .listenSentinelPassword,
             .listenSentinelMaxClients, .httpTLSCert, .httpTLSKey,
             .httpTLSClientCA,

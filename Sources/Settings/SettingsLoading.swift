@@ -196,6 +196,7 @@ extension Settings.Redis {
     fileprivate init(_ values: ResolvedSettings) {
         self.init(
             credentials: values.credentials(.redisUser, .redisPassword),
+            watchCredentials: values.credentials(.redisWatchUser, .redisWatchPassword),
             tls: Settings.UpstreamTLS.redis(values),
             connectTimeoutMilliseconds: values[.redisConnectTimeout].number,
             probeIntervalMilliseconds: values[.redisProbeInterval].number,

@@ -160,6 +160,7 @@ struct SettingsValidation {
     private mutating func checkUsers(_ resolved: ResolvedSettings) {
         let pairs: [(user: SettingKey, password: SettingKey, more: SettingKey?)] = [
             (.sentinelUser, .sentinelPassword, nil), (.sentinelRedisUser, .sentinelRedisPassword, nil), (.redisUser, .redisPassword, nil),
+            (.redisWatchUser, .redisWatchPassword, nil),
             (.httpUser, .httpPassword, .httpPasswords), (.clientUser, .clientPassword, .clientPasswords),
         ]
         for pair in pairs

@@ -49,9 +49,9 @@ extension SettingKey {
 
     package static let sentinelRedisUser = SettingKey(
         "sentinel.redis_user", .text, default: "",
-        "Another user for Mastergate's own questions to Redis, such as ROLE; empty for redis.user")
+        "The same as redis.watch_user, for masters that sentinels name; it comes first")
     package static let sentinelRedisPassword = SettingKey(
-        "sentinel.redis_password", .secret, default: "", "The password of sentinel.redis_user; empty for redis.user and redis.password")
+        "sentinel.redis_password", .secret, default: "", "The password of sentinel.redis_user")
     package static let sentinelResolveTimeout = SettingKey(
         "sentinel.resolve_timeout", .duration(SettingBounds.wait), default: "5s", "How long looking up the host name of a sentinel or server may take"
     )
@@ -66,6 +66,10 @@ extension SettingKey {
 
     package static let redisUser = SettingKey("redis.user", .text, default: "", "The user name for logging in to Redis")
     package static let redisPassword = SettingKey("redis.password", .secret, default: "", "The password for logging in to Redis")
+    package static let redisWatchUser = SettingKey(
+        "redis.watch_user", .text, default: "", "Another user for asking the servers for their roles and slots; clients never get its rights")
+    package static let redisWatchPassword = SettingKey(
+        "redis.watch_password", .secret, default: "", "The password of redis.watch_user; empty for redis.user and redis.password")
     package static let redisConnectTimeout = SettingKey(
         "redis.connect_timeout", .duration(SettingBounds.wait), default: "1s", "How long a connection to Redis may take")
     package static let redisProbeInterval = SettingKey(
@@ -119,7 +123,7 @@ extension SettingKey {
 
     static let redisKeys: [SettingKey] =
         [
-            redisUser, redisPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout, redisSharedLinks, redisWarmLinks, redisNamedLinks,
+            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout, redisSharedLinks, redisWarmLinks, redisNamedLinks,
             redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCommandTimeout, redisTCPUserTimeout, redisTCPKeepAlive,
             redisDedicatedLinksMax,
             redisClientName, redisInfo, redisCheckLinks,

@@ -82,8 +82,10 @@ final class MasterScripts {
     /// Takes over what `other` knows, for a master that has none of it.
     func adopt(_ other: MasterScripts) {
         for script in other.cache.scripts { _ = cache.insert(script) }
-        generation = .max
+        serverMayBeEmpty()
     }
+
+    func serverMayBeEmpty() { generation = .max }
 
     /// Loads the scripts into the master of generation `current`, unless it has them.
     ///

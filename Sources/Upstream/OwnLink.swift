@@ -1,3 +1,4 @@
+import Cache
 import Forwarding
 
 /// A client's own link, and the reader of its replies. An object, because most clients have none.

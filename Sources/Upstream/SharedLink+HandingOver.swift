@@ -15,6 +15,14 @@ extension SharedLink {
         return isWrite
     }
 
+    /// Returns the `count` requests in flight of `owner`, all of them reads, whose replies nobody gets any longer.
+    func takeBackReads(of owner: RequestLedger.Owner, count: Int) -> [ReturnedRequest] {
+        if let reads = session.ledger.handOverReads(context.kinds, where: { $0 == owner }).first { return reads.requests.map(ReturnedRequest.resend) }
+        // Their replies will come, so the client must not get this link again.
+        retire()
+        return Array(repeating: .unknown, count: count)
+    }
+
     private func handOverReads(where isWanted: (RequestLedger.Owner) -> Bool) {
         for (owner, requests) in session.ledger.handOverReads(context.kinds, where: isWanted) {
             context.clients[owner]?.readsHandedOver(requests.map(ReturnedRequest.resend), from: self)

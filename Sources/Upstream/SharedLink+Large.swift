@@ -7,7 +7,7 @@ extension SharedLink {
 
     /// Sends `count` large requests, a slice at a time. The link must be ready, and used by `owner` only.
     public func submitLarge(_ requests: [UInt8], count: Int, for owner: RequestLedger.Owner) {
-        waitingSince = loop.nowMilliseconds
+        (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds)
         if let watched = context.watchedKeys { requests.withUnsafeBytes { noteWrites($0, count: count, watched) } }
         session.ledger.adopt(owner, requests, count: count, at: waitingSince)
         large = (requests, 0)

@@ -34,7 +34,7 @@ extension SharedLink {
     public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
         clientDrained(owner)
         // A cluster may hold commands back, which must not run for a client that has left. Nobody else is on the link.
-        if count > 0, pool.cluster != nil { return release() }
+        if isDedicated || count > 0 && pool.cluster != nil { return release() }
         if count > NewcomerWindow.usualMax { retire() }
     }
 

@@ -1,5 +1,5 @@
 import Bytes
-import Cluster
+import Cache
 import EventLoop
 import Forwarding
 import RESP
@@ -33,14 +33,11 @@ public protocol SharedLinkUser: AnyObject {
     var hasEnded: Bool { get }
     /// Whether the replies have proved to be of usual size.
     var hasRepliesOfUsualSize: Bool { get }
-    /// What has happened before to the requests that the user sends now.
-    var attempt: Shortcut.Attempt { get }
     /// The link has waited too long for the client to read.
     func linkGaveUpWaiting(_ link: SharedLink)
 }
 
 extension SharedLinkUser {
-    public var attempt: Shortcut.Attempt { .first }
     public func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) { (0, 0) }
     public func socketForSplicing(from link: SharedLink) -> StreamSocket? { nil }
     public func noteSpliced(_ count: Int) {}
@@ -68,12 +65,14 @@ public final class SharedLink: UpstreamLinkOwner {
     public let state: SessionState
     /// Whether it is only for clients whose replies are not yet known to be of usual size.
     public let isForNewcomers: Bool
-    /// Whether it is for one request that has lost a link before.
-    public let isForRerun: Bool
+    /// Nil unless it is for one request or transaction alone.
+    let use: DedicatedUse?
+    public let isDedicated: Bool
+    private var isForRerun: Bool { use?.isRerun == true }
     /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
     private let isOwn: Bool
     /// What to change in the reply to the one request that the link is for.
-    public let translation: ReplyTranslation?
+    var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
     // Not counted, for the sake of speed: the loop's context outlives its links.
     unowned(unsafe) let context: LoopContext
@@ -95,6 +94,8 @@ public final class SharedLink: UpstreamLinkOwner {
     var continuedMark: ScanCursor.Mark?
     /// A large request until it is answered, and how much of it was given to the link.
     var large: (bytes: [UInt8], sentBytes: Int)?
+    /// When a request was last sent with no other in flight.
+    var busySince = 0
     /// When the oldest unanswered request was sent, or the reply before it arrived.
     var waitingSince = 0
     /// The generation of the route, if it was the server that closed the link.
@@ -114,20 +115,20 @@ public final class SharedLink: UpstreamLinkOwner {
     private var timedHeadBytes = 0
     private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
     /// Whether clients of other pools have used it.
-    public var hasShortcuts = false
+    var servesOtherPools = false
+    var repeats = RepeatedRequests()
     /// Writes that make remembered replies outdated.
     var writes = WritesOnTheWay()
 
     /// Returns nil while there is no master.
     init?(
         _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
-        isForNewcomers: Bool = false, isForRerun: Bool = false, isOwn: Bool = false, isNew: Bool = false, translation: ReplyTranslation? = nil
+        isForNewcomers: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
     ) {
         self.isOwn = isOwn
-        self.translation = translation
+        (self.use, isDedicated) = (use, use != nil)
         self.isForNewcomers = isForNewcomers
-        self.isForRerun = isForRerun
-        hasScripts = isForRerun
+        hasScripts = use?.isRerun == true
         self.pool = pool
         self.context = context
         loop = context.loop
@@ -145,6 +146,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public var hasOnlyBlockingCommand: Bool { session.awaitsOnlyBlockingCommand }
     public var isAbandoned: Bool { session.ledger.next.map { clients[$0]?.hasEnded ?? true } ?? false }
     public var client: RequestLedger.Owner? { session.ledger.last }
+    public func takeRepeats() -> RepeatedRequests { exchange(&repeats, with: RepeatedRequests()) }
     public var isGone: Bool { link == nil }
     var isIdle: Bool { session.ledger.isEmpty }
     /// Returns whether nothing was sent or received since `limit`, in monotonic milliseconds.
@@ -168,7 +170,7 @@ public final class SharedLink: UpstreamLinkOwner {
     /// - Parameter isTransaction: whether they are one transaction, which counts as one request.
     public func submit(_ requests: UnsafeRawBufferPointer, count commandCount: Int, isTransaction: Bool = false, for owner: RequestLedger.Owner) {
         let count = isTransaction ? 1 : commandCount
-        if session.ledger.isEmpty { waitingSince = loop.nowMilliseconds }
+        if session.ledger.isEmpty { (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds) }
         if let watched = context.watchedKeys { noteWrites(requests, count: count, watched) }
         if isTransaction {
             session.ledger.append(owner, transaction: requests, replyCount: commandCount, at: loop.nowMilliseconds)
@@ -267,7 +269,7 @@ public final class SharedLink: UpstreamLinkOwner {
                 start = message.upperBound
             case .refused(let owner, let request, let error, let next):
                 noteAnswered(1)
-                clients[owner]?.requestRefused(request, by: error, from: self)
+                clients[owner]?.requestRefused(context.kinds.resumed(request, after: loop.nowMilliseconds - busySince), by: error, from: self)
                 start = next
             case .denied(let isReadOnly, let next):
                 disown(isReadOnly: isReadOnly)
@@ -310,8 +312,10 @@ public final class SharedLink: UpstreamLinkOwner {
             isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, clientTally: otherPool(of: user)?.tally)
     }
 
-    /// Returns the pool of a client that has come by a ``Shortcut``, whose metrics count its commands as well; nil for any other.
-    private func otherPool(of user: (any FrontConnection)?) -> UpstreamPool? { user.flatMap { $0.front != nil && $0.pool !== pool ? $0.pool : nil } }
+    /// Returns the pool of a client that uses the link of another pool, whose metrics count its commands as well; nil for any other.
+    private func otherPool(of user: (any FrontConnection)?) -> UpstreamPool? {
+        user.flatMap { $0.service != .max && $0.pool !== pool ? $0.pool : nil }
+    }
 
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
@@ -322,7 +326,7 @@ public final class SharedLink: UpstreamLinkOwner {
         guard timedRepliesLeft <= 0 else { return }
         let microseconds = loop.turnStamp &- timedSince
         pool.latencies.record(microseconds)
-        if hasShortcuts { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
+        if servesOtherPools { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
         if timedHeadBytes > 0 { context.noteSample(timedHead, byteCount: timedHeadBytes, microseconds, of: timedOwner) }
         timedSince = 0
     }
@@ -387,11 +391,13 @@ public final class SharedLink: UpstreamLinkOwner {
         let mayBeBlocked = session.nextKind == .readBlocksWhenTold
         endedBlocked = session.mayBeBlocked
         let all = session.ended(
-            unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds)
+            unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
+            busyMilliseconds: loop.nowMilliseconds - busySince)
         if let closedByServer { pool.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer) }
         if !writes.isEmpty { writes.lost(.shared) }
         large = nil
         timedSince = 0
+        if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted() } }
         for lost in all { clients[lost.owner]?.requestsReturned(lost.requests, replyHasBegun: lost.replyHasBegun, from: self) }
     }
 }

@@ -81,7 +81,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         generation = route.generation
         startedAt = pool.loop.nowMilliseconds
         let socket =
-            pool.cluster?.connect(self) ?? pool.preparedConnection(for: route, self)
+            pool.inMemoryTransport?(self) ?? pool.preparedConnection(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
         socket.watermarkBytes = pool.bufferBytes
         self.socket = socket
@@ -213,6 +213,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// The client that has sent last; nil if there is none.
     var client: RequestLedger.Owner? { owner?.client }
+    func takeRepeats() -> RepeatedRequests { owner?.takeRepeats() ?? RepeatedRequests() }
     /// Whether nothing more may run on it, because its user has left.
     var isAbandoned: Bool { owner?.isAbandoned ?? true }
     /// Whether its owner has nothing in flight but a blocking command.

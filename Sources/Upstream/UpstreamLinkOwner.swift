@@ -23,6 +23,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     var isAbandoned: Bool { get }
     /// The client that has sent last; nil if there is none.
     var client: RequestLedger.Owner? { get }
+    /// Returns which of the next requests have been at a server before, and forgets it.
+    func takeRepeats() -> RepeatedRequests
 }
 
 extension UpstreamLinkOwner {
@@ -32,6 +34,7 @@ extension UpstreamLinkOwner {
     public var hasOnlyBlockingCommand: Bool { false }
     public var isAbandoned: Bool { false }
     public var client: RequestLedger.Owner? { nil }
+    public func takeRepeats() -> RepeatedRequests { RepeatedRequests() }
 }
 
 /// Why a link ended.

@@ -12,27 +12,13 @@ extension UpstreamPool {
     /// The most links for requests that may have caused the loss of a link.
     private static var rerunLinksMax: Int { 32 }
 
-    /// Returns a link for one request of a client without connection state; nil while there is no master.
-    public func exclusiveLink(identity: Int, database: Int) -> SharedLink? {
-        let state = SessionState(identity: identity, database: database, name: settings.sharedLinkName)
-        return SharedLink(self, context, state: state, mayCallScripts: true)
-    }
-
-    /// Returns a link for one request whose reply is translated; nil while there is no master.
-    public func translatingLink(carrying state: SessionState, _ translation: ReplyTranslation) -> SharedLink? {
-        var carried = state.shared
+    /// Returns a link for one request; nil while there is no master, or if too many requests run again.
+    func dedicatedLink(_ use: DedicatedUse, carrying state: SessionState) -> SharedLink? {
+        guard !use.isRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
+        var carried = state
         carried.name = settings.sharedLinkName
-        return SharedLink(self, context, state: carried, translation: translation)
-    }
-
-    /// Returns a link for one request that may have caused the loss of another link; nil while there is no master, or if there
-    /// are too many such links.
-    public func rerunLink(carrying state: SessionState, _ translation: ReplyTranslation? = nil) -> SharedLink? {
-        guard rerunLinkCount < Self.rerunLinksMax else { return nil }
-        var carried = state.shared
-        carried.name = settings.sharedLinkName
-        let link = SharedLink(self, context, state: carried, isForRerun: true, translation: translation)
-        if link != nil { rerunLinkCount += 1 }
+        let link = SharedLink(self, context, state: carried, mayCallScripts: use == DedicatedUse(), use: use)
+        if use.isRerun, link != nil { rerunLinkCount += 1 }
         return link
     }
 
@@ -56,7 +42,7 @@ extension UpstreamPool {
 
     /// Whether a read that lost its link may run on the current server. Not if it was the only request lost with the previous
     /// server, because it may have crashed that one.
-    public var mayRerun: Bool { lostRequests.count != 1 || lostRequests.generation == route?.generation }
+    public var mayRerun: Bool { !hasRoute || lostRequests.count != 1 || lostRequests.generation == route?.generation }
 
     func rerunLinkEnded() {
         rerunLinkCount -= 1

@@ -5,6 +5,7 @@ extension UpstreamPool {
     /// Notes that `link` has settled, perhaps with a server that has started again.
     func linkSettled(_ link: UpstreamLink) {
         term.linkSettled(census) { [links] time in links.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
+        loadScripts()
     }
 
     /// Draws conclusions from the end of a link.
@@ -36,7 +37,10 @@ extension UpstreamPool {
             if link.isForAccessCheck { accessCheckFailed() }
             return context.boundReached("maxclients of Redis", "links to it wait for room")
         case .handshake, .unreachable: counters.linksFailed += 1
-        case .lost: term.linkLost(now: loop.nowMilliseconds, census)
+        case .lost:
+            term.linkLost(now: loop.nowMilliseconds, census)
+            // A restart ends every link.
+            if cluster == nil, !links.values.contains(where: \.isReady) { scripts.serverMayBeEmpty() }
         }
         isLost = true
         context.linkFailed(self, "\(reason)")

@@ -34,25 +34,12 @@ extension UpstreamPool {
         return .ready(link)
     }
 
-    /// Returns the error with which Redis has recently refused a link with `state`; nil if it has not.
-    public func refusal(of state: SessionState) -> String? {
-        let refusal = groups.first { $0.state == state.shared }?.refusal
-        return refusal.flatMap { loop.nowMilliseconds - $0.at < Self.refusalMilliseconds ? $0.text : nil }
-    }
-
-    /// Returns the shared link for the next command of a client that may still await replies.
-    ///
-    /// - Parameters:
-    ///   - current: the link over which they come.
-    ///   - inFlight: how many there are.
-    /// - Returns: nil if the command must wait for them, because its reply on another link could overtake them.
-    public func sharedLink(
-        after current: SharedLink?, inFlight: Int, carrying state: SessionState, slot: Int, isNewcomer: Bool
-    ) -> SharedLinkAnswer? {
-        let answer = sharedLink(carrying: state, slot: slot, isNewcomer: isNewcomer)
-        if inFlight == 0 { return answer }
-        if case .ready(let link) = answer, link === current { return answer }
-        return nil
+    /// Returns the shared link for a client of another pool; nil if it takes nothing now.
+    func readyLink(carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool = false) -> SharedLink? {
+        guard cluster == nil, isServing, case .ready(let link) = sharedLink(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer) else {
+            return nil
+        }
+        return link.hasRoom ? link : nil
     }
 
     /// Returns the index of the group for `state`, which is created if there is none; nil if there are too many. Clients can name

@@ -3,12 +3,16 @@ import RESP
 
 /// Scripts on shared links (``ShortScripts``).
 extension UpstreamPool {
-    /// Applies the settings. The links to a cluster belong to one client each, so there is nothing to share.
-    func limitShortScripts() { shortScripts.limitMicroseconds = cluster == nil && settings.keepsClients ? settings.sharedScriptMicroseconds : 0 }
+    func limitShortScripts() { shortScripts.limitMicroseconds = settings.keepsClients ? settings.sharedScriptMicroseconds : 0 }
 
-    /// Returns whether a call of `script` by a user may use a shared link now.
+    /// Returns whether a call of `script` by a user may use a shared link now. Behind routes, the server of its keys has a say as well.
     public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
-        guard shortScripts.isShort(script), !serverIsPaused else { return false }
+        shortScripts.isShort(script) && (cluster == nil ? sharesScripts(as: identity) : !serverIsPaused)
+    }
+
+    /// Returns whether the server's shared links may carry short scripts of a user now.
+    func sharesScripts(as identity: Int) -> Bool {
+        guard shortScripts.limitMicroseconds > 0, !serverIsPaused else { return false }
         if shortScripts.server == .unknown, !shortScripts.usersWithoutEval.contains(identity) { checkScriptErrors(as: identity) }
         return shortScripts.server == .safe
     }

@@ -1,6 +1,6 @@
-import Cluster
 import Forwarding
 import RESP
+import Routing
 
 /// Shared links that a command holds up while the server answers on others.
 extension UpstreamPool {

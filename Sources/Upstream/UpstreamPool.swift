@@ -1,11 +1,11 @@
 import Access
 import Bytes
-import Cluster
 import EventLoop
 import Forwarding
 import Logging
 import Observability
 import RESP
+import Routing
 import Sentinel
 
 /// A client or task that waits for a master, on one loop.
@@ -57,18 +57,30 @@ public final class UpstreamPool {
     /// The cluster that the links lead to; nil for a server.
     public private(set) var cluster: ClusterServer?
 
+    /// Connects the links if they lead to a server within the process.
+    var inMemoryTransport: ((UpstreamLink) -> StreamSocket)?
+
     /// Makes the links lead to a cluster, whose nodes have pools of their own.
     public func leadToCluster() {
-        (cluster, transactions.isPossible) = (cluster ?? ClusterServer(self, context), false)
-        limitShortScripts()
+        let server = cluster ?? ClusterServer(self, context)
+        (cluster, inMemoryTransport) = (server, server.connect)
     }
 
     public let transactions: TransactionTrust
     public let shortScripts = ShortScripts()
     /// The replicas that may answer reads in place of the pool's master; nil without such a rule.
     var readServers: ReadServers?
+    /// The same, or the policy alone while they are unknown.
+    var readChoices: ReadServers? { cluster == nil ? readServers ?? settings.readServers : nil }
     /// The number of clients that have got a server for reads.
-    var readTurn = 0
+    private var readTurn = 0
+
+    /// Returns the next number each time, so that clients spread over the replicas.
+    func nextReadTurn() -> Int {
+        readTurn &+= 1
+        return readTurn & .max
+    }
+
     /// The TLS settings for links; nil for plain TCP.
     public var tls: TLSClientContext? { didSet { dropPrepared() } }
     /// Where links may go, and whether anything may be sent.

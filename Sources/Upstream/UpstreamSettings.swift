@@ -1,6 +1,6 @@
 import Access
-import Cluster
 import Forwarding
+import Routing
 import Settings
 
 /// The settings of a pool, prepared for use on a loop.

@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import EventLoop
 import Logging
+import Routing
 import Sentinel
 
 /// Follows the masters of a Redis Cluster and their slots.

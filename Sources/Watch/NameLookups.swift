@@ -12,7 +12,7 @@ package final class NameLookups {
     /// Most names that wait for a thread.
     private static let waitingMax = 128
 
-    typealias Done = (Result<[SocketAddress], IOError>) -> Void
+    package typealias Done = (Result<[SocketAddress], IOError>) -> Void
 
     private struct Lookup {
         var waiters: [Int: (done: Done, deadline: LoopTimer)] = [:]
@@ -36,7 +36,7 @@ package final class NameLookups {
     }
 
     /// Resolves `endpoint`. `done` is called on the control loop, never before this function has returned.
-    func resolve(_ endpoint: Endpoint, isUrgent: Bool, timeoutMilliseconds: Int, _ done: @escaping Done) {
+    package func resolve(_ endpoint: Endpoint, isUrgent: Bool, timeoutMilliseconds: Int, _ done: @escaping Done) {
         // Requests for the same name share one lookup.
         if lookups[endpoint] == nil {
             guard queue.count < Self.waitingMax else {

@@ -1,8 +1,8 @@
 import Access
 import Bytes
-import Cluster
 import EventLoop
 import Logging
+import Routing
 import Sentinel
 import Settings
 

@@ -1,11 +1,11 @@
 import Access
 import Bytes
 import Certificates
-import Cluster
 import EventLoop
 import Logging
 import Observability
 import RESP
+import Routing
 import Sentinel
 import Settings
 
@@ -102,7 +102,8 @@ package final class WatchContext {
     private var redisPassword: [UInt8]? { redisLogin.shown.password }
 
     private static func redisLogin(_ settings: Settings) -> ChangingLogin.Login {
-        .init(settings.source == .sentinels ? settings.sentinel.redisCredentials ?? settings.redis.credentials : settings.redis.credentials)
+        let ofSentinels = settings.source == .sentinels ? settings.sentinel.redisCredentials : nil
+        return .init(ofSentinels ?? settings.redis.watchCredentials ?? settings.redis.credentials)
     }
 
     /// Notes an error by which a Redis server answers `login`. Returns whether to log in anew at once, because a former password may still
@@ -119,14 +120,19 @@ package final class WatchContext {
     /// The names of the settings with the links' credentials.
     package var linkCredentials: String { "\(settingsPrefix).user and \(settingsPrefix).password" }
 
+    /// The same for the watch's own connections.
+    private var watchCredentials: String {
+        if hasSentinels, settings.sentinel.redisCredentials != nil { return "sentinel.redis_user and sentinel.redis_password" }
+        return settings.redis.watchCredentials == nil ? linkCredentials : "\(settingsPrefix).watch_user and \(settingsPrefix).watch_password"
+    }
+
     /// How sentinels are contacted, to explain failures.
     var mannerTowardsSentinels: TroubleCause.Manner { .init(showsPassword: sentinelLogin.shown.password != nil, speaksTLS: tls.sentinel != nil) }
     /// How Redis servers are contacted, to explain failures.
     var mannerTowardsServers: TroubleCause.Manner {
         var manner = TroubleCause.Manner(
             showsPassword: redisPassword != nil, speaksTLS: tls.redis != nil,
-            credentials: hasSentinels && settings.sentinel.redisCredentials != nil
-                ? "sentinel.redis_user and sentinel.redis_password" : linkCredentials,
+            credentials: watchCredentials,
             isNamedBySentinels: hasSentinels)
         if case .cluster = settings.source { manner.addresses = "cluster" }
         return manner

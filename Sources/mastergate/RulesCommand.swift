@@ -1,7 +1,5 @@
 import ArgumentParser
-import Cluster
 import EventLoop
-import RESP
 import Settings
 
 /// `mastergate rules`: about the rules of a configuration and of documents.
@@ -25,11 +23,7 @@ struct ExplainRulesCommand: ParsableCommand {
         let loaded = try options.source.loadOrExit()
         loaded.printWarnings()
         for problem in loaded.documentProblems { StandardStreams.writeError("warning: \(problem)\n") }
-        let isRead = command.map { CommandTable.standard.traits(of: Array($0.lowercased().utf8).span, second: Span()).isReadOnly } ?? false
-        let place = command.flatMap { CommandTable.standard.place(of: Array($0.utf8).span, second: Span()) }
-        let isForReplicas = place.map(CommandRoutes.standard.isForReplicas) ?? false
-        guard let lines = loaded.settings.explanation(of: key, command: command, isRead: isRead, isForReplicas: isForReplicas, service: service)
-        else {
+        guard let lines = RuleExplanation(loaded.settings, command: command).lines(of: key, service: service) else {
             StandardStreams.writeError("there is no service \(service ?? "")\n")
             throw ExitCode.failure
         }

@@ -37,6 +37,8 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.sentinelTLSCiphersuites) var sentinelTLSCiphersuites: String?
     @Option(.redisUser) var redisUser: String?
     @Option(.redisPassword) var redisPassword: String?
+    @Option(.redisWatchUser) var redisWatchUser: String?
+    @Option(.redisWatchPassword) var redisWatchPassword: String?
     @Option(.redisConnectTimeout) var redisConnectTimeout: String?
     @Option(.redisProbeInterval) var redisProbeInterval: String?
     @Option(.redisProbeTimeout) var redisProbeTimeout: String?
@@ -105,6 +107,8 @@ struct UpstreamOptions: ParsableArguments {
         flags.add(.sentinelTLSCiphersuites, sentinelTLSCiphersuites)
         flags.add(.redisUser, redisUser)
         flags.add(.redisPassword, redisPassword)
+        flags.add(.redisWatchUser, redisWatchUser)
+        flags.add(.redisWatchPassword, redisWatchPassword)
         flags.add(.redisConnectTimeout, redisConnectTimeout)
         flags.add(.redisProbeInterval, redisProbeInterval)
         flags.add(.redisProbeTimeout, redisProbeTimeout)

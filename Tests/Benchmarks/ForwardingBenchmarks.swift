@@ -1,7 +1,9 @@
 import Bytes
+import Cache
 import Cluster
 import Forwarding
 import RESP
+import Routing
 
 /// Deciding where a command may run, and matching replies to their owners.
 enum ForwardingBenchmarks {
@@ -15,7 +17,7 @@ enum ForwardingBenchmarks {
             session("session/GET to its shared link", pipelined: 1),
             session("session/16 pipelined GET", pipelined: 16),
             transaction,
-            shortcut,
+            plan,
             script,
             splitRead,
             hotKeys("cache/GET from memory", count: 1),
@@ -157,11 +159,11 @@ enum ForwardingBenchmarks {
         }
     }
 
-    private static var shortcut: Benchmark {
+    private static var plan: Benchmark {
         let request = Input(CommandWriter.encode("GET", "p20:000000000001"))
         let map = ClusterMap(KeyRoutes((0..<40).map { KeyRoutes.Route(prefix: Array("p\($0):".utf8), pool: $0, removesPrefix: false) }))
         return Benchmark("routes/GET among 40 prefixes", isAllocationFree: true) { stopwatch in
-            stopwatch.measure { keep(Shortcut(request.hidden.span, count: 1, map)?.node ?? 0) }
+            stopwatch.measure { keep(Plan(request.hidden.span, .commands(1), map)?.master ?? 0) }
         }
     }
 

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("The map of a cluster") struct ClusterMapTests {
     private let map = ClusterMap(

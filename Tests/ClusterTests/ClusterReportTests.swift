@@ -2,6 +2,7 @@ import TestSupport
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Reports of a node") struct ClusterReportTests {
     private static let report = """

@@ -5,6 +5,7 @@ import RESP
 import TestSupport
 
 @testable import Cluster
+@testable import Routing
 
 /// A connection to a node, with the bytes on their way in both directions. Requests and replies are told apart by the product's own code.
 final class ModelLink {

@@ -2,6 +2,7 @@ import RESP
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Routes of commands") struct CommandRoutesTests {
     private func forEachRoute(_ body: (String, CommandTraits, CommandRoute) -> Void) {
@@ -21,7 +22,7 @@ import Testing
     }
 
     @Test("only these commands are divided among the owners of their keys") func divided() {
-        var found: [String: ReplyMerge] = [:]
+        var found: [String: MergePolicy] = [:]
         forEachRoute { name, _, route in if case .split(let merge) = route { found[name] = merge } }
         #expect(found == ["del": .sum, "exists": .sum, "mget": .values, "mset": .succeeded, "touch": .sum, "unlink": .sum])
     }

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Slots") struct HashSlotTests {
     @Test(

@@ -2,6 +2,7 @@ import RESP
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 /// Returns the bytes of a request.
 private func request(_ line: String) -> [UInt8] {

@@ -1,5 +1,6 @@
 import Cluster
 import RESP
+import Routing
 import Testing
 
 @Suite("Commands with many keys") struct ManyKeysTests {

@@ -1,6 +1,7 @@
 import TestSupport
 
 @testable import Cluster
+@testable import Routing
 
 extension SeededGenerator {
     mutating func number(_ range: ClosedRange<Int>) -> Int { range.lowerBound + Int(next() >> 11) % (range.upperBound - range.lowerBound + 1) }

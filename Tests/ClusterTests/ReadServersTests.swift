@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Which server answers a read") struct ReadServersTests {
     private static let connected = [

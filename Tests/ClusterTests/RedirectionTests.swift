@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Redirections") struct RedirectionTests {
     private func read(_ text: String) -> Redirection? { Redirection(Array("\(text)\r\n".utf8).span) }

@@ -3,6 +3,7 @@ import RESP
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 private struct Unreadable: Error {}
 

@@ -1,6 +1,7 @@
 import Bytes
 import Cluster
 import RESP
+import Routing
 import Testing
 
 @Suite("An MGET that goes straight to the nodes") struct SplitReadTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Tokens for what a client has written") struct SyncTokenTests {
     @Test("a token means its time, and one that is not ours means now")

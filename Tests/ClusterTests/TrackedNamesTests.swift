@@ -2,6 +2,7 @@ import RESP
 import Testing
 
 @testable import Cluster
+@testable import Routing
 
 @Suite("Names of changed keys") struct TrackedNamesTests {
     /// Pool 1 has the keys that begin with `t:`, without that; pool 0 has all others.

@@ -1,4 +1,4 @@
-import Forwarding
+import Cache
 import RESP
 import Testing
 

@@ -24,6 +24,45 @@ extension RealServers {
             }
         }
 
+        @Test("events name keys as clients do where a prefix is removed") func keyEvents() throws {
+            let target = try Target("[{prefix: \"t:\", remove_prefix: true, pool: third}, {pool: main}]")
+            for server in [target.main, target.third] { _ = try server.client().command("CONFIG", "SET", "notify-keyspace-events", "KE$") }
+            let (subscriber, writer) = (try target.proxy.resp(), try target.proxy.resp())
+            func heard(_ count: Int) throws -> Set<String> {
+                Set(try (0..<count).map { _ in try subscriber.reply().elements?.compactMap(\.text).joined(separator: " ") ?? "" })
+            }
+            for channel in ["__keyevent@0__:set", "__keyspace@0__:t:7", "__keyspace@0__:7"] { _ = try subscriber.command("SUBSCRIBE", channel) }
+            for pattern in ["__keyspace@0__:t:*", "__keyspace@0__:x*"] { _ = try subscriber.command("PSUBSCRIBE", pattern) }
+            _ = try writer.command("SET", "t:7", "v")
+            #expect(
+                try heard(3) == [
+                    "message __keyevent@0__:set t:7", "message __keyspace@0__:t:7 set", "pmessage __keyspace@0__:t:* __keyspace@0__:t:7 set",
+                ])
+            // At the server, each of these is the same subscription as one that stays.
+            #expect(try subscriber.command("UNSUBSCRIBE", "__keyspace@0__:7").elements?.last == .integer(4))
+            #expect(try subscriber.command("PUNSUBSCRIBE", "__keyspace@0__:x*").elements?.last == .integer(3))
+            _ = try writer.command("SET", "t:7", "v")
+            #expect(try heard(3).count == 3)
+            #expect(try subscriber.command("PING") == .array([.bulk("pong"), .bulk("")]))
+        }
+
+        @Test("a large request loses its prefix too, and passes in pieces") func largeRequest() throws {
+            let target = try Target("[{prefix: \"t:\", remove_prefix: true, pool: third}, {prefix: \"m:\", pool: main}]")
+            let (client, value) = (try target.proxy.resp(), String(repeating: "x", count: 9 << 20))
+            #expect(try client.command("SET", "t:big", value) == .ok)
+            #expect(try target.third.client().command("STRLEN", "big") == .integer(9 << 20))
+            #expect(try client.command("SET", "nowhere", value) == client.command("SET", "nowhere", "small"))
+        }
+
+        @Test("over HTTP/2, a write whose link is lost gets 504") func unknownOverHTTP2() throws {
+            let target = try Target("[{prefix: \"t:\", remove_prefix: true, pool: third}, {pool: main}]")
+            let (client, server) = (try HTTP2Client(port: target.proxy.httpPort), try target.third.client())
+            let stream = try client.open("GET", "/BLPOP/t:list/0")
+            try Patience.wait("the client blocks") { try server.command("INFO", "clients").text?.contains("blocked_clients:1") == true }
+            _ = try server.command("CLIENT", "KILL", "TYPE", "normal")
+            #expect(try client.response(stream).status == 504)
+        }
+
         @Test("each key goes to its pool, in one command or transaction only if all are in the same one") func prefixes() throws {
             let target = try Target("[{prefix: \"o:\", pool: other}, {prefix: \"t:\", remove_prefix: true, pool: third}, {pool: main}]")
             let client = try target.proxy.resp()

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
 import servers
-from clients import PROTOCOLS, RESP, RESP2
+from clients import PROTOCOLS, RESP2
 
 
 @dataclass(frozen=True)
@@ -25,21 +25,12 @@ class Issue:
     valkey: bool = True
 
 
-# Behind these, Mastergate hands commands to a server that it emulates, which has rules of its own.
+# Behind these, what does not go verbatim to one server goes to a server that Mastergate emulates.
 EMULATED = ("cluster", "routes", "replica_reads", "mirror")
 DIRECT = ("single", "sentinels", "cache")
 
-NO_CLUSTER = "without redis.password, the cluster is never found"
-NO_BUSY = "during BUSY, a script that needs a new link in another database gets no answer"
-
 ISSUES = [
-    Issue("large_request_needs_little_memory", EMULATED, "a request is read whole, and copied", "memory has grown"),
-    Issue("loaded_script_survives", ("single",), "scripts are not loaded into a server that has restarted", "NOSCRIPT", since=(7, 0)),
-    Issue("busy_*_without_a_link", DIRECT, NO_BUSY, "silence", RESP, "script", hangs=True, valkey=False),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
-    Issue("client_brings_its_login", ("cluster",), NO_CLUSTER, "silence", hangs=True),
-    Issue("stranger_gets_nothing", ("cluster",), NO_CLUSTER, "silence", hangs=True),
-    Issue("wrong_password_is_refused", ("cluster",), NO_CLUSTER, "silence", hangs=True),
 ]
 
 

@@ -10,7 +10,7 @@ from topologies import Cluster
 DEFAULT = ("default", PASSWORD)
 HTTP_LOGINS = {"http.acl": ["+*", *(f"auth={name}:{secret} user={name} +*" for name, secret in (DEFAULT, WRITER, READER))]}
 # A login for Mastergate's own questions. Clients do not get its rights.
-WATCHED = HTTP_LOGINS | {"sentinel.redis_user": WATCHER[0], "sentinel.redis_password": WATCHER[1]}
+WATCHED = HTTP_LOGINS | {"redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]}
 
 
 def log_in(cell, gate, login):
@@ -69,7 +69,7 @@ def test_stranger_gets_nothing(cell):
     expect_equal(cell.stored(cell.key()), "value", "the value")
 
 
-@promise(LOCKED, [RESP2], where=lambda layout: layout is not Cluster)
+@promise(LOCKED, [RESP2])
 def test_stranger_is_told_to_log_in(cell):
     gate = cell.gate(WATCHED, ready=False)
     log_in(cell, gate, WRITER).must("SET", cell.key(), "value")

@@ -1,8 +1,8 @@
 """A large request passes in pieces. Not so over HTTP, where a body is read whole, within http.max_body and memory.unfinished."""
 
-from clients import RESP
+from clients import RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
-from stages import CALM
+from stages import CALM, CRASH, Moment
 
 MEGABYTE = 1 << 20
 SIZE = 24 * MEGABYTE
@@ -21,3 +21,27 @@ def test_large_request_needs_little_memory(cell):
     cell.home.master.direct.must("DEL", cell.key())
     expect_equal(length, SIZE, "the length of the value")
     expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
+
+
+@promise(CALM, [RESP2])
+def test_large_request_keeps_its_place(cell):
+    client = cell.connect()
+    value = b"x" * (9 * MEGABYTE)
+    key = cell.key()
+    replies = client.pipeline(["SET", key, "a"], ["APPEND", key, value], ["APPEND", key, "b"], ["STRLEN", key], ["DEL", key])
+    expect_equal(replies, ["OK", len(value) + 1, len(value) + 2, len(value) + 2, 1], "the replies")
+
+
+@promise(CRASH, [RESP2])
+def test_large_request_that_is_cut_short_has_not_run(cell):
+    client = cell.connect()
+    client.must("SET", cell.key("other"), 1)
+    key, value = cell.key().encode(), b"x" * (9 * MEGABYTE)
+    client.socket.sendall(b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s" % (len(key), key, len(value), value[:MEGABYTE]))
+    yield Moment.REPLACED
+    client.socket.sendall(value[MEGABYTE:] + b"\r\n")
+    reply = client.receive()
+    # If it had no link yet, it runs at the new master.
+    expect(reply == "OK" or is_error(reply, "NOMASTER"), f"SET: {reply}")
+    expect_equal(client.call("STRLEN", cell.key()), len(value) if reply == "OK" else 0, "the length of the value")
+    client.must("DEL", cell.key())

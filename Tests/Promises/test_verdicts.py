@@ -1,6 +1,6 @@
 """Nothing runs twice, and NOMASTER (503) and UNKNOWN (504) are true."""
 
-from clients import RESP3, is_error, verdict
+from clients import CLOSED, RESP2, RESP3, is_error, verdict
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from stages import CALM, CRASH, LOST_REPLIES, Moment
@@ -65,6 +65,34 @@ def test_write_on_its_way_is_unknown(cell):
     expect_equal(client.call("INCR", key), 2, "the next INCR")
 
 
+@promise(LOST_REPLIES, [RESP2])
+def test_client_on_its_way_is_closed_if_that_is_wanted(cell):
+    client, key = cell.connect(cell.own_gate({"failover.connections": "close"})), cell.long_key()
+    client.must("INCR", key)
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send("INCR", key)
+    yield Moment.LINKS_LOST
+    expect_equal(client.receive(), CLOSED, "INCR")
+
+
+@promise(CRASH, request=["transaction", "script"])
+def test_repeated_request_waits_for_the_new_master(cell, request):
+    """Transactions and scripts take other links once some have run."""
+    client = cell.connect()
+    send, receive = client.send_transaction, client.receive_transaction
+    if request == "script":
+        send, receive = lambda command: client.send("EVAL", COUNT, 1, command[1]), lambda: [client.receive()]
+    for number in range(1, 21):
+        send(["INCR", cell.key()])
+        assert receive() == [number]
+    yield Moment.DEAD
+    send(["INCR", cell.key()])
+    yield Moment.REPLACED
+    expect_equal(receive(), [21], "the reply")
+    expect_equal(cell.stored(cell.key()), "21", "the counter")
+
+
 @promise(LOST_REPLIES, write=WRITES)
 def test_write_without_a_reply_runs_once(cell, write):
     if write == "script":
@@ -87,6 +115,11 @@ def test_error_of_a_script_is_its_own(cell, word):
     text = f"{word} {SCRIPT_ERRORS[word]}"
     # A second run ends without an error, so that a repetition shows at once.
     script = "if redis.call('INCR', KEYS[1]) == 1 then return redis.error_reply(ARGV[1]) end"
-    reply = cell.connect().call("EVAL", script, 1, cell.key(), text)
+    client = cell.connect()
+    # A script that has been short takes another link.
+    for _ in range(12 if word in ("MOVED", "READONLY", "NOMASTER") else 0):
+        client.must("INCR", cell.key("warm"))
+        client.must("EVAL", script, 1, cell.key("warm"), text)
+    reply = client.call("EVAL", script, 1, cell.key(), text)
     expect_equal(cell.stored(cell.key()), "1", "the runs of the script")
     expect(is_error(reply) and reply.text == text and reply.status not in (503, 504), f"EVAL: {reply}")

@@ -250,25 +250,6 @@ import Testing
         #expect(try told(service.replacing("generation: 3", with: "generation: 4") + status + "\n---\n" + Self.secret).map(\.isKnown) == [false])
     }
 
-    @Test("the rules that a command would meet can be told in words")
-    func explained() throws {
-        let settings = try Source(Self.service + "\n---\n" + Self.secret).load().settings
-        #expect(
-            settings.explanation(of: "user:7", command: "LPUSH", isRead: false, service: "cache") == [
-                "service: cache.shop.svc.cluster.local, with a password of its own",
-                "route: prefix \"user:\" → pool cache.shop.svc.cluster.local.users.shop.svc.cluster.local, where the key is \"7\"",
-                "pool: cache.shop.svc.cluster.local.users.shop.svc.cluster.local, users.shop.svc.cluster.local:6379; reads: replica",
-                "server: the master",
-                "mirror: {pool: \"cache.shop.svc.cluster.local\", percentage: 0.5000, exclude_read_commands: true}",
-            ])
-        let read = settings.explanation(of: "user:7", command: "GET", isRead: true, service: "cache")
-        #expect(read?[1] == "fault: {type: delay, percentage: 2, delay: 1500ms, commands: [\"get\"]}")
-        #expect(read?.contains { $0.hasPrefix("mirror") } == false, "it gets writes alone")
-        #expect(settings.explanation(of: "x", command: "SET", isRead: false, service: "cache")?.count == 4)
-        #expect(settings.explanation(of: "user:7", command: "GET", isRead: true, isForReplicas: true, service: "cache")?.last == "server: a replica")
-        #expect(settings.explanation(of: "x", command: nil, isRead: false, service: "nix") == nil)
-    }
-
     @Test("a pool of the configuration can stand for a host of the documents")
     func ownPool() throws {
         let source = Source(Self.service + "\n---\n" + Self.secret)

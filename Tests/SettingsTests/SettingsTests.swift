@@ -86,7 +86,7 @@ import Testing
 
     @Test("secrets are never printed") func secretsAreNeverPrinted() throws {
         let keys = SettingKey.all.filter { $0.type == .secret || $0.type == .secrets }
-        #expect(keys.count == 11)
+        #expect(keys.count == 12)
         var flags = keys.map { ($0.flag, "hunter2") } + [("upstream", "r")]
         let loaded = try SettingsFixture(flags: flags).load()
         var dumped = ""

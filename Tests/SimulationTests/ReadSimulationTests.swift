@@ -1,5 +1,5 @@
 import Bytes
-import Cluster
+import Routing
 import Sentinel
 import TestSupport
 import Testing

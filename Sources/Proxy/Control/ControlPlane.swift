@@ -1,12 +1,14 @@
 import Access
 import Bytes
+import Cache
 import Certificates
-import Cluster
 import EventLoop
 import Forwarding
 import HTTPFrontend
+import Kubernetes
 import Logging
 import Observability
+import Routing
 import Sentinel
 import Settings
 import Upstream

@@ -1,6 +1,6 @@
 import Access
+import Cache
 import EventLoop
-import Forwarding
 import Gateway
 import Settings
 import Upstream

@@ -1,5 +1,4 @@
 import Certificates
-import Cluster
 import EventLoop
 import Forwarding
 import Gateway
@@ -7,6 +6,7 @@ import HTTPFrontend
 import Logging
 import Observability
 import RESPFrontend
+import Routing
 import Sentinel
 import Settings
 import Upstream

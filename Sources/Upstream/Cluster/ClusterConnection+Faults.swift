@@ -1,7 +1,7 @@
 import Access
 import Bytes
-import Cluster
 import RESP
+import Routing
 
 /// Faults that are injected into the answers.
 extension ClusterConnection {
@@ -9,8 +9,8 @@ extension ClusterConnection {
     func injects(_ faults: FaultPlan, _ request: Span<UInt8>, _ frame: RequestFrame, _ place: Int?) -> Bool {
         let name = place.flatMap { session.commands.table.name(at: $0) } ?? ""
         let fault = faults.fault(for: name, draw: session.dice.draw()) { scope in
-            guard !scope.prefix.isEmpty || scope.pool != nil else { return isClientMeant(scope) }
-            return session.commands.keys(of: request)?.contains { isMeant(request.extracting($0), scope) } == true && isClientMeant(scope)
+            guard scope.isAboutKeys else { return isClientMeant(scope) }
+            return session.commands.keys(of: request)?.contains { scope.includes(request.extracting($0), server.map) } == true && isClientMeant(scope)
         }
         guard let fault else { return false }
         pool.counters.hitsByFault[fault.index, default: 0] += 1
@@ -23,12 +23,6 @@ extension ClusterConnection {
         case .blackhole: _ = session.expect()
         }
         return true
-    }
-
-    private func isMeant(_ key: Span<UInt8>, _ scope: FaultPlan.Scope) -> Bool {
-        guard key.count >= scope.prefix.count else { return false }
-        for index in scope.prefix.indices where key[index] != scope.prefix[index] { return false }
-        return scope.pool == nil || server.map.pool(of: key) == scope.pool
     }
 
     private func isClientMeant(_ scope: FaultPlan.Scope) -> Bool {

@@ -4,6 +4,7 @@ import EventLoop
 import Forwarding
 import Observability
 import RESP
+import Routing
 
 /// The link that a ``ClusterConnection`` uses to one node.
 struct NodeLink {
@@ -112,7 +113,7 @@ extension ClusterConnection: ClusterLinks {
         link.submit(requests, count: count, for: owner)
     }
 
-    var wantsSealedVerdicts: Bool { client.flatMap { context.clients[$0]?.front } == .http }
+    var wantsSealedVerdicts: Bool { client.flatMap { context.clients[$0] }.map { $0.front != .resp } ?? false }
 
     func hasWritten(to node: ClusterMap.Node) -> Bool {
         guard let client, context.pools.indices.contains(node) else { return false }
@@ -154,14 +155,14 @@ extension ClusterConnection: ClusterLinks {
     /// A replica does not track keys for the client.
     var mayAskReplicas: Bool { tracking.isEmpty }
 
-    func readServers(of master: ClusterMap.Node) -> ReadServers? {
-        guard context.pools.indices.contains(master), context.pools[master].cluster == nil else { return nil }
-        return context.pools[master].readServers ?? context.pools[master].settings.readServers
-    }
+    func readServers(of master: ClusterMap.Node) -> ReadServers? { context.pools.indices.contains(master) ? context.pools[master].readChoices : nil }
 
-    func nextTurn(at master: ClusterMap.Node) -> Int {
-        context.pools[master].readTurn &+= 1
-        return context.pools[master].readTurn & .max
+    func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }
+
+    func transactionRan(at node: ClusterMap.Node) {
+        // A script can make up the result.
+        guard context.pools.indices.contains(node), credentials == nil, !leavesTraces, !sentScripts.any else { return }
+        context.pools[node].transactions.transactionRan(as: 0)
     }
 
     func release(_ place: NodeLink) {
@@ -224,14 +225,22 @@ extension ClusterConnection: ClusterLinks {
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+        let settings = server.map.isAcrossPools ? link.pool.settings : pool.settings
+        let wasBlocked = link.endedBlocked && requests.first == .unknown
+        let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
+        takeBack(requests, replyHasBegun: replyHasBegun, from: link, endsClient: isOfMaster && !settings.keepsClients || wasBlocked && settings.closesBlocked)
+    }
+
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { takeBack(reads, replyHasBegun: false, from: link, endsClient: false) }
+
+    /// - Parameter endsClient: whether the settings want a RESP client disconnected. Its frontend does that, as if its own link were lost.
+    private func takeBack(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink, endsClient: Bool) {
         guard let node = node(of: link) else { return }
         let hasTracked = nodeLinks.contains { $0.link === link && $0.isPrepared }
         nodeLinks.removeAll { $0.link === link }
         hasLostLink = true
         guard socket != nil else { return end() }
-        // The frontend decides what a blocked client is told, as if its own link were lost.
-        let settings = server.map.isAcrossPools ? link.pool.settings : pool.settings
-        if link.endedBlocked, requests.first == .unknown, settings.closesBlocked, !wantsSealedVerdicts {
+        if endsClient, !wantsSealedVerdicts {
             server.mapIsDoubted()
             return answerIsLost()
         }
@@ -242,8 +251,6 @@ extension ClusterConnection: ClusterLinks {
         server.mapIsDoubted()
         sent()
     }
-
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
 }
 
 extension ClusterConnection: FrontConnection {

@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import Forwarding
 import RESP
+import Routing
 
 /// CLIENT TRACKING: every master tracks what it has served, and tells it on the client's own link.
 ///

@@ -4,6 +4,7 @@ import EventLoop
 import Forwarding
 import Observability
 import RESP
+import Routing
 
 /// One connection to a ``ClusterServer``. It answers like a single server: what is about the connection itself, it answers on its
 /// own; all else goes to the nodes, as the ``ClusterSession`` decides.
@@ -75,11 +76,13 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// Whether it is not tried again before ``proceed()``.
     private var awaitsInquiry = false
     /// Whether later requests wait for an earlier one.
-    private var isHeldUp: Bool { unfinished != nil || awaitsInquiry || awaitsConfirmation || isQuitting }
+    private var isHeldUp: Bool { unfinished != nil || awaitsInquiry || awaitsConfirmation || isQuitting || streamed?.takesInput == false }
+    private var streamed: StreamedRequest?
     /// Whether the client has sent QUIT, so that the connection ends after the last reply.
     private var isQuitting = false
     /// The client that is to be disconnected then; nil for none. It may give the link back with its last reply.
     private var resetClient: RequestLedger.Owner?
+    private var repeats = RepeatedRequests()
     private var input = ByteBuffer()
     private var scanner = RequestScanner()
     private var output = ByteBuffer()
@@ -110,7 +113,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// The client that has sent last. If that is a connection to several pools, one of which is this cluster, it is the client of that.
     var client: RequestLedger.Owner? {
         guard let client = link?.client, let connection = context.clients[client] else { return nil }
-        return connection.front == nil ? (connection as? ClusterConnection)?.client : client
+        return connection.service == .max ? (connection as? ClusterConnection)?.client : client
     }
 
     // MARK: Requests
@@ -123,7 +126,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         }
         if session.unansweredCount == 0 { (busySince, mayWrite) = (context.loop.nowMilliseconds, false) }
         if server.map.hasReplicas, let client { session.reads = server.reads(of: client) }
-        session.attempt = link?.client.flatMap { context.clients[$0]?.attempt } ?? .first
+        if let repeated = link?.takeRepeats(), repeated.count > 0 { repeats = repeated }
         if input.isEmpty, !isHeldUp {
             let used = process(bytes)
             if used < bytes.count { input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
@@ -152,6 +155,11 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         var offset = 0
         while offset < span.count, !isHeldUp {
             let rest = span.extracting(offset..<span.count)
+            if let streamed {
+                offset += streamed.take(UnsafeRawBufferPointer(rebasing: bytes[offset...]))
+                guard finishStreamed() else { return offset }
+                continue
+            }
             if let frame = RequestScanner.wholeRequest(rest, limits: .checkedBefore) {
                 scanner = RequestScanner()
                 session.hasMoreInput = frame.byteCount < rest.count
@@ -160,7 +168,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
                 continue
             }
             switch scanner.scan(rest, limits: .checkedBefore) {
-            case .incomplete: return offset
+            case .incomplete:
+                guard beginStreaming(rest) else { return offset }
             case .nothing(let count): offset += count
             case .complete(let frame):
                 run(rest.extracting(0..<frame.byteCount), frame)
@@ -173,6 +182,28 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         return offset
     }
 
+    /// Returns whether the incomplete request that begins with `bytes` passes in pieces. It has none of the state on the client's other links.
+    private func beginStreaming(_ bytes: Span<UInt8>) -> Bool {
+        guard !session.isInTransaction, subscriptionCount == 0, tracking.isEmpty, !isNotTouching else { return false }
+        streamed = StreamedRequest(bytes, scanner, self)
+        guard let streamed else { return false }
+        scanner = RequestScanner()
+        streamed.proceed()
+        return true
+    }
+
+    /// Answers the request that passes in pieces, if it is over. Returns whether it is.
+    @discardableResult private func finishStreamed() -> Bool {
+        guard let place = streamed?.place, let outcome = streamed?.outcome else { return false }
+        streamed = nil
+        if server.map.hasReplicas { session.reads.wrote(at: MonotonicClock.nowMilliseconds()) }
+        switch outcome {
+        case .reply(let reply): session.complete(place, reply)
+        case .failed(let verdict): session.fail(place, verdict)
+        }
+        return true
+    }
+
     private func run(_ request: Span<UInt8>, _ frame: RequestFrame) {
         let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
         guard let (place, kind) = recentCommand(name) ?? command(request, name, second) else { return }
@@ -181,7 +212,12 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         if kind == .plain, pool.serverIsPaused { usesOwnLinks = true }
         lastPlace = place
         if kind != .read { mayWrite = true }
-        if let place, session.attempt == .first { server.routeTally.count(request, frame, at: place, session.commands) }
+        session.isRerun = repeats.count > 0 && repeats.wereLost
+        if repeats.count > 0 {
+            repeats.count -= 1
+        } else if let place {
+            server.routeTally.count(request, frame, at: place, session.commands)
+        }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
             return session.submit(request, frame, kind, at: place, now: context.loop.nowMilliseconds)
@@ -206,7 +242,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         }
         if !kind.leavesLinkClean { (usesOwnLinks, leavesTraces) = (true, true) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
-        if kind == .eval, CommandKeys.all(of: request) != nil { loadEverywhere(request.extracting(frame.second)) }
+        if kind == .eval, CommandKeys.all(of: request) != nil { server.evaluates([UInt8](request.extracting(frame.second))) }
+        if kind != .eval, !server.evaluatedScripts.isEmpty { loadNamedScripts(request, frame, kind) }
         session.submit(request, frame, kind, now: context.loop.nowMilliseconds)
     }
 
@@ -277,18 +314,21 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             "-ERR Can't execute '\(name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context\r\n".utf8)
     }
 
-    /// Loads a script into all masters before it runs, because on a single server EVALSHA finds what EVAL has run.
-    private func loadEverywhere(_ script: Span<UInt8>) {
-        let copy = [UInt8](script)
-        guard server.isNew(copy) else { return }
-        session.submitSilently(OwnCommand.encode("SCRIPT", [Array("LOAD".utf8), copy]), now: context.loop.nowMilliseconds)
+    /// Loads the ``EvaluatedScripts`` that an EVALSHA or SCRIPT EXISTS names into all masters.
+    private func loadNamedScripts(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind) {
+        let asks = lastPlace.flatMap { session.commands.table.name(at: $0) } == "script|exists"
+        guard asks || kind.callsScript else { return }
+        for digest in asks ? Array(RequestArguments.all(of: request).dropFirst(2)) : [[UInt8](request.extracting(frame.second))] {
+            guard let script = server.evaluatedScripts.take(digest) else { continue }
+            session.submitSilently(OwnCommand.encode("SCRIPT", [Array("LOAD".utf8), script]), now: context.loop.nowMilliseconds)
+        }
     }
 
     /// Continues after something has changed that requests may wait for.
     func proceed() {
         guard let socket else { return }
         // Nothing that was held back runs for a client that has left.
-        if session.holdsRequests || awaitsInquiry, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
+        if session.holdsRequests || awaitsInquiry || streamed?.needsRetry == true, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
             return socket.carrierReachedEnd()
         }
         if unfinished != nil { finishConnectionRequest() }
@@ -296,8 +336,19 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         session.pump(now: context.loop.nowMilliseconds)
         if unfinished != nil { finishConnectionRequest() }
         awaitsInquiry = false
+        streamed?.proceed()
+        finishStreamed()
         processInput()
         sent()
+    }
+
+    /// Does the same after a moment, so that what has just failed is not tried again at once.
+    func proceedLater() {
+        guard retryTimer == nil, socket != nil else { return }
+        retryTimer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds) { [unowned self] in
+            retryTimer = nil
+            proceed()
+        }
     }
 
     /// Sends what was submitted, and comes back to what could not be sent.
@@ -308,11 +359,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             mustReportRoom = false
             context.loop.atTurnEnd { [self] in socket?.carrierHasRoom() }
         }
-        guard session.isWaiting || unfinished != nil || awaitsInquiry || mustTrackAnew, retryTimer == nil, socket != nil else { return }
-        retryTimer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds) { [unowned self] in
-            retryTimer = nil
-            proceed()
-        }
+        if session.isWaiting || unfinished != nil || awaitsInquiry || mustTrackAnew || streamed?.needsRetry == true { proceedLater() }
     }
 
     func mapChanged(_ map: ClusterMap) {
@@ -415,6 +462,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         (socket, link) = (nil, nil)
         retryTimer = nil
         unfinished = nil
+        streamed.take()?.stop()
         subscriptions.stop()
         relay = nil
         endUnlessMirrorsWait()

@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import EventLoop
 import Forwarding
+import Routing
 
 /// A Redis Cluster as one server, on one loop. The links of the cluster's pool connect to it, not to a socket, so that clients
 /// meet what they know from a single master: each link leads to a ``ClusterConnection``, which finds the node for each command.
@@ -24,8 +25,10 @@ public final class ClusterServer {
     private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
     /// What each client has read and written, by its slot in the loop's table.
     private var reads: [UInt32: (generation: UInt32, history: ReadHistory)] = [:]
-    /// The scripts that this loop has loaded into all masters.
-    private var scripts = ScriptCache(bytesMax: 8 << 20)
+    /// The scripts that this loop has seen in an EVAL.
+    private var seenScripts = ScriptCache(bytesMax: 8 << 20)
+    /// Those of all loops that the other masters may not have.
+    var evaluatedScripts = EvaluatedScripts()
 
     init(_ pool: UpstreamPool, _ context: LoopContext) {
         self.pool = pool
@@ -51,12 +54,20 @@ public final class ClusterServer {
         return history
     }
 
-    /// Notes a script, and returns whether the masters may not have it.
-    func isNew(_ script: [UInt8]) -> Bool { scripts.insert(script) }
+    /// Notes on all loops that a script is sent by EVAL.
+    func evaluates(_ script: [UInt8]) {
+        guard map.masters.count > 1, seenScripts.insert(script) else { return }
+        let (sha1, index) = (Digests.sha1(script.span), pool.index)
+        evaluatedScripts.insert(script, sha1: sha1)
+        context.tellOthers { if $0.pools.indices.contains(index) { $0.pools[index].cluster?.evaluatedScripts.insert(script, sha1: sha1) } }
+    }
 
     /// Notes a change to the scripts, for this loop and for masters to come.
     func noteScriptEvent(_ event: ScriptEvent) {
-        if case .flushed = event { scripts.removeAll() }
+        if case .flushed = event {
+            seenScripts.removeAll()
+            evaluatedScripts = EvaluatedScripts()
+        }
         for node in map.masters where context.pools.indices.contains(node) { _ = context.pools[node].noteScriptEvent(event) }
     }
 

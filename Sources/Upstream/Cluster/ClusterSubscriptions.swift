@@ -1,8 +1,10 @@
+import Access
 import Bytes
 import Cluster
 import EventLoop
 import Forwarding
 import RESP
+import Routing
 
 /// What one client of a cluster hears without asking again: its subscriptions, or what MONITOR tells.
 ///
@@ -61,7 +63,10 @@ final class ClusterSubscriptions {
     private var home: ClusterMap.Node?
     private var nextHome: ClusterMap.Node?
 
-    init(_ connection: ClusterConnection) { self.connection = connection }
+    /// The routes for which the subscriptions were made.
+    private var routes: KeyRoutes?
+
+    init(_ connection: ClusterConnection) { (self.connection, routes) = (connection, connection.server.map.routes) }
 
     var isActive: Bool { !topics.isEmpty || isMonitoring || !requests.isEmpty }
 
@@ -82,7 +87,7 @@ final class ClusterSubscriptions {
         if home == nil { home = connection.session.channelMaster }
         for topic in wanted where !topics.contains(where: { $0.topic == topic }) {
             topics.append(Subscription(topic: topic))
-            for node in nodes(for: topic) { listener(at: node).send(Self.request(topic, isNew: true)) }
+            for node in nodes(for: topic) { listener(at: node).send(request(topic, at: node, isNew: true)) }
         }
         requests.append(Request(place: place, topics: wanted, isNew: true, since: context.loop.nowMilliseconds))
         answerConfirmed()
@@ -93,10 +98,16 @@ final class ClusterSubscriptions {
         guard !gone.isEmpty else {
             return connection.session.complete(place, reply(Topic(kind: kind, name: []), isNew: false, isNameless: true))
         }
+        var ended: [ClusterMap.Node: Set<Topic>] = [:]
         for index in topics.indices where gone.contains(topics[index].topic) {
             // A slow master may have a subscription that it has not confirmed.
             for node in topics[index].confirmed.union(nodes(for: topics[index].topic)) where listeners[node]?.isReady == true {
-                listeners[node]?.send(Self.request(topics[index].topic, isNew: false))
+                // Where keys have other names, one subscription may serve several of the client's.
+                let heard = serverTopic(topics[index].topic, at: node)
+                if keyNames(at: node) != nil, topics.contains(where: { !gone.contains($0.topic) && serverTopic($0.topic, at: node) == heard }) {
+                    continue
+                }
+                if ended[node, default: []].insert(heard).inserted { listeners[node]?.send(request(topics[index].topic, at: node, isNew: false)) }
                 topics[index].leaving.insert(node)
             }
         }
@@ -122,10 +133,18 @@ final class ClusterSubscriptions {
         isNew ? words(kind) : ["unsubscribe", "punsubscribe", "sunsubscribe"][kind.rawValue]
     }
 
-    private static func request(_ topic: Topic, isNew: Bool) -> [UInt8] {
+    private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
         var output: [UInt8] = []
-        CommandWriter.append([Array(words(topic.kind, isNew: isNew).utf8), topic.name], to: &output)
+        CommandWriter.append([Array(Self.words(topic.kind, isNew: isNew).utf8), serverTopic(topic, at: node).name], to: &output)
         return output
+    }
+
+    private func keyNames(at node: ClusterMap.Node) -> KeyEventNames? { KeyEventNames(routes, pool: node) }
+
+    /// Returns what `node` is asked for, so that the client hears `topic`.
+    private func serverTopic(_ topic: Topic, at node: ClusterMap.Node) -> Topic {
+        guard topic.kind != .shard, let names = keyNames(at: node) else { return topic }
+        return Topic(kind: topic.kind, name: topic.kind == .pattern ? names.serverPattern(for: topic.name) : names.serverChannel(for: topic.name))
     }
 
     private func reply(_ topic: Topic, isNew: Bool, isNameless: Bool = false) -> [UInt8] {
@@ -176,7 +195,7 @@ final class ClusterSubscriptions {
         listeners[node] = link
         link.greeting = { [unowned self] in
             if isMonitoring { return CommandWriter.encode("MONITOR") }
-            return topics.filter { nodes(for: $0.topic).contains(node) }.flatMap { Self.request($0.topic, isNew: true) }
+            return topics.filter { nodes(for: $0.topic).contains(node) }.flatMap { request($0.topic, at: node, isNew: true) }
         }
         link.received = { [unowned self] in heard($0, node) }
         link.lost = { [unowned self] in
@@ -194,6 +213,7 @@ final class ClusterSubscriptions {
 
     /// Follows channels to the masters that have taken over.
     func mapChanged() {
+        if routes != connection.server.map.routes { routesChanged() }
         guard isActive else { return }
         let master = connection.session.channelMaster
         if home == nil { home = master } else if master != home, master != nil { nextHome = master }
@@ -205,7 +225,20 @@ final class ClusterSubscriptions {
         for node in wanted { _ = listener(at: node) }
         for known in topics {
             for node in nodes(for: known.topic) where !known.confirmed.contains(node) {
-                listeners[node]?.send(Self.request(known.topic, isNew: true))
+                listeners[node]?.send(request(known.topic, at: node, isNew: true))
+            }
+        }
+    }
+
+    /// Subscribes anew at the pools that are asked for other topics now.
+    private func routesChanged() {
+        let former = listeners.keys.map { node in (node, topics.map { serverTopic($0.topic, at: node) }) }
+        routes = connection.server.map.routes
+        for (node, heard) in former where heard != topics.map({ serverTopic($0.topic, at: node) }) {
+            listeners.removeValue(forKey: node)?.stop()
+            for index in topics.indices {
+                topics[index].confirmed.remove(node)
+                topics[index].leaving.remove(node)
             }
         }
     }
@@ -240,6 +273,12 @@ final class ClusterSubscriptions {
         let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
         let isEvent = message.extracting(channel).begins(with: "__keyspace@") || message.extracting(channel).begins(with: "__keyevent@")
         guard isOrdinary || isEvent else { return }
+        if !message.extracting(word).spells("smessage"), let names = keyNames(at: node), case .bulkString(let payload)? = reader.next(in: message) {
+            let heard = Topic(kind: isPattern ? .pattern : .channel, name: [UInt8](message.extracting(name)))
+            let messages = names.clientMessages(channel: [UInt8](message.extracting(channel)), payload: [UInt8](message.extracting(payload)))
+            for known in topics where serverTopic(known.topic, at: node) == heard { pass(messages, on: known.topic, marker: message[0]) }
+            return
+        }
         // The client may have been told of the end of its subscription without waiting for this pool.
         if node != home, connection.server.map.isAcrossPools {
             let kind: Kind = isPattern ? .pattern : message.extracting(word).spells("smessage") ? .shard : .channel
@@ -248,18 +287,32 @@ final class ClusterSubscriptions {
         connection.session.push(message)
     }
 
+    /// Gives the client those of `messages` that belong to `topic`.
+    private func pass(_ messages: [(channel: [UInt8], payload: [UInt8])], on topic: Topic, marker: UInt8) {
+        let (name, isPattern) = (topic.name, topic.kind == .pattern)
+        for (channel, payload) in messages where isPattern ? GlobPattern.matches(name.span, channel.span) : channel == name {
+            var output: [UInt8] = []
+            CommandWriter.append((isPattern ? [Array("pmessage".utf8), name] : [Array("message".utf8)]) + [channel, payload], to: &output)
+            output[0] = marker
+            connection.session.push(output.span)
+        }
+    }
+
     private func confirmed(_ word: Span<UInt8>, _ name: Span<UInt8>, _ node: ClusterMap.Node) {
         let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         let kinds = [Kind.channel, .pattern, .shard]
         guard let kind = kinds.first(where: { Self.words($0, isNew: true) == said || Self.words($0, isNew: false) == said }) else { return }
-        let copy = [UInt8](name)
-        guard let index = topics.firstIndex(where: { $0.topic == Topic(kind: kind, name: copy) }) else { return }
-        if Self.words(kind, isNew: true) == said {
-            topics[index].confirmed.insert(node)
-        } else {
-            topics[index].confirmed.remove(node)
-            // A shard channel also leaves with its slot, unasked.
-            if topics[index].leaving.remove(node) == nil { context.loop.atTurnEnd { [weak self] in self?.mapChanged() } }
+        let heard = Topic(kind: kind, name: [UInt8](name))
+        let indices = topics.indices.filter { serverTopic(topics[$0].topic, at: node) == heard }
+        guard !indices.isEmpty else { return }
+        for index in indices {
+            if Self.words(kind, isNew: true) == said {
+                topics[index].confirmed.insert(node)
+            } else {
+                topics[index].confirmed.remove(node)
+                // A shard channel also leaves with its slot, unasked.
+                if topics[index].leaving.remove(node) == nil { context.loop.atTurnEnd { [weak self] in self?.mapChanged() } }
+            }
         }
         if let nextHome, topics.allSatisfy({ !nodes(for: $0.topic).contains(nextHome) || $0.confirmed.contains(nextHome) }) {
             (home, self.nextHome) = (nextHome, nil)

@@ -1,7 +1,7 @@
-import Cluster
 import EventLoop
 import Forwarding
 import RESP
+import Routing
 
 /// CLIENT TRACKING … REDIRECT: the masters send what has changed to links of the proxy, which passes it on to the client that it
 /// is for.

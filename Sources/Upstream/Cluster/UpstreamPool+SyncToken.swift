@@ -1,6 +1,6 @@
-import Cluster
 import EventLoop
 import Forwarding
+import Routing
 
 /// What clients without a lasting connection have written.
 extension UpstreamPool {

@@ -1,5 +1,5 @@
-import Cluster
 import RESP
+import Routing
 
 /// What one loop learns about commands that the built-in table lacks. A master is asked when a client first uses one.
 package final class LearnedCommands {

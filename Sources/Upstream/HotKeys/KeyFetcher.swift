@@ -1,4 +1,5 @@
 import Bytes
+import Cache
 import Forwarding
 import Observability
 import RESP

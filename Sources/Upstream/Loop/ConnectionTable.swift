@@ -7,7 +7,7 @@ package protocol FrontConnection: SharedLinkUser {
     /// The client's protocol; nil for a part of another connection.
     var front: Front? { get }
     var pool: UpstreamPool { get }
-    /// The index of the service that it has connected to.
+    /// The index of the service that it has connected to; `.max` for a part of the proxy that sends on behalf of a client.
     var service: Int { get }
     /// Checks everything that depends on time.
     func sweep(now: Int)

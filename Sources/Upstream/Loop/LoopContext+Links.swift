@@ -11,16 +11,6 @@ extension LoopContext {
         if pool.believesDenials { events?.doubted(pool) }
     }
 
-    /// Returns the shared link of the server `node` for a client of another pool; nil if it takes nothing now.
-    public func shortcutLink(to node: Int, carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool) -> SharedLink? {
-        guard pools.indices.contains(node) else { return nil }
-        let server = pools[node]
-        guard server.cluster == nil, server.isServing,
-            case .ready(let link) = server.sharedLink(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer), link.hasRoom
-        else { return nil }
-        return link
-    }
-
     func linkFailed(_ pool: UpstreamPool, _ text: String) {
         log.debug("link failed", metadata: ["loop": "\(index)", "error": "\(text)"])
         events?.linkFailed(pool)

@@ -1,3 +1,4 @@
+import Cache
 import EventLoop
 import Forwarding
 import Gateway

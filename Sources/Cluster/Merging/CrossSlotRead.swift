@@ -1,0 +1,143 @@
+import Bytes
+import RESP
+import Routing
+
+/// A command that only reads, about keys of several slots. No node can run it, so each tells what is in its own keys, and the answer
+/// is computed from that. Like a split MGET, it may see a change of one key and not yet that of another.
+struct CrossSlotRead {
+    struct Part {
+        let slot: Int
+        let request: [UInt8]
+    }
+
+    let parts: [Part]
+    let merge: ReplyMerge
+
+    /// Returns nil for any other command.
+    ///
+    /// - Parameter bytesMax: the most memory for the answer, in bytes.
+    init?(_ request: Span<UInt8>, protocolVersion: Int = 2, bytesMax: Int = .max) {
+        guard let ranges = CommandKeys.all(of: request) else { return nil }
+        let arguments = RequestArguments.all(of: request)
+        let keys = ranges.map { range in
+            var key: [UInt8] = []
+            key.append(request, in: range)
+            return key
+        }
+        let name = String(decoding: arguments[0], as: UTF8.self).uppercased()
+        guard let read = CrossSlotRead(name, keys, arguments, protocolVersion: protocolVersion, bytesMax: bytesMax) else {
+            guard Self.hasOptions.contains(name), !Self.blocks(arguments) else { return nil }
+            self.init(refusing: arguments, keys)
+            return
+        }
+        self = read
+    }
+
+    private static let hasOptions: Set = ["SINTERCARD", "ZINTERCARD", "ZUNION", "ZINTER", "ZDIFF", "LCS", "XREAD"]
+
+    /// Lets a node say what is wrong with options that are not understood here. It gets the first key in place of all.
+    private init(refusing arguments: [[UInt8]], _ keys: [[UInt8]]) {
+        let first = keys.first ?? []
+        let known = Set(keys)
+        let request = arguments.enumerated().map { $0.offset > 0 && known.contains($0.element) ? first : $0.element }
+        self.init([Part(slot: HashSlot.of(first.span), request: Self.encoded(request))], .refusal)
+    }
+
+    private static func blocks(_ arguments: [[UInt8]]) -> Bool { arguments.contains { CommandWord.equals($0, "BLOCK") } }
+
+    /// Returns nil for a command that is not understood.
+    private init?(_ name: String, _ keys: [[UInt8]], _ arguments: [[UInt8]], protocolVersion: Int, bytesMax: Int) {
+        // A server takes no number with zeros before it.
+        if Self.isNumbered(name), arguments[1] != Array("\(keys.count)".utf8) { return nil }
+        let options = name.hasPrefix("S") && name != "SINTERCARD" ? [] : Array(arguments.dropFirst(2 + keys.count))
+        switch name {
+        case "SUNION": self.init(keys, .set(.union)) { _, keys in [Array("SUNION".utf8)] + keys }
+        case "SINTER": self.init(keys, .set(.intersection)) { _, keys in [Array("SINTER".utf8)] + keys }
+        case "SDIFF": self.init(keys, .set(.difference(hasScores: false))) { place, keys in [Array((place == 0 ? "SDIFF" : "SUNION").utf8)] + keys }
+        case "SINTERCARD":
+            guard let limit = Self.limit(options) else { return nil }
+            self.init(keys, .set(.intersectionCount(limit: limit))) { _, keys in [Array("SINTER".utf8)] + keys }
+        case "ZINTERCARD":
+            guard let limit = Self.limit(options) else { return nil }
+            self.init(keys, .set(.intersectionCount(limit: limit))) { _, keys in Self.numbered("ZINTER", keys) }
+        case "ZDIFF":
+            guard options.isEmpty || Self.isWithScores(options) else { return nil }
+            self.init(keys, .set(.difference(hasScores: !options.isEmpty))) { place, keys in
+                place == 0 ? Self.numbered("ZDIFF", keys) + options : Self.numbered("ZUNION", keys)
+            }
+        case "ZUNION", "ZINTER":
+            guard let combination = ScoreCombination(isUnion: name == "ZUNION", keyCount: keys.count, options) else { return nil }
+            let parts = keys.enumerated().map { place, key in
+                Part(slot: HashSlot.of(key.span), request: Self.encoded(combination.command(key, at: place)))
+            }
+            self.init(parts, .scores(combination))
+        case "PFCOUNT": self.init(Self.values(keys), .hyperLogLogs)
+        case "LCS":
+            guard let operation = LongestSubsequence(Array(arguments.dropFirst(3)), protocolVersion: protocolVersion, bytesMax: bytesMax) else {
+                return nil
+            }
+            self.init(Self.values(keys), .subsequence(operation))
+        case "XREAD":
+            let head = arguments.dropLast(2 * keys.count)
+            guard !Self.blocks(Array(head)) else { return nil }
+            let ids = Array(arguments.suffix(keys.count))
+            // One for each, because a stream may be asked for twice.
+            let parts = zip(keys, ids).map { key, id in Part(slot: HashSlot.of(key.span), request: Self.encoded(head + [key, id])) }
+            self.init(parts, .streams)
+        default: return nil
+        }
+    }
+
+    private init(_ parts: [Part], _ merge: ReplyMerge) { (self.parts, self.merge) = (parts, merge) }
+
+    /// - Parameter command: returns the command for some of the keys, of which the first has the given place among all.
+    private init(_ keys: [[UInt8]], _ merge: ReplyMerge, _ command: (Int, [[UInt8]]) -> [[UInt8]]) {
+        let parts = Self.bySlot(keys).map { slot, places in
+            Part(slot: slot, request: Self.encoded(command(places[0], places.map { keys[$0] })))
+        }
+        self.init(parts, merge)
+    }
+
+    /// Returns the places of each slot's keys, in the order of the first ones.
+    private static func bySlot(_ keys: [[UInt8]]) -> [(slot: Int, places: [Int])] {
+        var slots: [(slot: Int, places: [Int])] = []
+        var indices: [Int: Int] = [:]
+        for (place, key) in keys.enumerated() {
+            let slot = HashSlot.of(key.span)
+            if let index = indices[slot] {
+                slots[index].places.append(place)
+            } else {
+                indices[slot] = slots.count
+                slots.append((slot, [place]))
+            }
+        }
+        return slots
+    }
+
+    private static func isNumbered(_ name: String) -> Bool { name == "SINTERCARD" || name.hasPrefix("Z") }
+
+    /// Returns the requests for the values of `keys`.
+    private static func values(_ keys: [[UInt8]]) -> [Part] {
+        keys.map { Part(slot: HashSlot.of($0.span), request: encoded([Array("GET".utf8), $0])) }
+    }
+
+    private static func numbered(_ name: String, _ keys: [[UInt8]]) -> [[UInt8]] { [Array(name.utf8), Array("\(keys.count)".utf8)] + keys }
+
+    private static func encoded(_ arguments: [[UInt8]]) -> [UInt8] {
+        var output: [UInt8] = []
+        CommandWriter.append(arguments, to: &output)
+        return output
+    }
+
+    private static func isWithScores(_ options: [[UInt8]]) -> Bool { options.count == 1 && CommandWord.equals(options[0], "WITHSCORES") }
+
+    /// Returns the value of the last LIMIT; 0, for none, without it.
+    private static func limit(_ options: [[UInt8]]) -> Int? {
+        var (limit, rest) = (0, options[...])
+        while let word = rest.popFirst() {
+            guard CommandWord.equals(word, "LIMIT"), let value = rest.popFirst().flatMap({ Decimal.parseIndex($0) }) else { return nil }
+            limit = value
+        }
+        return limit
+    }
+}

@@ -1,0 +1,96 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// Commands that other pools get as well, whose answers nobody sees.
+extension ClusterSession {
+    /// Whether the mirrors may get more once the answers are in.
+    public var hasCopies: Bool { !copies.isEmpty }
+
+    /// Keeps a command that has just been submitted for the mirrors of its keys.
+    ///
+    /// - Parameter split: how many arguments belong to each key, if the command can be divided; nil if not.
+    func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
+        guard pools.hasMirrors, Self.isMirrored(name, traits) else { return }
+        if BlockingEffect.isKnown(name), let effect = BlockingEffect(RequestArguments.all(of: request)) {
+            return keep(.blocking(effect), for: mirrors(of: pools.route(of: effect.key.span), isRead: false))
+        }
+        if let split {
+            let arguments = RequestArguments.all(of: request)
+            for part in CommandSplit(arguments, step: split, slot: { pools.place(of: $0) }).parts {
+                keep(.command(part.request), for: mirrors(of: pools.route(at: part.slot), isRead: traits.isReadOnly))
+            }
+            return
+        }
+        let key = commands.keys(of: request)?.first
+        let mirrors = mirrors(of: key.map { pools.route(of: request.extracting($0)) } ?? pools.route(of: Span()), isRead: traits.isReadOnly)
+        guard !mirrors.isEmpty else { return }
+        let sent = Self.withoutBlocking(request, name) ?? [UInt8](request)
+        let callsScript = CommandKinds.standard.kind(of: name, second: Span()).callsScript
+        keep(callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [])
+    }
+
+    /// Keeps a transaction that has just been submitted.
+    func mirror(_ transaction: ClusterTransaction, _ requests: [UInt8]) {
+        guard let pools = map.routes, pools.hasMirrors, let key = transaction.firstKey else { return }
+        keep(.transaction(requests), for: mirrors(of: pools.route(of: key.span), isRead: transaction.isRead))
+    }
+
+    /// Lets all mirrors have the scripts and functions that later commands call.
+    func mirrorScripts(_ request: Span<UInt8>, _ name: Span<UInt8>, _ pools: KeyRoutes) {
+        guard pools.hasMirrors, ASCII.equalsIgnoringCase(name, "SCRIPT") || ASCII.equalsIgnoringCase(name, "FUNCTION"),
+            let word = RequestArguments.all(of: request).dropFirst().first,
+            ["LOAD", "FLUSH", "DELETE", "RESTORE"].contains(where: { CommandWord.equals(word, $0) })
+        else { return }
+        keep(.command([UInt8](request)), for: pools.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) })
+    }
+
+    /// Draws the mirrors that get a command.
+    private func mirrors(of route: KeyRoutes.Route?, isRead: Bool) -> [KeyRoutes.Mirror] {
+        route?.mirrors.filter { $0.gets(isRead: isRead) && dice.draw() < $0.frequency } ?? []
+    }
+
+    /// Keeps a copy until the last request has its answer.
+    private func keep(_ content: MirrorCopy.Content, for mirrors: [KeyRoutes.Mirror], comparedName: [UInt8] = []) {
+        let place = nextPlace - 1
+        // What is answered already was refused.
+        guard !mirrors.isEmpty, place >= head else { return }
+        if gathered[place] == nil { gathered[place] = GatheredAnswer(place: place) }
+        copies.append(MirrorCopy(place: place, content: content, sender: sender, mirrors: mirrors, comparedName: comparedName))
+    }
+
+    /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
+    func sendCopies(of answer: GatheredAnswer) {
+        while let copy = copies.first, copy.place <= answer.place {
+            copies.dropFirst()
+            guard copy.place == answer.place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
+            let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools, commands) : nil
+            for mirror in copy.mirrors {
+                let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
+                let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil
+                comparison?.answered(answer.reply)
+                links.mirror(short ?? requests, count: count, of: copy.sender, to: mirror.pool, comparison)
+            }
+        }
+    }
+
+    /// Returns whether a mirror gets the command: it has keys, or may write.
+    private static func isMirrored(_ name: Span<UInt8>, _ traits: CommandTraits) -> Bool {
+        if traits.firstKey > 0 || !traits.flags.isDisjoint(with: [.readOnly, .write]) { return !ASCII.equalsIgnoringCase(name, "WATCH") }
+        return scripts.contains { ASCII.equalsIgnoringCase(name, $0) }
+    }
+
+    private static let scripts: [StaticString] = ["EVAL", "EVALSHA", "FCALL", "PUBLISH", "SPUBLISH"]
+
+    /// Returns XREADGROUP without BLOCK; nil for any other request.
+    private static func withoutBlocking(_ request: Span<UInt8>, _ name: Span<UInt8>) -> [UInt8]? {
+        guard ASCII.equalsIgnoringCase(name, "XREADGROUP") else { return nil }
+        var arguments = RequestArguments.all(of: request)
+        guard let place = arguments.firstIndex(where: { CommandWord.equals($0, "BLOCK") }), place + 1 < arguments.count else { return nil }
+        arguments.removeSubrange(place...(place + 1))
+        var output: [UInt8] = []
+        CommandWriter.append(arguments, to: &output)
+        return output
+    }
+}

@@ -1,0 +1,68 @@
+import Bytes
+import Forwarding
+import Routing
+
+/// What a ``ClusterSession`` needs of the links to the nodes. Nothing here may call the session back at once.
+public protocol ClusterLinks: AnyObject {
+    /// Returns whether requests can be sent to `node` now. If not, ``ClusterSession/linksChanged(now:)`` tells when they may be.
+    func canSend(to node: ClusterMap.Node) -> Bool
+    /// Returns the error with which `node` refuses links for this client; nil if it does not.
+    func refusal(by node: ClusterMap.Node) -> [UInt8]?
+    /// Returns whether `node` is there, as far as is known.
+    func isServing(_ node: ClusterMap.Node) -> Bool
+    /// Returns a number that changes when the link to `node` is another one.
+    func linkNumber(of node: ClusterMap.Node) -> Int
+    /// Sends `count` whole requests.
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
+    /// Whether any client runs MONITOR.
+    var isMonitored: Bool { get }
+    /// Passes a part of a reply, or several, to the client.
+    func answer(_ bytes: UnsafeRawBufferPointer)
+    /// The rest of a reply, or the fate of a transaction, is lost: the client must be told by losing its link.
+    func answerIsLost()
+    /// Whether the client's frontend answers in its own way for a request without a reply, and so needs a ``SealedVerdict``.
+    var wantsSealedVerdicts: Bool { get }
+    /// Returns whether the client has written to `node`, over whatever links.
+    func hasWritten(to node: ClusterMap.Node) -> Bool
+    /// Returns whether the link to `node` has nothing in flight, not even a part of a message.
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool
+    /// Sends a WAIT or WAITAOF that covers the client's writes. The link must be between replies.
+    func sendWait(_ request: [UInt8], to node: ClusterMap.Node)
+    /// Sends `count` whole requests to another pool as well, whose replies nobody gets.
+    ///
+    /// - Parameter comparison: gets the reply to the only request; nil if nobody does.
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
+    /// Returns what compares the replies to the command `name` with those of the mirror `pool`; nil if they say nothing.
+    func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison?
+    /// Counts what has become of a request, or of a part of one, that its node has not answered.
+    func count(_ verdict: ReturnedRequest)
+    /// `node` has answered an EXEC with a result.
+    func transactionRan(at node: ClusterMap.Node)
+    /// Whether a scan whose key has moved begins again, instead of failing.
+    var restartsScans: Bool { get }
+    /// A node has refused a command for a slot that the map gives it.
+    func mapIsDoubted()
+    /// Whether the client's reads may go to other links than its writes.
+    var mayAskReplicas: Bool { get }
+    /// Returns the servers that may answer reads in place of `master`; nil if there is no such rule.
+    func readServers(of master: ClusterMap.Node) -> ReadServers?
+    /// Returns the next number each time, so that clients spread over the replicas of `master`.
+    func nextTurn(at master: ClusterMap.Node) -> Int
+}
+
+extension ClusterLinks {
+    public var isMonitored: Bool { false }
+    public var restartsScans: Bool { false }
+    public func count(_ verdict: ReturnedRequest) {}
+    public func transactionRan(at node: ClusterMap.Node) {}
+    public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
+    public var wantsSealedVerdicts: Bool { false }
+    public func hasWritten(to node: ClusterMap.Node) -> Bool { false }
+    public func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
+    public func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }
+    public func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
+    public func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
+    public var mayAskReplicas: Bool { false }
+    public func readServers(of master: ClusterMap.Node) -> ReadServers? { nil }
+    public func nextTurn(at master: ClusterMap.Node) -> Int { 0 }
+}

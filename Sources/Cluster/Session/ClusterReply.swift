@@ -1,0 +1,42 @@
+import Bytes
+import RESP
+import Routing
+
+/// Replies that no node gives, in Redis's own words where it has some.
+public enum ClusterReply {
+    public static let unknownKeys = Array(
+        "-ERR COMMAND INFO does not tell the keys of this command, so no route can take it; the command was not executed\r\n".utf8)
+    /// Returns a text for people: a bulk string, or a verbatim string in RESP3.
+    public static func text(_ text: [UInt8], protocolVersion: Int) -> [UInt8] {
+        Array((protocolVersion == 3 ? "=\(text.count + 4)\r\ntxt:" : "$\(text.count)\r\n").utf8) + text + Array("\r\n".utf8)
+    }
+
+    static let ok = Array("+OK\r\n".utf8)
+    static let queued = Array("+QUEUED\r\n".utf8)
+    static let null = Array("_\r\n".utf8)
+    static let nullArray = Array("*-1\r\n".utf8)
+    static let crossSlot = Array("-CROSSSLOT Keys in request don't hash to the same slot\r\n".utf8)
+    static let crossRoute = Array("-CROSSROUTE Keys of this command are in different pools; it was not executed\r\n".utf8)
+    static let syntaxError = Array("-ERR syntax error\r\n".utf8)
+    public static let noRoute = Array("-ERR no route leads this key to a pool; the command was not executed\r\n".utf8)
+    static let noReplica = Array("-NOREPLICA no replica can answer, and reads may not go to the master; the command was not executed\r\n".utf8)
+    static let nestedMulti = Array("-ERR MULTI calls can not be nested\r\n".utf8)
+    static let watchInMulti = Array("-ERR WATCH inside MULTI is not allowed\r\n".utf8)
+    static let aborted = Array("-EXECABORT Transaction discarded because of previous errors.\r\n".utf8)
+    static let notInMulti = Array("-ERR Command not allowed inside a transaction\r\n".utf8)
+    static let wholeInMulti = Array("-ERR this command concerns all masters of the cluster, and a transaction runs on one\r\n".utf8)
+
+    static let connectionInMulti = Array(
+        "-ERR this command concerns the client's connection, and a transaction runs on a connection of the proxy\r\n".utf8)
+
+    static let asking = CommandWriter.encode("ASKING")
+
+    static func wrongArgumentCount(_ name: [UInt8]) -> [UInt8] {
+        Array("-ERR wrong number of arguments for '\(String(decoding: name.map(ASCII.lowercased), as: UTF8.self))' command\r\n".utf8)
+    }
+}
+
+extension ClusterMap {
+    /// The error for keys that are not in one slot.
+    var crossSlot: [UInt8] { isAcrossPools ? ClusterReply.crossRoute : ClusterReply.crossSlot }
+}

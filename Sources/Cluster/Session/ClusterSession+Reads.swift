@@ -1,0 +1,106 @@
+import Bytes
+import Forwarding
+import Routing
+
+/// Reads that replicas may answer.
+extension ClusterSession {
+    /// How long a replica is avoided that has lost its link, or has refused reads again and again, in milliseconds.
+    private static let avoidanceMilliseconds = 1000
+    /// How long to wait before the same request is refused again, in milliseconds.
+    private static let pauseMilliseconds = 10
+
+    /// Decides whether a replica may answer the request that is submitted next.
+    func considerReplicas(at tablePlace: Int?) {
+        mayAskReplica = watch == nil && links.mayAskReplicas && tablePlace.map { commands.isForReplicas(at: $0) } == true
+    }
+
+    /// Returns the node for the current request: the owner of `slot`, or a replica of it. Nil if there is none now.
+    @inline(__always) func server(of slot: Int) -> ClusterMap.Node? {
+        guard let owner = map.owner(of: slot) else { return nil }
+        guard mayAskReplica else { return owner }
+        return switch chooseServer(for: owner) {
+        case .master: owner
+        case .replica(let node): node
+        case .nobody, .later: nil
+        }
+    }
+
+    /// Returns the server for a read of keys of `owner`.
+    func chooseServer(for owner: ClusterMap.Node) -> ReadServers.Choice {
+        guard let servers = links.readServers(of: owner), servers.policy != .master else { return .master }
+        // What the client has written must have been answered before a time can be given for it.
+        if servers.isConsistent, lanes.contains(where: \.awaitsWrite) || waiting.contains(where: { !$0.mayAskReplica }) { return .master }
+        if servers.isConsistent, !servers.isMasterSilent, links.isServing(owner), lanes.contains(where: \.awaitsFreshRead) { return .master }
+        let choice = servers.choose(&reads[owner], turn: links.nextTurn(at: owner), now: now, isMasterServing: links.isServing(owner)) {
+            [links, lanes, now] node in
+            links.isServing(node) && lanes.first { $0.node == node }?.avoidedUntil ?? 0 <= now
+        }
+        // What a client that writes sees there, a replica must have before it is asked again. Others are there because their replica is lost,
+        // and would never leave.
+        if choice == .master, servers.isConsistent, reads.wroteAt > 0 { lane(of: owner).awaitsFreshRead = true }
+        return choice
+    }
+
+    /// Sends a read to a replica or its owner. Returns nil if the owner is to have it, false if it must wait.
+    func startRead(_ request: WaitingRequest) -> Bool? {
+        guard request.mayAskReplica, case .owner = request.target, request.slot >= 0, let owner = map.owner(of: request.slot) else { return nil }
+        switch chooseServer(for: owner) {
+        case .master: return nil
+        case .later: return false
+        case .nobody:
+            ClusterReply.noReplica.withUnsafeBytes { gathered[request.place]?.append($0, to: max(0, request.part)) }
+            completed(request.place, request.part)
+            return true
+        case .replica(let node):
+            guard links.canSend(to: node) else { return isRefused(request, byReplica: node) }
+            var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
+            (awaited.isRerun, awaited.isRead) = (request.isRerun, true)
+            lane(of: node).append(request.request.span, awaited)
+            return true
+        }
+    }
+
+    /// Lets another server answer a client that `node` refuses, as a replica does that does not know the client's user. If there is no
+    /// other, the client gets the error. Returns false if the read must wait.
+    private func isRefused(_ request: WaitingRequest, byReplica node: ClusterMap.Node) -> Bool {
+        let lane = lane(of: node)
+        if lane.avoidedUntil > now { return isRefused(request, by: node) }
+        if links.refusal(by: node) != nil { lane.avoidedUntil = now + Self.avoidanceMilliseconds }
+        return false
+    }
+
+    /// Returns whether the awaited reply is one of a replica.
+    func isOfReplica(_ awaited: ReplyLane.Awaited, from node: ClusterMap.Node) -> Bool {
+        awaited.isRead && awaited.slot >= 0 && map.owner(of: Int(awaited.slot)) != node
+    }
+
+    /// Runs a read elsewhere that a replica has refused.
+    func readRefused(_ request: [UInt8], _ next: ReplyLane.Awaited, _ lane: ReplyLane) {
+        lane.readWasRefused(now: now, avoidanceMax: Self.avoidanceMilliseconds)
+        let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
+        gathered[next.place] = answer
+        var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
+        if answer.refusedSince == 0 { answer.refusedSince = now } else { again.notBefore = now + Self.pauseMilliseconds }
+        (again.since, again.isRerun, again.mayAskReplica) = (answer.refusedSince, next.isRerun, true)
+        insert(again)
+        pump(now: now)
+    }
+
+    /// Notes that a replica has lost the link.
+    func avoid(_ lane: ReplyLane) {
+        if lane.awaited.first.map({ isOfReplica($0, from: lane.node) }) == true { lane.avoidedUntil = now + Self.avoidanceMilliseconds }
+    }
+
+    /// Notes the time after a master has answered, in monotonic milliseconds. A replica that has everything up to then has what the client
+    /// has written.
+    public func answered(by node: ClusterMap.Node, at time: Int) {
+        guard let lane = lanes.first(where: { $0.node == node }) else { return }
+        if lane.awaitsFreshRead {
+            reads.saw(node, at: time)
+            lane.awaitsFreshRead = !lane.awaited.isEmpty
+        }
+        guard lane.awaitsWrite else { return }
+        reads.wrote(at: time)
+        lane.awaitsWrite = lane.awaited.first.map { $0.place <= lane.lastWritePlace } ?? false
+    }
+}

@@ -1,0 +1,285 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// Replies: each is passed on in its turn.
+extension ClusterSession {
+    /// Handles the next replies of `node`.
+    ///
+    /// - Parameter ends: where each whole reply ends. What follows the last one is a part of the next reply.
+    public func received(_ bytes: UnsafeRawBufferPointer, ends: [Int], from node: ClusterMap.Node) {
+        let lane = lane(of: node)
+        var (start, index) = (0, 0)
+        while index < ends.count {
+            let run = gathered.isEmpty ? passOnRun(bytes, from: start, ends, index, lane) : gatherRun(bytes, from: start, ends, index, lane)
+            if run == 0 { received(UnsafeRawBufferPointer(rebasing: bytes[start..<ends[index]]), isEnd: true, lane) }
+            index += max(1, run)
+            start = ends[index - 1]
+        }
+        if start < bytes.count { received(UnsafeRawBufferPointer(rebasing: bytes[start...]), isEnd: false, lane) }
+    }
+
+    /// Passes on all replies in one piece whose turn it is. Returns their number.
+    private func passOnRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
+        guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
+        var count = 0
+        while index + count < ends.count, let next = lane.awaited.first, next.place == head {
+            lane.awaited.dropFirst()
+            places.dropFirst()
+            head += 1
+            count += 1
+        }
+        guard count > 0 else { return 0 }
+        isReplyBegun = false
+        passedCount += count
+        links.answer(UnsafeRawBufferPointer(rebasing: bytes[start..<ends[index + count - 1]]))
+        if !places.isEmpty { passOnReady() }
+        return count
+    }
+
+    /// Takes all replies in one piece that are parts of the same answer. Returns their number; 0 if the next one is not that simple.
+    private func gatherRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
+        guard refusedSlots.isEmpty, let place = lane.awaited.first?.place, place >= head, let answer = gathered[place], answer.takesRuns
+        else { return 0 }
+        let count = answer.append(run: bytes, from: start, ends: ends[index...], lane.awaited.all)
+        guard count > 0 else { return 0 }
+        lane.awaited.dropFirst(count)
+        answer.node = lane.node
+        ended(answer)
+        return count
+    }
+
+    /// Handles the next reply of a node, or a part of it.
+    private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
+        guard var next = lane.awaited.first else { return }
+        if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
+        if next.place < head {
+            if isEnd { lane.awaited.dropFirst() }
+        } else if let answer = gathered[next.place] {
+            answer.append(bytes, to: max(0, Int(next.part)))
+            answer.node = lane.node
+            guard isEnd else { return }
+            lane.awaited.dropFirst()
+            answer.completed(max(0, Int(next.part)))
+            ended(answer)
+        } else if next.place == head {
+            links.answer(bytes)
+            isReplyBegun = !isEnd
+            guard isEnd else { return }
+            passedCount += 1
+            lane.awaited.dropFirst()
+            advance()
+        } else {
+            lane.held.append(bytes)
+            next.heldBytes += bytes.count
+            if isEnd {
+                lane.awaited.dropFirst()
+                lane.arrived.append(next)
+            } else {
+                lane.awaited.first = next
+            }
+        }
+    }
+
+    /// Notes that a part of the answer at `place` is complete, and passes the answer on if that was the last one and its turn has come.
+    func completed(_ place: Int, _ part: Int) {
+        guard let answer = gathered[place] else { return }
+        answer.completed(max(0, part))
+        ended(answer)
+    }
+
+    func failed(_ place: Int, _ part: Int, _ failure: GatheredAnswer.Failure) {
+        if let unit = units[place] {
+            guard !unit.isTrial else { return acceptTrial(place) }
+            if failure == .unknown { return links.answerIsLost() }
+        }
+        let answer = gathered[place] ?? GatheredAnswer(place: place)
+        gathered[place] = answer
+        if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
+        if !answer.hasFailed, !silentPlaces.contains(place) { links.count(failure == .unknown ? .unknown : .notExecuted) }
+        answer.failed(max(0, part), failure)
+        ended(answer)
+    }
+
+    private func ended(_ answer: GatheredAnswer) {
+        guard answer.isComplete, !repeatsTransaction(answer) else { return }
+        if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
+        if !waiting.isEmpty { settleFollowers(of: answer) }
+        if !units.isEmpty { noteOutcome(answer) }
+        if answer.place == head { passOnReady() }
+    }
+
+    /// Passes on what has come for the next requests.
+    private func advance() {
+        places.dropFirst()
+        head += 1
+        passOnReady()
+    }
+
+    func passOnReady() {
+        if !pushes.isEmpty, !isReplyBegun {
+            pushes.withUnsafeBytes { links.answer($0) }
+            pushes = []
+        }
+        while let index = places.first {
+            if let answer = gathered[head] {
+                // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
+                guard answer.isComplete, !isHeldBack(answer) else { return }
+                gathered[head] = nil
+                if !copies.isEmpty { sendCopies(of: answer) }
+                if !units.isEmpty { units[head] = nil }
+                if !patience.isEmpty { patience[head] = nil }
+                if silentPlaces.isEmpty || silentPlaces.remove(head) == nil {
+                    answer.pass(to: links)
+                    passedCount += 1
+                }
+            } else {
+                let lane = lanes[Int(index)]
+                guard let arrived = lane.arrived.first, arrived.place == head else { return passOnPart(lane) }
+                passOn(arrived.heldBytes, lane)
+                passedCount += 1
+                lane.arrived.dropFirst()
+            }
+            places.dropFirst()
+            head += 1
+        }
+    }
+
+    /// Passes on the received part of the reply whose turn it is.
+    private func passOnPart(_ lane: ReplyLane) {
+        guard var next = lane.awaited.first, next.place == head, next.heldBytes > 0 else { return }
+        passOn(next.heldBytes, lane)
+        isReplyBegun = true
+        next.heldBytes = 0
+        lane.awaited.first = next
+    }
+
+    private func passOn(_ count: Int, _ lane: ReplyLane) {
+        links.answer(UnsafeRawBufferPointer(rebasing: lane.held.readable[..<count]))
+        lane.held.consume(count)
+    }
+
+    // MARK: Requests that return
+
+    /// Handles an error by which `node` says that it did not run its next request.
+    public func refused(_ request: [UInt8], by error: Span<UInt8>, from node: ClusterMap.Node, now: Int) {
+        self.now = now
+        let lane = lane(of: node)
+        guard let next = lane.awaited.first else { return }
+        lane.awaited.dropFirst()
+        guard next.place >= head else { return noteRefusalInTransaction(error, lane) }
+        guard next.slot != ReplyLane.bound else { return endBound(next) }
+        // No other master knows the writes that it is about.
+        guard next.place != waitPlace else { return failed(next.place, Int(next.part), .unknown) }
+        if isOfReplica(next, from: node) { return readRefused(request, next, lane) }
+        unsettledUntil = nextPlace
+        if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
+        if units[next.place] != nil { return transactionRefused(next.place, error, by: node) }
+        var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
+        let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
+        gathered[next.place] = answer
+        if answer.refusedSince == 0 { answer.refusedSince = now }
+        // A cursor means nothing to the node that has the key now.
+        if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
+            guard links.restartsScans else {
+                links.mapIsDoubted()
+                ScanCursor.staleReply.withUnsafeBytes { answer.append($0, to: 0) }
+                return completed(next.place, 0)
+            }
+            again.request = restarted
+        }
+        if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next) { return probe(script, lane) }
+        // However often it is repeated, it is given up in time.
+        again.since = answer.refusedSince
+        again.isWatch = next.isWatch
+        again.mayAskReplica = next.isRead
+        if next.isWatch { watchWasRefused() }
+        again.redirect(Redirection(error), map, by: node, now: now)
+        if case .ask = again.target {} else { links.mapIsDoubted() }
+        refusedScripts[next.place]?.target = again.target
+        insert(again)
+        pump(now: now)
+    }
+
+    /// Sends the probe of a script ahead of all that waits: it must find the node as the script did.
+    private func probe(_ script: RefusedScript, _ lane: ReplyLane) {
+        refusedScripts[script.awaited.place] = script
+        if links.canSend(to: lane.node) {
+            if script.awaited.isAsking { prepare(lane.node, by: ClusterReply.asking) }
+            lane.append(script.probe.span, script.awaited)
+        } else {
+            let target: WaitingRequest.Target = script.awaited.isAsking ? .ask(lane.node) : .node(lane.node)
+            insert(WaitingRequest(place: script.awaited.place, slot: Int(script.awaited.slot), request: script.probe, target: target))
+        }
+        pump(now: now)
+    }
+
+    /// Sends a script again if its refusal is proved. Otherwise its client gets the error.
+    private func probeEnded(_ answer: GatheredAnswer, isAnswered: Bool) {
+        guard let script = refusedScripts.removeValue(forKey: answer.place) else { return }
+        answer.reopen()
+        guard let target = script.target else {
+            script.error.withUnsafeBytes { answer.append($0, to: 0) }
+            return completed(answer.place, 0)
+        }
+        var again = WaitingRequest(place: answer.place, slot: Int(script.awaited.slot), request: script.request, target: isAnswered ? target : .owner)
+        again.since = answer.refusedSince
+        again.mayAskReplica = script.awaited.isRead
+        insert(again)
+    }
+
+    /// Handles the loss of the link to `node`, with the verdicts on all requests in flight there.
+    ///
+    /// - Parameter replyHasBegun: whether a part of the first one's reply was received.
+    public func returned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from node: ClusterMap.Node, now: Int) {
+        self.now = now
+        let lane = lane(of: node)
+        unsettledUntil = nextPlace
+        avoid(lane)
+        for (index, request) in requests.enumerated() {
+            guard let next = lane.awaited.first else { break }
+            if index == 0, replyHasBegun, next.place >= head {
+                if next.place == head, gathered[head] == nil { return links.answerIsLost() }
+                gathered[next.place]?.restart(max(0, Int(next.part)))
+                lane.dropPartialReply()
+            }
+            lane.awaited.dropFirst()
+            guard next.place >= head else { continue }
+            if next.slot == ReplyLane.bound { endBound(next) } else { returned(next.place == waitPlace ? .unknown : request, next) }
+        }
+        pump(now: now)
+    }
+
+    private func endBound(_ next: ReplyLane.Awaited) {
+        ClusterReply.ok.withUnsafeBytes { gathered[next.place]?.append($0, to: max(0, Int(next.part))) }
+        completed(next.place, Int(next.part))
+    }
+
+    private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
+        let part = Int(next.part)
+        if units[next.place] != nil {
+            guard case .resend = request else { return failed(next.place, part, request == .notExecuted ? .notExecuted : .unknown) }
+            return repeatTransaction(next.place)
+        }
+        switch request {
+        case .resend(let bytes), .rerun(let bytes):
+            let isRerun = if case .rerun = request { true } else { false }
+            guard !isRerun || !next.isRerun else { return failed(next.place, part, .unknown) }
+            if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
+            var again = WaitingRequest(place: next.place, part: part, slot: Int(next.slot), request: bytes, target: .owner)
+            links.count(request)
+            again.isRerun = isRerun
+            again.isWatch = next.isWatch
+            again.mayAskReplica = next.isRead
+            if next.slot < 0 { again.target = .oneMaster }
+            insert(again)
+        case .unknown: failed(next.place, part, .unknown)
+        case .notExecuted: failed(next.place, part, .notExecuted)
+        case .reply(let reply):
+            if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
+            reply.withUnsafeBytes { gathered[next.place]?.append($0, to: max(0, part)) }
+            completed(next.place, part)
+        }
+    }
+}

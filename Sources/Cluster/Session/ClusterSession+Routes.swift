@@ -1,0 +1,98 @@
+import Bytes
+import RESP
+import Routing
+
+/// Commands for several pools, among which keys are divided by their prefixes. A server may know its keys without them.
+extension ClusterSession {
+    func submit(_ request: Span<UInt8>, _ name: Span<UInt8>, to pools: KeyRoutes, _ route: CommandRoute, _ traits: CommandTraits) {
+        switch route {
+        case .firstArgument, .keys:
+            guard let slot = slot(of: request, traits) else { return answer(ClusterReply.crossRoute) }
+            send(request, name, slot: slot, pools)
+            if slot != ClusterMap.noSlot { mirror(request, name, traits, split: nil, pools) }
+        case .split(let merge):
+            guard split(request, name, traits, ReplyMerge(merge), pools) else { return }
+            mirror(request, name, traits, split: traits.keyStep, pools)
+        case .refused where pools.pools.count == 1:
+            sendToOneMaster(request)
+            mirror(request, name, traits, split: nil, pools)
+        case .everyMaster:
+            wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route)))
+            mirrorScripts(request, name, pools)
+        case .refused(let reply): answer(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
+        default:
+            if ASCII.equalsIgnoringCase(name, "KEYS") || ASCII.equalsIgnoringCase(name, "RANDOMKEY") {
+                list(request, pools, isRandom: ASCII.equalsIgnoringCase(name, "RANDOMKEY"))
+            } else if ASCII.equalsIgnoringCase(name, "SCAN") {
+                scan(request, pools)
+            } else {
+                sendToOneMaster(request)
+                mirror(request, name, traits, split: nil, pools)
+            }
+        }
+    }
+
+    private func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int, _ pools: KeyRoutes) {
+        guard slot != ClusterMap.noSlot else { return answer(ClusterReply.noRoute) }
+        guard slot >= 0 else { return sendToOneMaster(request) }
+        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) else { return send(request, slot: slot) }
+        guard RoutedKeys.namesKeys(name) else { return send(short.span, slot: slot) }
+        let place = expectGathered(.named(RoutedKeys.names(in: request, pools, commands)))
+        wait(WaitingRequest(place: place, slot: slot, request: short, target: .owner))
+    }
+
+    /// Returns false if the command was refused.
+    private func split(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ pools: KeyRoutes) -> Bool {
+        if !pools.comparesReplies, splitAtOnce(request, traits, merge) { return true }
+        let arguments = RequestArguments.all(of: request)
+        guard (arguments.count - 1) % traits.keyStep == 0 else {
+            answer(ClusterReply.wrongArgumentCount(arguments[0]))
+            return false
+        }
+        let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
+        guard parts.allSatisfy({ $0.slot >= 0 }) else {
+            answer(ClusterReply.noRoute)
+            return false
+        }
+        guard parts.count > 1 else {
+            send(request, name, slot: parts[0].slot, pools)
+            return true
+        }
+        let place = expectGathered(
+            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
+        for (index, part) in parts.enumerated() {
+            let whole = part.request
+            let short = pools.removesPrefixes ? RoutedKeys.shortened(whole.span, pools, commands) : nil
+            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
+        }
+        return true
+    }
+
+    /// Asks all pools for their keys.
+    private func list(_ request: Span<UInt8>, _ pools: KeyRoutes, isRandom: Bool) {
+        let arguments = RequestArguments.all(of: request)
+        let listing = KeyListing(routes: pools, pools: pools.pools, pattern: isRandom ? nil : arguments.last)
+        let place = expectGathered(partCount: pools.pools.count, isRandom ? .anyKey(listing) : .keyList(listing))
+        // A pattern for the clients' names says little about the servers'.
+        let sent = isRandom || !pools.removesPrefixes ? [UInt8](request) : CommandWriter.encode("KEYS", "*")
+        for (part, pool) in pools.pools.enumerated() {
+            wait(WaitingRequest(place: place, part: part, slot: pool, request: sent, target: .owner))
+        }
+    }
+
+    private func scan(_ request: Span<UInt8>, _ pools: KeyRoutes) {
+        guard let scan = ClusterScan(request, masterCount: pools.pools.count) else { return sendToOneMaster(request) }
+        var arguments = RequestArguments.all(of: scan.request.span)
+        var pattern: [UInt8]?
+        if let word = arguments.indices.dropFirst(2).first(where: { CommandWord.equals(arguments[$0], "MATCH") }), word + 1 < arguments.count {
+            pattern = arguments[word + 1]
+            if pools.removesPrefixes { arguments.removeSubrange(word...(word + 1)) }
+        }
+        var sent: [UInt8] = []
+        CommandWriter.append(arguments, to: &sent)
+        let pool = pools.pools[scan.master]
+        let listing = KeyListing(routes: pools, pools: [pool], pattern: pattern)
+        let place = expectGathered(.keyPage(listing, master: scan.master, of: pools.pools.count))
+        wait(WaitingRequest(place: place, slot: pool, request: sent, target: .owner))
+    }
+}

@@ -1,0 +1,48 @@
+import Bytes
+import RESP
+import Routing
+
+/// Commands with several keys that can be sent at once. This is the usual case, and copies nothing twice.
+extension ClusterSession {
+    /// Sends one command for each slot, if nothing is in the way of any. Returns false if nothing was done.
+    func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
+        KeyGroups.withEmpty { split(request, traits, merge, into: &$0) }
+    }
+
+    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, into groups: inout KeyGroups) -> Bool {
+        var reader = ReplyReader()
+        let (map, step) = (map, traits.keyStep)
+        guard companion.isEmpty, map.routes?.removesPrefixes != true, case .array(let count)? = reader.next(in: request), count > step,
+            (count - 1) % step == 0, (count - 1) / step <= KeyGroups.keysMax
+        else { return false }
+        let nameStart = reader.offset
+        _ = reader.nextBulkString(in: request)
+        let name = nameStart..<reader.offset
+        // Usually nothing is in the way of any slot.
+        let isClear = waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= head
+        for _ in 0..<(count - 1) / step {
+            let start = reader.offset
+            guard let key = reader.nextBulkString(in: request) else { return false }
+            for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
+            let slot = map.slot(of: request.extracting(key))
+            guard slot != ClusterMap.noSlot, let node = mayAskReplica ? server(of: slot) : map.owner(of: slot), isClear || !mustWait(slot, for: node)
+            else { return false }
+            groups.add(start..<reader.offset, slot: slot, node: node)
+        }
+        for place in groups.serverPlaces where !links.canSend(to: groups.server(at: place).node) { return false }
+        guard groups.partCount > 1 else {
+            send(request, slot: groups.part(0).slot)
+            return true
+        }
+        var keyPlaces: [[Int]] = []
+        if groups.partCount < groups.keyCount, merge == .values {
+            for index in 0..<groups.partCount { keyPlaces.append(Array(groups.part(index).keys)) }
+        }
+        let answer = expectGathered(partCount: groups.partCount, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
+        for place in groups.serverPlaces {
+            let (node, parts) = groups.server(at: place)
+            lane(of: node).append(parts, of: groups, in: request, name: name, step: step, place: answer, isRead: mayAskReplica)
+        }
+        return true
+    }
+}

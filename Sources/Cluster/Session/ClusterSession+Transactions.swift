@@ -1,0 +1,341 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// An open transaction. Its commands are kept until EXEC, because only they tell which node must run them.
+struct ClusterTransaction {
+    /// The place of its MULTI among the client's requests.
+    let number: Int
+    /// The slot of all keys so far; nil while there is none.
+    var slot: Int?
+    /// MULTI and the commands, as the client has sent them.
+    var requests: [UInt8]
+    /// Number of requests in ``requests``.
+    var count = 1
+    /// Commands that the other masters get as well, once it has run.
+    var companions: [[UInt8]] = []
+    /// The clients' names for the keys in replies, by the place of the command.
+    var names: [Int: [[UInt8]: [UInt8]]] = [:]
+    /// For mirrors: its first key, and whether it only reads.
+    var firstKey: [UInt8]?
+    var isRead = true
+    /// Whether a command was refused here, so that EXEC must fail.
+    var isAborted = false
+}
+
+/// Requests that were sent in one write and get one answer: a transaction, which is sent again if a node ran nothing of it.
+struct SentTransaction {
+    let slot: Int
+    let requests: [UInt8]
+    let count: Int
+    /// Which of the replies is the answer.
+    let answerIndex: Int
+    /// The keys that must not have changed.
+    var watch: WatchedSlot?
+    /// See ``ClusterTransaction/names``.
+    var names: [Int: [[UInt8]: [UInt8]]] = [:]
+    /// Whether it ends with DISCARD.
+    var isTrial: Bool { answerIndex + 1 < count }
+    /// The transaction whose command is tried out.
+    var triedFor: Int?
+    /// Why a node refused a command of it.
+    var refusal: [UInt8]?
+    /// What becomes of the answer.
+    var merge: ReplyMerge { names.isEmpty ? .succeeded : .transaction(names) }
+}
+
+/// A slot with watched keys, and the link that watches them.
+struct WatchedSlot {
+    let slot: Int
+    var node: ClusterMap.Node = -1
+    /// -1 if the keys are not watched: not yet, or because the link was lost.
+    var linkNumber = -1
+    var isLost = false
+    /// Number of WATCH requests that were sent.
+    var sentCount = 0
+}
+
+/// MULTI, WATCH and what belongs to them. A transaction runs on one node, so all its keys must be in one slot.
+///
+/// Source: https://redis.io/docs/latest/develop/interact/transactions/
+extension ClusterSession {
+    /// Handles a request between MULTI and EXEC.
+    func queue(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind) {
+        switch kind {
+        case .exec where frame.argumentCount == 1: return execute(request)
+        case .discard where frame.argumentCount == 1:
+            transaction = nil
+            endWatch()
+            return answer(ClusterReply.ok)
+        case .multi where frame.argumentCount == 1: return answer(ClusterReply.nestedMulti)
+        case .watch where frame.argumentCount > 1: return answer(ClusterReply.watchInMulti)
+        // They would hold for one master only.
+        case .auth, .hello: return abort(ClusterReply.notInMulti)
+        case .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .monitor, .clientReply, .clientTracking,
+            .clientSetName, .clientGetName, .clientID, .namesClient:
+            return abort(ClusterReply.connectionInMulti)
+        case .spending
+        where ASCII.equalsIgnoringCase(request.extracting(frame.name), "CLIENT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "LIST"):
+            return abort(ClusterReply.connectionInMulti)
+        case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
+        default: break
+        }
+        let (route, traits) = commands.route(of: request.extracting(frame.name), second: request.extracting(frame.second))
+        let fits = traits.accepts(argumentCount: frame.argumentCount)
+        guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > abs(traits.arity) else {
+            // A server knows the right words. It refuses the command again at EXEC, and the transaction with it.
+            add(request)
+            return tryOut(request, slot: -1)
+        }
+        switch route {
+        case .firstArgument, .keys, .split:
+            guard let slot = slot(of: request, traits), slot < 0 || transaction?.slot.map({ $0 == slot }) ?? true else {
+                return abort(map.crossSlot)
+            }
+            if slot == ClusterMap.noSlot { return abort(ClusterReply.noRoute) }
+            if slot >= 0 { transaction?.slot = slot }
+        case _ where traits.flags.contains(.noMulti): return abort(ClusterReply.notInMulti)
+        case .everyMaster(.succeeded), .everyNode(.succeeded): transaction?.companions.append([UInt8](request))
+        case .everyMaster, .everyNode, .everyServing: return abort(ClusterReply.wholeInMulti)
+        case .oneMaster where ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCAN"): return abort(ClusterReply.wholeInMulti)
+        case .refused(let reply): return abort(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
+        case .oneMaster, .channelMaster: break
+        }
+        if map.routes?.hasMirrors == true {
+            if transaction?.firstKey == nil {
+                transaction?.firstKey = commands.keys(of: request)?.first.map { [UInt8](request.extracting($0)) }
+            }
+            if !traits.isReadOnly { transaction?.isRead = false }
+        }
+        // Servers may know the keys by other names.
+        if let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) {
+            if let sent = transaction, RoutedKeys.namesKeys(request.extracting(frame.name)) {
+                transaction?.names[sent.count - 1] = RoutedKeys.names(in: request, pools, commands)
+            }
+            return enqueue(short.span, fits: fits)
+        }
+        enqueue(request, fits: fits)
+    }
+
+    /// - Parameter fits: whether it has as many arguments as the table expects. If not, a server must say whether it takes them.
+    private func enqueue(_ request: Span<UInt8>, fits: Bool) {
+        add(request)
+        // A trial would end the watching of keys, so only another master can make it.
+        if let watch { return !fits && trialMaster != map.owner(of: watch.slot) ? tryOut(request, slot: -1) : answer(ClusterReply.queued) }
+        // Whoever has sent more already reads the outcome of EXEC.
+        if hasMoreInput && fits { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
+    }
+
+    private func add(_ request: Span<UInt8>) {
+        transaction?.requests.append(request)
+        transaction?.count += 1
+    }
+
+    private func abort(_ reply: [UInt8]) {
+        transaction?.isAborted = true
+        answer(reply)
+    }
+
+    /// Notes that a transaction has run, or that a command was refused that was tried out.
+    func noteOutcome(_ answer: GatheredAnswer) {
+        guard let unit = units[answer.place] else { return }
+        if !unit.isTrial, answer.reply.first == UInt8(ascii: "*") { links.transactionRan(at: answer.node) }
+        guard unit.isTrial, unit.triedFor == transaction?.number, answer.reply.first == UInt8(ascii: "-") else { return }
+        transaction?.isAborted = true
+    }
+
+    /// Lets what follows a transaction go to the other masters, or drops it if the transaction did not run.
+    func settleFollowers(of answer: GatheredAnswer) {
+        let followers = waiting.filter { $0.follows == answer.place }
+        guard !followers.isEmpty else { return }
+        let hasRun = answer.reply.first == UInt8(ascii: "*") && !answer.reply.starts(with: ClusterReply.nullArray)
+        if hasRun {
+            for index in waiting.indices where waiting[index].follows == answer.place {
+                waiting[index].follows = nil
+                waiting[index].target = .every(.everyServing(except: answer.node))
+            }
+        } else {
+            waiting.removeAll { $0.follows == answer.place }
+            for follower in followers { complete(follower.place, ClusterReply.ok) }
+        }
+    }
+
+    /// Lets one master say what it thinks of a command in a transaction, without running it.
+    private func tryOut(_ request: Span<UInt8>, slot: Int) {
+        var requests = OwnCommand.encode("MULTI")
+        requests.append(request)
+        requests += OwnCommand.encode("DISCARD")
+        submit(SentTransaction(slot: slot, requests: requests, count: 3, answerIndex: 1, triedFor: transaction?.number))
+    }
+
+    private func execute(_ exec: Span<UInt8>) {
+        guard let sent = transaction else { return }
+        transaction = nil
+        if sent.isAborted {
+            endWatch()
+            return links.isMonitored ? showAborted(sent, exec) : answer(ClusterReply.aborted)
+        }
+        let former = watch
+        watch = nil
+        var requests = sent.requests
+        requests.append(exec)
+        var unit = SentTransaction(slot: sent.slot ?? -1, requests: requests, count: sent.count + 1, answerIndex: sent.count, watch: former)
+        unit.names = sent.names
+        let place = submit(unit)
+        mirror(sent, requests)
+        for request in sent.companions {
+            let own = expectGathered()
+            silentPlaces.insert(own)
+            var follower = WaitingRequest(place: own, slot: -1, request: request, target: .every(.everyServing(except: nil)))
+            follower.follows = place
+            follower.runsAlone = true
+            wait(follower)
+        }
+    }
+
+    /// Lets a node abort the transaction, so that MONITOR shows its MULTI and EXEC. None of its commands is sent: a GET without a key is.
+    private func showAborted(_ aborted: ClusterTransaction, _ exec: Span<UInt8>) {
+        let multi = aborted.requests.prefix(CommandWriter.encode("MULTI").count)
+        submit(SentTransaction(slot: -1, requests: multi + CommandWriter.encode("GET") + [UInt8](exec), count: 3, answerIndex: 2))
+    }
+
+    @discardableResult
+    private func submit(_ unit: SentTransaction) -> Int {
+        let place = expectGathered(unit.merge)
+        units[place] = unit
+        wait(WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction))
+        return place
+    }
+
+    func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
+        units[answer.place]?.refusal = nil
+        endWatchOfOthers(at: lane.node, except: answer.place)
+        lane.outgoing.append(unit.requests)
+        lane.outgoingCount += unit.count
+        lane.noteWrite(answer.place)
+        for index in 0..<unit.count {
+            lane.awaited.append(index == unit.answerIndex ? answer : ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+        }
+    }
+
+    /// Notes that the end of a transaction also ends the watching of keys for later ones on the same link. It is sent after their WATCH
+    /// only if it had to be repeated.
+    private func endWatchOfOthers(at node: ClusterMap.Node, except place: Int) {
+        if watch?.node == node { watch?.isLost = true }
+        for other in units.keys where other != place && units[other]?.watch?.node == node { units[other]?.watch?.isLost = true }
+    }
+
+    // MARK: Refusals
+
+    /// Notes that a node refused a command within a transaction.
+    func noteRefusalInTransaction(_ error: Span<UInt8>, _ lane: ReplyLane) {
+        guard let place = lane.awaited.all.first(where: { $0.place != ReplyLane.discarded })?.place else { return }
+        units[place]?.refusal = [UInt8](error)
+    }
+
+    /// Handles a refusal of EXEC itself.
+    func transactionRefused(_ place: Int, _ error: Span<UInt8>, by node: ClusterMap.Node) {
+        guard let unit = units[place] else { return }
+        if unit.isTrial { return acceptTrial(place) }
+        repeatTransaction(place, error, by: node)
+        pump(now: now)
+    }
+
+    /// Accepts a command that was only tried out, because no node has an opinion of it. EXEC tells.
+    func acceptTrial(_ place: Int) {
+        gathered[place] = GatheredAnswer(place: place)
+        complete(place, ClusterReply.queued)
+    }
+
+    /// Sends a transaction again that was aborted only because its slot is elsewhere. Returns false for any other.
+    func repeatsTransaction(_ answer: GatheredAnswer) -> Bool {
+        guard let refusal = units[answer.place]?.refusal, answer.reply.starts(with: Array("-EXECABORT".utf8)) else { return false }
+        repeatTransaction(answer.place, refusal.span, by: -1)
+        return true
+    }
+
+    /// Returns whether the keys of a transaction may have changed while nobody watched.
+    func isWatchLost(_ place: Int) -> Bool {
+        guard let watch = units[place]?.watch else { return false }
+        return watch.isLost || map.owner(of: watch.slot) != watch.node || links.linkNumber(of: watch.node) != watch.linkNumber
+    }
+
+    func answerLostWatch(_ place: Int) {
+        units[place] = nil
+        gathered[place] = GatheredAnswer(place: place)
+        complete(place, protocolVersion == 3 ? ClusterReply.null : ClusterReply.nullArray)
+    }
+
+    /// - Parameter error: why it did not run; empty if it was not sent.
+    func repeatTransaction(_ place: Int, _ error: Span<UInt8> = Span(), by node: ClusterMap.Node = -1) {
+        guard let unit = units[place] else { return }
+        guard unit.watch == nil else { return answerLostWatch(place) }
+        if unit.slot >= 0 { refusedSlots.insert(unit.slot) }
+        let since = gathered[place]?.refusedSince ?? 0
+        let answer = GatheredAnswer(place: place, unit.merge)
+        gathered[place] = answer
+        answer.refusedSince = since == 0 ? now : since
+        var again = WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction)
+        again.since = answer.refusedSince
+        if error.count > 0 {
+            again.redirect(Redirection(error), map, by: node, now: now)
+            links.mapIsDoubted()
+        }
+        insert(again)
+    }
+
+    // MARK: Watched keys
+
+    func watch(_ request: Span<UInt8>) {
+        let slots = Set((commands.keys(of: request) ?? []).map { map.slot(of: request.extracting($0)) })
+        guard slots.count == 1, let slot = slots.first, watch.map({ $0.slot == slot }) ?? true else { return answer(map.crossSlot) }
+        if slot == ClusterMap.noSlot { return answer(ClusterReply.noRoute) }
+        watch = watch ?? WatchedSlot(slot: slot)
+        let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(request, $0, commands) : nil }
+        var waiting = WaitingRequest(place: expectGathered(), slot: slot, request: short ?? [UInt8](request), target: .owner)
+        waiting.isWatch = true
+        wait(waiting)
+    }
+
+    /// Notes on which link keys are watched.
+    func watchBegins(_ request: WaitingRequest, at node: ClusterMap.Node) {
+        // The EXEC that it is for may wait already.
+        let exec = units.isEmpty ? nil : units.filter { $0.key > request.place && $0.value.watch != nil }.keys.min()
+        guard var watched = exec.flatMap({ units[$0]?.watch }) ?? watch else { return }
+        let number = links.linkNumber(of: node)
+        if watched.linkNumber >= 0, watched.linkNumber != number || watched.node != node { watched.isLost = true }
+        watched.node = node
+        watched.linkNumber = number
+        watched.sentCount += 1
+        if let exec { units[exec]?.watch = watched } else { watch = watched }
+    }
+
+    /// Notes that a node does not watch the keys of a WATCH, which goes elsewhere. Keys of earlier ones stay behind.
+    func watchWasRefused() {
+        if watch?.sentCount == 1 { watch?.linkNumber = -1 }
+        watch?.sentCount -= 1
+    }
+
+    /// Forgets the transaction, the watched keys and CLIENT REPLY, as RESET does.
+    public func reset() {
+        transaction = nil
+        endWatch()
+        silence = .none
+    }
+
+    func endWatch() {
+        guard let former = watch else { return }
+        watch = nil
+        // Those that wait have nothing to watch for any longer.
+        let needless = waiting.filter { $0.isWatch && $0.place > (units.keys.max() ?? -1) }
+        for request in needless {
+            waitingBytes -= request.request.count
+            waiting.removeAll { $0.place == request.place }
+            complete(request.place, ClusterReply.ok)
+        }
+        guard former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
+        lane(of: former.node).append(
+            CommandWriter.encode("UNWATCH").span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+    }
+}

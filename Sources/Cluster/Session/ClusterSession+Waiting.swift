@@ -1,0 +1,302 @@
+import Bytes
+import RESP
+import Routing
+
+/// A request that could not be sent yet, or must be sent again.
+struct WaitingRequest {
+    enum Target {
+        /// The owner of its slot.
+        case owner
+        case node(ClusterMap.Node)
+        /// A node that runs it although the slot is not its own yet.
+        case ask(ClusterMap.Node)
+        case oneMaster
+        case channelMaster
+        case every(CommandRoute)
+        /// The masters to which the client has written, with a WAIT.
+        case written
+        /// The owner, with a whole transaction.
+        case transaction
+    }
+
+    let place: Int
+    var part = -1
+    /// -1 for none.
+    var slot: Int
+    var request: [UInt8]
+    var target: Target
+    /// Since when it waits, in monotonic milliseconds.
+    var since = 0
+    /// When to try it again at the earliest.
+    var notBefore = 0
+    /// Whether it has lost a link before.
+    var isRerun = false
+    /// Whether it is a WATCH.
+    var isWatch = false
+    /// The place of the transaction whose outcome decides whether it is sent; nil for none.
+    var follows: Int?
+    /// See ``ClusterSession/companion``.
+    var companion: [UInt8] = []
+    /// Whether it is about all keys, so that everything before it must have run, and nothing after it.
+    var runsAlone = false
+    /// Whether it is a read that a replica may answer.
+    var mayAskReplica = false
+
+    /// Whether it concerns all keys, so that nothing may overtake it.
+    var isForAll: Bool {
+        switch target {
+        case .every, .written: true
+        default: false
+        }
+    }
+
+    /// How long to wait where nothing tells when the slot is ready, in milliseconds.
+    private static let pauseMilliseconds = 10
+
+    /// Decides where to try next.
+    mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, now: Int) {
+        // The node knows keys that we did not.
+        if slot < 0, part < 0, let named = redirection?.slot { slot = named }
+        switch redirection {
+        case .moved(_, let host, let port):
+            if let other = map.node(host: host, port: port, asked: node), other != node {
+                target = .node(other)
+            } else {
+                notBefore = now + Self.pauseMilliseconds
+            }
+        case .ask(_, let host, let port):
+            if let other = map.node(host: host, port: port, asked: node) { target = .ask(other) } else { notBefore = now + Self.pauseMilliseconds }
+        case .tryAgain, .unavailable, nil: notBefore = now + Self.pauseMilliseconds
+        }
+        if slot < 0 { target = .oneMaster }
+    }
+}
+
+/// Requests that wait: for a master, for an earlier request of their slot, or for a slot on its way to another node.
+extension ClusterSession {
+    /// Sends a request if nothing is in its way; otherwise it waits.
+    func wait(_ request: WaitingRequest) {
+        var request = request
+        request.companion = companion
+        if isRerun { request.isRerun = true }
+        request.mayAskReplica = mayAskReplica
+        let isFree = waiting.isEmpty || (!request.isForAll && !waiting.contains { $0.slot == request.slot || $0.isForAll })
+        if !isFree || !start(request) { insert(request) }
+    }
+
+    /// Keeps the order of places.
+    func insert(_ request: WaitingRequest) {
+        var request = request
+        if request.since == 0 { request.since = now }
+        waitingBytes += request.request.count
+        let index = waiting.lastIndex { ($0.place, $0.part) <= (request.place, request.part) }
+        waiting.insert(request, at: index.map { $0 + 1 } ?? 0)
+    }
+
+    /// Takes over a new map.
+    public func mapChanged(_ map: ClusterMap, now: Int) {
+        if map.isAcrossPools != self.map.isAcrossPools { learned = nil }
+        self.map = map
+        unsettledUntil = nextPlace
+        pump(now: now)
+    }
+
+    /// Tries waiting requests again, because links or time have changed.
+    public func pump(now: Int) {
+        self.now = now
+        if !patience.isEmpty { giveUpOnSilentAnswers() }
+        if delayedCount > 0 { beginDelays() }
+        if !substitutes.isEmpty { askSubstitutes() }
+        guard !waiting.isEmpty else { return flush() }
+        let (all, bytes) = (waiting, waitingBytes)
+        waiting = []
+        waitingBytes = bytes
+        var blocked: Set<Int> = []
+        for var request in all {
+            if awaitsReplies(request) { request.since = now }
+            let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
+            guard isBlocked || !start(request) else {
+                waitingBytes -= request.request.count
+                continue
+            }
+            blocked.insert(request.isForAll ? .max : request.slot)
+            waiting.append(request)
+        }
+        flush()
+    }
+
+    /// How long one master may take for what any other can answer, in milliseconds.
+    static let substituteMilliseconds = 200
+
+    /// Sends a request to one master, and to another if that takes too long.
+    func askAnyMaster(_ request: Span<UInt8>) {
+        let place = expectGathered(partCount: 2)
+        gathered[place]?.isAnsweredByFirst = true
+        let copy = [UInt8](request)
+        substitutes[place] = (copy, now + Self.substituteMilliseconds)
+        wait(WaitingRequest(place: place, part: 0, slot: -1, request: copy, target: .oneMaster))
+    }
+
+    private func askSubstitutes() {
+        for (place, substitute) in substitutes {
+            guard place >= head, gathered[place]?.isComplete == false else {
+                substitutes[place] = nil
+                continue
+            }
+            guard now >= substitute.at else { continue }
+            let asked = lanes.first { $0.awaited.all.contains { $0.place == place } }?.node
+            let other = map.masters.first { $0 != asked ?? oneMaster && links.isServing($0) && links.canSend(to: $0) }
+            guard let other else { continue }
+            substitutes[place] = nil
+            lane(of: other).append(substitute.request.span, ReplyLane.Awaited(place: place, part: 1, slot: -1))
+        }
+    }
+
+    /// Lets later replies pass those that nobody gets, if they take too long.
+    private func giveUpOnSilentAnswers() {
+        for (place, end) in patience where now >= end {
+            patience[place] = nil
+            waitingBytes -= waiting.reduce(0) { $1.place == place ? $0 + $1.request.count : $0 }
+            waiting.removeAll { $0.place == place }
+            gathered[place]?.giveUp()
+        }
+        passOnReady()
+    }
+
+    /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
+    private func awaitsReplies(_ request: WaitingRequest) -> Bool {
+        if request.follows != nil { return true }
+        if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) { return true }
+        return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
+    }
+
+    /// Whether a request about all keys is in flight.
+    var isAloneInFlight: Bool { lonePlace >= head && gathered[lonePlace]?.isComplete == false }
+
+    /// Sends a request if that is possible now, or gives it up. Returns false if it must wait.
+    private func start(_ request: WaitingRequest) -> Bool {
+        guard !awaitsReplies(request) else { return false }
+        if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
+            failed(request.place, request.part, .notExecuted)
+            return true
+        }
+        if map.isAcrossPools, request.slot >= 0, !map.masters.contains(request.slot), !request.request.isEmpty { return startElsewhere(request) }
+        guard now >= request.notBefore else { return false }
+        if case .transaction = request.target, isWatchLost(request.place) {
+            answerLostWatch(request.place)
+            return true
+        }
+        if case .every(let route) = request.target { return spread(request, route) }
+        if case .written = request.target { return startWait(request) }
+        if request.mayAskReplica, let isSent = startRead(request) { return isSent }
+        guard let node = node(for: request) else { return false }
+        if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
+        guard links.canSend(to: node) else { return isRefused(request, by: node) }
+        // The link may have been replaced just now.
+        if case .transaction = request.target, isWatchLost(request.place) {
+            answerLostWatch(request.place)
+            return true
+        }
+        let lane = lane(of: node)
+        var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
+        awaited.isRerun = request.isRerun
+        awaited.isWatch = request.isWatch
+        awaited.isRead = request.mayAskReplica
+        if case .ask = request.target {
+            awaited.isAsking = true
+            let asking = ClusterReply.asking
+            lane.append(asking.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+        }
+        if !request.companion.isEmpty {
+            lane.append(request.companion.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+        }
+        if request.isWatch { watchBegins(request, at: node) }
+        if let unit = units[request.place] { send(unit, awaited, lane) } else { lane.append(request.request.span, awaited) }
+        return true
+    }
+
+    /// Sends a request whose pool is gone to the one that has its key now.
+    private func startElsewhere(_ request: WaitingRequest) -> Bool {
+        let bytes = request.request.span
+        guard let frame = RequestScanner.wholeRequest(bytes, limits: RESPLimits()) else { return false }
+        let traits = commands.table.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
+        guard let slot = slot(of: bytes, traits), map.masters.contains(slot) else {
+            ClusterReply.noRoute.withUnsafeBytes { gathered[request.place]?.append($0, to: max(0, request.part)) }
+            completed(request.place, request.part)
+            return true
+        }
+        var moved = request
+        (moved.slot, moved.target) = (slot, .owner)
+        return start(moved)
+    }
+
+    /// Answers a request with the error by which `node` refuses the client. Returns false if it does not.
+    func isRefused(_ request: WaitingRequest, by node: ClusterMap.Node) -> Bool {
+        guard let error = links.refusal(by: node), let answer = gathered[request.place] else { return false }
+        error.withUnsafeBytes { answer.append($0, to: max(0, request.part)) }
+        completed(request.place, request.part)
+        return true
+    }
+
+    /// The master for what has no key: always the same, as long as it is there.
+    var oneMaster: ClusterMap.Node? { map.isAcrossPools ? map.masters.first : map.masters.first { links.isServing($0) } ?? map.masters.first }
+
+    /// The master that tries out commands: preferably not the one that watches keys, because DISCARD would end that.
+    var trialMaster: ClusterMap.Node? {
+        guard let watching = watch?.node, watching == oneMaster else { return oneMaster }
+        return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
+    }
+
+    private func node(for request: WaitingRequest) -> ClusterMap.Node? {
+        switch request.target {
+        case .transaction where units[request.place]?.isTrial == true && request.slot < 0: trialMaster
+        case .owner, .transaction: request.slot >= 0 ? map.owner(of: request.slot) : oneMaster
+        case .node(let node), .ask(let node): node
+        case .oneMaster: oneMaster
+        case .channelMaster: channelMaster
+        case .every, .written: nil
+        }
+    }
+
+    /// Sends a WAIT to the masters that the client has written to. If there are none, it may have written over another connection, and
+    /// all are asked.
+    private func startWait(_ request: WaitingRequest) -> Bool {
+        let written = map.masters.filter(links.hasWritten)
+        let targets = written.isEmpty ? map.masters : written
+        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
+        guard targets.allSatisfy({ awaitedCount(of: $0) == 0 && links.isBetweenReplies($0) }) else { return false }
+        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, .least, changesData: false)
+        (lonePlace, waitPlace) = (request.place, request.place)
+        for (index, node) in targets.enumerated() {
+            lane(of: node).awaited.append(ReplyLane.Awaited(place: request.place, part: Int32(index), slot: -1))
+            links.sendWait(request.request, to: node)
+        }
+        return true
+    }
+
+    /// Sends a request to all masters, or all nodes, once each of them can take it.
+    private func spread(_ request: WaitingRequest, _ route: CommandRoute) -> Bool {
+        let (targets, merge): ([ClusterMap.Node], ReplyMerge) =
+            switch route {
+            case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, ReplyMerge(merge))
+            case .everyMaster(let merge): (map.masters, ReplyMerge(merge))
+            case .everyServing(let excepted): (map.masters.filter { $0 != excepted && links.isServing($0) }, .succeeded)
+            default: ([], .succeeded)
+            }
+        if targets.isEmpty, case .everyServing = route {
+            failed(request.place, request.part, .notExecuted)
+            return true
+        }
+        // The number of entries is not the sum: some are the same.
+        let sent = if case .slowLogLength = merge { CommandWriter.encode("SLOWLOG", "GET", "-1") } else { request.request }
+        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
+        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, merge, request: request.request)
+        if request.runsAlone { lonePlace = request.place }
+        for (index, node) in targets.enumerated() {
+            let slot = map.slot(of: node) ?? -1
+            lane(of: node).append(
+                sent.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
+        }
+        return true
+    }
+}

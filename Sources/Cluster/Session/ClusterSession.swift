@@ -1,0 +1,398 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// Makes a cluster behave like one server towards one client: finds the node for each command, and gives the client one reply
+/// for each, in the order that it sent them.
+///
+///     request ──▶ slot ──▶ owner is there ──▶ lane of the owner ──▶ reply, in its turn
+///                   └──▶ nobody is there ──▶ waiting ◀── MOVED, ASK, TRYAGAIN, CLUSTERDOWN, lost link
+///
+/// Commands of one slot run in the order sent, whatever happens. A command that waits holds up only those of its slot.
+public final class ClusterSession {
+    /// Owns the session, and so outlives it.
+    unowned(unsafe) let links: any ClusterLinks
+    public internal(set) var map: ClusterMap
+    /// The routes of all commands, once the client has used one that a server has described.
+    public var learned: CommandRoutes?
+    public var commands: CommandRoutes { learned ?? map.commands }
+    /// How long a command waits for a master, in milliseconds.
+    public var holdMilliseconds: Int
+    /// The most that nodes may send for one ``CrossSlotRead``, in bytes.
+    let crossSlotBytesMax: Int
+    /// 2 or 3.
+    public var protocolVersion = 2
+
+    /// Monotonic milliseconds, as of the last call that knew them.
+    var now = 0
+    /// One for each node that the client has used.
+    private(set) var lanes: [ReplyLane] = []
+    /// The lane of each unanswered request, oldest first. Those in ``gathered`` have none.
+    var places = FirstInFirstOut<Int16>()
+    /// The place of the oldest unanswered request.
+    var head = 0
+    /// Answers that are not passed on as they come, by place.
+    var gathered = GatheredAnswers()
+    /// Until when the answers at these places are waited for, in monotonic milliseconds. Nobody gets them, and a node may hang.
+    var patience: [Int: Int] = [:]
+    /// How long that is, in milliseconds.
+    static let patienceMilliseconds = 50
+    /// Unanswered requests that any master can answer, by place, and when to ask another one.
+    var substitutes: [Int: (request: [UInt8], at: Int)] = [:]
+    /// Requests that cannot be sent now, in the order of their places.
+    var waiting: [WaitingRequest] = [] {
+        didSet { if waiting.isEmpty { waitingBytes = 0 } }
+    }
+    /// Whether a part of the reply at ``head`` was passed on.
+    public internal(set) var isReplyBegun = false
+    /// Number of replies that were passed on.
+    public internal(set) var passedCount = 0
+    /// Messages that came meanwhile.
+    var pushes: [UInt8] = []
+    /// Places whose replies the client does not want (CLIENT REPLY).
+    var silentPlaces: Set<Int> = []
+    public var silence = Silence.none
+    /// A request that each node gets before the next command of the client, such as CLIENT CACHING; empty for none.
+    public var companion: [UInt8] = []
+    /// How long the answer to the next request is held back once it has come, in milliseconds.
+    public var delayMilliseconds = 0
+    public var dice = Dice()
+    /// Number of answers that are held back, or will be.
+    var delayedCount = 0
+    /// Whether the client has sent more than the request that is being handled.
+    public var hasMoreInput = false
+    /// Whether the request that is being submitted has lost a link before.
+    public var isRerun = false
+    /// Up to this place, requests of one slot may be in flight to two nodes.
+    var unsettledUntil = 0
+    /// Slots of which a node has refused a request since the last reply. One request at a time finds out who serves them.
+    var refusedSlots: Set<Int> = []
+    /// Scripts whose probes are on their way, by place.
+    var refusedScripts: [Int: RefusedScript] = [:]
+    /// The place of the last request about all keys that was sent.
+    var lonePlace = -1
+    var transaction: ClusterTransaction?
+    var watch: WatchedSlot?
+    /// Whether a replica may answer the request that is being submitted.
+    var mayAskReplica = false
+    /// What the client has read and written, on whatever links.
+    public var reads = ReadHistory()
+    /// Transactions in flight, by the place of their EXEC.
+    var units: [Int: SentTransaction] = [:]
+
+    /// The place of the last WAIT.
+    var waitPlace = -1
+    /// What the mirrors get of the unanswered requests if these run, in the order of their places.
+    var copies = FirstInFirstOut<MirrorCopy>()
+    /// Who sends the next request.
+    public var sender = MirrorCopy.Sender()
+
+    /// Which replies the client wants.
+    public enum Silence { case none, next, all }
+
+    public init(_ links: any ClusterLinks, _ map: ClusterMap, holdMilliseconds: Int, crossSlotBytesMax: Int = .max) {
+        self.crossSlotBytesMax = crossSlotBytesMax
+        self.links = links
+        self.map = map
+        self.holdMilliseconds = holdMilliseconds
+    }
+
+    /// The place of the next request.
+    var nextPlace: Int { head + places.count }
+    /// Whether a transaction is being queued.
+    public var isInTransaction: Bool { transaction != nil }
+    /// Number of commands in it; nil if there is none.
+    public var queuedCount: Int? { transaction.map { $0.count - 1 } }
+    /// Whether keys are watched on a link.
+    public var isWatching: Bool { watch != nil }
+    /// The nodes that the client has used, in the order of their lanes.
+    public private(set) var nodes: [ClusterMap.Node] = []
+    /// Returns the number of replies that `node` owes.
+    public func awaitedCount(of node: ClusterMap.Node) -> Int { lanes.first { $0.node == node }?.awaited.count ?? 0 }
+
+    /// Number of unanswered requests.
+    public var unansweredCount: Int { places.count }
+    /// Whether nothing ties the client to its links.
+    public var isIdle: Bool { places.isEmpty && watch == nil && lanes.allSatisfy(\.awaited.isEmpty) }
+    /// Whether a request could not be sent yet.
+    public var holdsRequests: Bool { !waiting.isEmpty }
+    /// Bytes of requests that wait.
+    public internal(set) var waitingBytes = 0
+    /// Bytes of replies that are not complete, or wait for earlier ones.
+    public var heldReplyBytes: Int { lanes.reduce(0) { $0 + $1.held.count } + gathered.values.reduce(0) { $0 + $1.heldBytes } }
+    /// Whether waiting requests must be tried again soon, even if nothing happens.
+    public var isWaiting: Bool { !waiting.isEmpty || !patience.isEmpty || !substitutes.isEmpty || delayedCount > 0 }
+
+    // MARK: Requests
+
+    /// Handles one whole request of a kind, an array of bulk strings. Call ``flush()`` after the last one.
+    public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, now: Int) {
+        submit(
+            request, frame, kind, at: commands.table.place(of: request.extracting(frame.name), second: request.extracting(frame.second)),
+            now: now)
+    }
+
+    /// - Parameter tablePlace: the command's place in the table of ``commands``; nil if it is not listed.
+    public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, at tablePlace: Int?, now: Int) {
+        self.now = now
+        let first = nextPlace
+        defer {
+            if silence != .none { silenceReplies(from: first) }
+            if !companion.isEmpty, transaction == nil { companion = [] }
+            if delayMilliseconds > 0 { delayReplies(from: first) }
+            mayAskReplica = false
+        }
+        let name = request.extracting(frame.name)
+        let second = request.extracting(frame.second)
+        if transaction != nil { return queue(request, frame, kind) }
+        switch kind {
+        case .multi where frame.argumentCount == 1:
+            transaction = ClusterTransaction(number: nextPlace, slot: watch?.slot, requests: [UInt8](request))
+            return answer(ClusterReply.ok)
+        case .watch where frame.argumentCount > 1: return watch(request)
+        case .unwatch where watch != nil:
+            endWatch()
+            return answer(ClusterReply.ok)
+        case .waitsForReplicas:
+            var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .written)
+            waiting.runsAlone = true
+            return wait(waiting)
+        default: break
+        }
+        if map.hasReplicas { considerReplicas(at: tablePlace) }
+        if let tablePlace, map.dividesPlainly || map.dividesReadsPlainly && commands.isForReplicas(at: tablePlace),
+            commands.hasOneKey(at: tablePlace, argumentCount: frame.argumentCount)
+        {
+            let slot = map.slot(of: second)
+            return slot == ClusterMap.noSlot ? answer(ClusterReply.noRoute) : send(request, slot: slot)
+        }
+        let (route, traits) = commands.route(at: tablePlace)
+        guard traits.accepts(argumentCount: frame.argumentCount) || route.followsKeys && frame.argumentCount > 1 else {
+            return sendToOneMaster(request)
+        }
+        if let pools = map.routes { return submit(request, name, to: pools, route, traits) }
+        switch route {
+        case .firstArgument: send(request, slot: map.slot(of: second))
+        case .keys:
+            guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
+            if slot >= 0 { send(request, slot: slot) } else { sendToOneMaster(request) }
+        case .split(let merge): split(request, traits, ReplyMerge(merge))
+        case .everyMaster, .everyNode, .everyServing:
+            var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route))
+            waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
+            wait(waiting)
+        case .oneMaster where ASCII.equalsIgnoringCase(name, "SCAN"): scan(request)
+        case .oneMaster where Self.isForAnyMaster(name): askAnyMaster(request)
+        case .oneMaster: sendToOneMaster(request)
+        case .channelMaster:
+            wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .channelMaster))
+        case .refused(let reply):
+            // A server reads the words of SHUTDOWN first.
+            if ASCII.equalsIgnoringCase(name, "SHUTDOWN"), !Self.isShutdown(RequestArguments.all(of: request)) {
+                return answer(ClusterReply.syntaxError)
+            }
+            answer(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
+        }
+    }
+
+    /// Handles a request that every master must know, each in its own form. The answer is the first error, or the first reply.
+    /// One whose link is lost counts as successful: the next link to that master has to be prepared anyway.
+    public func submit(_ requests: [(node: ClusterMap.Node, request: [UInt8])], now: Int) {
+        self.now = now
+        let place = expect()
+        gathered[place] = GatheredAnswer(place: place, partCount: requests.count)
+        for (part, request) in requests.enumerated() {
+            wait(WaitingRequest(place: place, part: part, slot: ReplyLane.bound, request: request.request, target: .node(request.node)))
+        }
+    }
+
+    /// Sends a request to all masters that are there. The client gets no reply, but none to later requests before it has run, unless a
+    /// master takes too long.
+    public func submitSilently(_ request: [UInt8], except excepted: ClusterMap.Node? = nil, now: Int) {
+        self.now = now
+        let place = expectGathered()
+        silentPlaces.insert(place)
+        patience[place] = now + Self.patienceMilliseconds
+        wait(WaitingRequest(place: place, slot: -1, request: request, target: .every(.everyServing(except: excepted))))
+    }
+
+    /// Sends what was submitted.
+    public func flush() {
+        for index in lanes.indices where lanes[index].outgoingCount > 0 {
+            let lane = lanes[index]
+            links.send(lane.outgoing.readable, count: lane.outgoingCount, to: lane.node)
+            lane.outgoing.consume(lane.outgoing.count)
+            lane.outgoingCount = 0
+        }
+    }
+
+    /// Sends a request of one slot, or lets it wait.
+    func send(_ request: Span<UInt8>, slot: Int) {
+        if companion.isEmpty, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
+            let index = laneIndex(of: node)
+            let awaited = ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRerun: isRerun, isRead: mayAskReplica)
+            lanes[index].append(request, awaited)
+            places.append(Int16(index))
+        } else {
+            wait(WaitingRequest(place: expectGathered(), slot: slot, request: [UInt8](request), target: .owner))
+        }
+    }
+
+    /// Returns whether an earlier request of `slot` could be overtaken at `node`.
+    func mustWait(_ slot: Int, for node: ClusterMap.Node) -> Bool {
+        if !waiting.isEmpty, waiting.contains(where: { $0.slot == slot || $0.isForAll }) { return true }
+        if isAloneInFlight || isProbed(slot) { return true }
+        return unsettledUntil > head && isInFlight(slot, elsewhereThan: node)
+    }
+
+    func isProbed(_ slot: Int) -> Bool {
+        guard !refusedSlots.isEmpty || !refusedScripts.isEmpty else { return false }
+        return (refusedSlots.contains(slot) || refusedScripts.values.contains { $0.awaited.slot == slot }) && isInFlight(slot, elsewhereThan: -1)
+    }
+
+    func isInFlight(_ slot: Int, elsewhereThan node: ClusterMap.Node) -> Bool { lanes.contains { $0.node != node && $0.awaits(slot: slot) } }
+
+    func sendToOneMaster(_ request: Span<UInt8>) {
+        wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .oneMaster))
+    }
+
+    private static func isShutdown(_ arguments: [[UInt8]]) -> Bool {
+        arguments.dropFirst().allSatisfy { word in ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"].contains { CommandWord.equals(word, $0) } }
+    }
+
+    /// Returns whether all masters would answer the command alike.
+    private static func isForAnyMaster(_ name: Span<UInt8>) -> Bool {
+        ASCII.equalsIgnoringCase(name, "PING") || ASCII.equalsIgnoringCase(name, "ECHO") || ASCII.equalsIgnoringCase(name, "TIME")
+    }
+
+    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) {
+        if splitAtOnce(request, traits, merge) { return }
+        let arguments = RequestArguments.all(of: request)
+        guard (arguments.count - 1) % traits.keyStep == 0 else { return answer(ClusterReply.wrongArgumentCount(arguments[0])) }
+        let parts = CommandSplit(arguments, step: traits.keyStep).parts
+        guard parts.count > 1 else { return send(request, slot: parts[0].slot) }
+        let place = expectGathered(
+            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
+        for (index, part) in parts.enumerated() {
+            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: part.request, target: .owner))
+        }
+    }
+
+    private func readAcrossSlots(_ request: Span<UInt8>) {
+        guard let read = CrossSlotRead(request, protocolVersion: protocolVersion, bytesMax: crossSlotBytesMax) else {
+            return answer(ClusterReply.crossSlot)
+        }
+        let place = expectGathered()
+        gathered[place] = GatheredAnswer(
+            place: place, partCount: read.parts.count, read.merge, changesData: false, bytesMax: crossSlotBytesMax)
+        for (index, part) in read.parts.enumerated() {
+            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: part.request, target: .owner))
+        }
+    }
+
+    private func scan(_ request: Span<UInt8>) {
+        guard let scan = ClusterScan(request, masterCount: map.masters.count) else { return sendToOneMaster(request) }
+        let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
+        // By a slot, so that it finds the successor of a master that is gone.
+        wait(WaitingRequest(place: place, slot: map.slot(of: map.masters[scan.master]) ?? -1, request: scan.request, target: .owner))
+    }
+
+    /// Returns the slot of all keys; -1 if there are none, nil if they are in several slots.
+    func slot(of request: Span<UInt8>, _ traits: CommandTraits) -> Int? {
+        guard let keys = commands.keys(of: request, in: map.isAcrossPools ? .patterns : .options) else {
+            // The command's own syntax tells its keys, but the first of them has a fixed place.
+            let arguments = RequestArguments.all(of: request)
+            guard traits.firstKey > 0, traits.firstKey < arguments.count else { return -1 }
+            let key = arguments[traits.firstKey]
+            return map.slot(of: key.span)
+        }
+        guard let first = keys.first else { return -1 }
+        let slot = map.slot(of: request.extracting(first))
+        return keys.dropFirst().allSatisfy { map.slot(of: request.extracting($0)) == slot } ? slot : nil
+    }
+
+    private func silenceReplies(from first: Int) {
+        for place in first..<nextPlace {
+            silentPlaces.insert(place)
+            if gathered[place] == nil { gathered[place] = GatheredAnswer(place: place) }
+        }
+        if silence == .next { silence = .none }
+        passOnReady()
+    }
+
+    /// Sends a request to `node` whose reply nobody needs. ``ClusterLinks/canSend(to:)`` may call this before it returns true.
+    public func prepare(_ node: ClusterMap.Node, by request: [UInt8]) {
+        lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+    }
+
+    // MARK: Places
+
+    func lane(of node: ClusterMap.Node) -> ReplyLane {
+        let index = laneIndex(of: node)
+        return lanes[index]
+    }
+
+    private func laneIndex(of node: ClusterMap.Node) -> Int {
+        if let index = nodes.firstIndex(of: node) { return index }
+        nodes.append(node)
+        lanes.append(ReplyLane(node: node))
+        return lanes.count - 1
+    }
+
+    /// The master through which all channels go.
+    public var channelMaster: ClusterMap.Node? { map.channelMaster ?? oneMaster }
+
+    /// Returns the owner of the slot of `key`.
+    public func owner(ofKey key: Span<UInt8>) -> ClusterMap.Node? { map.owner(of: map.slot(of: key)) }
+
+    /// Takes a place for an answer that is given by ``complete(_:_:)``.
+    ///
+    /// - Parameter isMessage: whether the client gets it even if it wants no replies, as for a subscription.
+    public func expect(isMessage: Bool = false) -> Int {
+        let place = expectGathered()
+        if silence != .none, !isMessage { silentPlaces.insert(place) }
+        if silence == .next { silence = .none }
+        return place
+    }
+
+    /// Gives the answer for a place.
+    public func complete(_ place: Int, _ reply: [UInt8]) {
+        guard let answer = gathered[place] else { return }
+        reply.withUnsafeBytes { answer.append($0, to: 0) }
+        completed(place, 0)
+    }
+
+    /// Answers for a place whose request has no reply.
+    public func fail(_ place: Int, _ verdict: SealedVerdict) { failed(place, 0, verdict) }
+
+    /// Passes on a message that answers nothing, between two replies.
+    public func push(_ message: Span<UInt8>) {
+        if isReplyBegun { pushes.append(message) } else { message.withUnsafeBytes { links.answer($0) } }
+    }
+
+    /// Takes the next place for an answer that is not passed on as it comes.
+    func expectGathered(partCount: Int = 1, _ merge: ReplyMerge = .succeeded, keyPlaces: [[Int]] = [], changesData: Bool = true) -> Int {
+        let place = nextPlace
+        places.append(-1)
+        gathered[place] = GatheredAnswer(place: place, partCount: partCount, merge, keyPlaces: keyPlaces, changesData: changesData)
+        return place
+    }
+
+    /// Answers the next request without a node.
+    public func answer(_ reply: [UInt8]) {
+        guard silence == .none else {
+            if silence == .next { silence = .none }
+            return
+        }
+        if places.isEmpty {
+            reply.withUnsafeBytes { links.answer($0) }
+            head += 1
+            passedCount += 1
+        } else {
+            let place = expectGathered()
+            reply.withUnsafeBytes { gathered[place]?.append($0, to: 0) }
+            completed(place, 0)
+        }
+    }
+}

@@ -1,0 +1,151 @@
+import Bytes
+import Forwarding
+import Routing
+
+/// A reply that is not passed on as it comes: made of several nodes' replies, or repeated after a redirection.
+final class GatheredAnswer {
+    /// What became of a part that has no reply.
+    typealias Failure = SealedVerdict
+
+    let place: Int
+    /// The node that gave the last reply.
+    var node: ClusterMap.Node = -1
+    /// Since when a node has refused the request, in monotonic milliseconds; 0 if none has.
+    var refusedSince = 0
+    /// Whether the parts are the same request to several masters, of which the first reply counts.
+    var isAnsweredByFirst = false
+    /// How long it is held back once it is complete, and until when, in monotonic milliseconds; 0 before that is known.
+    var delayMilliseconds = 0
+    var heldUntil = 0
+    private let merge: ReplyMerge
+    private let keyPlaces: [[Int]]
+    private let request: [UInt8]
+    private var replies: ReplyParts { didSet { held.change(to: replies.byteCount) } }
+    private var held = HeldBytes()
+    private var missingCount: Int
+    private var failures: Set<Failure> = []
+    private let changesData: Bool
+    private let bytesMax: Int
+    private var isTooLarge = false
+
+    /// - Parameter keyPlaces: which keys of the request each part is about; empty if each is about the next one.
+    init(
+        place: Int, partCount: Int = 1, _ merge: ReplyMerge = .succeeded, keyPlaces: [[Int]] = [], request: [UInt8] = [], changesData: Bool = true,
+        bytesMax: Int = .max
+    ) {
+        self.place = place
+        self.merge = merge
+        self.keyPlaces = keyPlaces
+        self.request = request
+        self.changesData = changesData
+        self.bytesMax = bytesMax
+        replies = ReplyParts(count: partCount)
+        missingCount = partCount
+    }
+
+    var heldBytes: Int { replies.byteCount }
+    var hasFailed: Bool { !failures.isEmpty }
+    var isComplete: Bool { missingCount <= 0 }
+
+    func append(_ bytes: UnsafeRawBufferPointer, to part: Int) {
+        guard !isAnsweredByFirst || !isComplete else { return }
+        guard !isTooLarge, replies.byteCount + bytes.count <= bytesMax else {
+            if !isTooLarge { replies.removeAll() }
+            isTooLarge = true
+            return
+        }
+        replies.append(bytes, to: part)
+    }
+
+    /// Whether ``append(run:from:ends:_:)`` may be used.
+    var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete }
+
+    /// Adds the whole replies from `start` on that are parts of this answer. Returns their number.
+    ///
+    /// - Parameters:
+    ///   - ends: where each reply ends in `bytes`.
+    ///   - awaited: what each of them answers.
+    func append(run bytes: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>, _ awaited: ArraySlice<ReplyLane.Awaited>) -> Int {
+        let count = replies.append(run: bytes, from: start, ends: ends.span, awaited.span, place: place)
+        missingCount -= count
+        return count
+    }
+
+    func restart(_ part: Int) {
+        if !isComplete { replies.remove(part) }
+    }
+
+    /// Forgets the only reply, to take another one.
+    func reopen() {
+        replies = ReplyParts(count: 1)
+        missingCount = 1
+    }
+
+    func completed(_ part: Int) {
+        guard isAnsweredByFirst else {
+            missingCount -= 1
+            return
+        }
+        guard !isComplete else { return }
+        let first = replies[part]
+        replies = ReplyParts(count: 1)
+        first.withUnsafeBytes { replies.append($0, to: 0) }
+        missingCount = 0
+    }
+
+    /// Completes an answer that nobody gets without its missing parts.
+    func giveUp() { missingCount = 0 }
+
+    func failed(_ part: Int, _ failure: Failure) {
+        if isAnsweredByFirst {
+            guard !isComplete else { return }
+            missingCount = 1
+        }
+        failures.insert(failure)
+        replies.remove(part)
+        missingCount -= 1
+    }
+
+    /// Passes on the whole answer, once it is complete.
+    func pass(to links: any ClusterLinks) {
+        if links.wantsSealedVerdicts, let verdict { return verdict.reply.withUnsafeBytes { links.answer($0) } }
+        if case .values = merge, keyPlaces.isEmpty, failures.isEmpty, replies.passElementsInOrder(to: links.answer) { return }
+        reply.withUnsafeBytes { links.answer($0) }
+    }
+
+    /// Whether the server has answered every part, and none with an error.
+    var isSuccess: Bool { failures.isEmpty && !isTooLarge && !(0..<replies.count).contains(where: isError) }
+
+    private func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
+
+    /// What the client must be told in place of a reply; nil if every part has one. A pool that is a cluster has verdicts of its own.
+    private var verdict: SealedVerdict? {
+        let sealed = (0..<replies.count).lazy.filter(isError).compactMap { [replies] in
+            let reply = Array(replies[$0])
+            return SealedVerdict(reply.span)
+        }
+        guard !failures.isEmpty || !sealed.isEmpty else { return nil }
+        // If one part ran, "not executed" would be a lie.
+        let answeredCount = (0..<replies.count).count { !replies[$0].isEmpty } - sealed.count
+        return failures.contains(.unknown) || sealed.contains(.unknown) || changesData && answeredCount > 0 ? .unknown : .notExecuted
+    }
+
+    /// The whole answer, once it is complete.
+    var reply: [UInt8] {
+        if let verdict { return verdict == .unknown ? ReturnedRequest.unknownReply : Self.notExecuted }
+        if isTooLarge { return Self.tooLarge }
+        if changesData, replies.count > 1, merge != .oneSucceeded, let error = refusalOfPart { return error }
+        if replies.count == 1, merge == .succeeded { return Array(replies[0]) }
+        return merge.merged(replies.all, places: keyPlaces, request: request)
+    }
+
+    /// The error for a write of which a part ran and another was refused; nil if all parts have the same fate.
+    private var refusalOfPart: [UInt8]? {
+        let parts = 0..<replies.count
+        guard let refused = parts.first(where: isError), !parts.allSatisfy(isError) else { return nil }
+        return Array("-UNKNOWN a part of the command was executed, and another refused: ".utf8) + replies[refused].dropFirst()
+    }
+
+    static let tooLarge = Array("-ERR these keys are in several slots, and hold more than redis.cross_slot_memory allows to compare\r\n".utf8)
+    static let notExecuted = Array("-NOMASTER a part of the cluster has no master; the command was not executed\r\n".utf8)
+}

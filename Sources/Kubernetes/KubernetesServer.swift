@@ -1,0 +1,45 @@
+import Bytes
+import EventLoop
+import Settings
+import Watch
+
+/// The API server of Kubernetes: how connections to it are opened, and how requests begin.
+struct KubernetesServer {
+    static let timeoutMilliseconds = 10_000
+
+    let loop: EventLoop
+    let settings: Settings.Kubernetes
+    let lookups: NameLookups
+
+    func resolve(_ done: @escaping (Result<SocketAddress, IOError>) -> Void) {
+        lookups.resolve(settings.api, isUrgent: true, timeoutMilliseconds: Self.timeoutMilliseconds) { result in
+            done(result.flatMap { addresses in addresses.first.map { .success($0) } ?? .failure(IOError("resolve", detail: "no address")) })
+        }
+    }
+
+    func connect(to address: SocketAddress, _ delegate: any StreamSocketDelegate) throws(IOError) -> StreamSocket {
+        // The authority may be renewed at any time.
+        let context = try TLSClientContext(authorityFile: "\(settings.folder)/ca.crt")
+        return StreamSocket(
+            loop, to: address,
+            options: ConnectOptions(
+                timeoutMilliseconds: Self.timeoutMilliseconds, userTimeoutMilliseconds: Self.timeoutMilliseconds, tls: context,
+                serverName: settings.api.host), delegate: delegate)
+    }
+
+    /// Returns a request; nil if the token cannot be read.
+    func request(_ method: String, _ target: String, fields: String = "", body: String = "") -> [UInt8]? {
+        // It is renewed every hour.
+        guard let bytes = try? BoundedFile.read("\(settings.folder)/token") else { return nil }
+        let token = String(decoding: TextEncoding.decoded(bytes).filter { $0 > 0x20 && $0 < 0x7F }, as: UTF8.self)
+        let head = """
+            \(method) \(target) HTTP/1.1\r
+            Host: \(settings.api.description)\r
+            Authorization: Bearer \(token)\r
+            Accept: application/json\r
+            User-Agent: mastergate\r
+            \(fields)\r\n
+            """
+        return Array(head.utf8) + Array(body.utf8)
+    }
+}

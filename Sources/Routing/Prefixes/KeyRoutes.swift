@@ -1,0 +1,178 @@
+import Bytes
+
+/// Which pool each key belongs to, by its prefix. The longest prefix decides, whatever the order of the routes.
+///
+/// A pool is given by a number that it keeps as long as the process knows it.
+public final class KeyRoutes: Sendable, Equatable {
+    public struct Route: Sendable, Equatable {
+        /// Empty for all keys that no other route takes.
+        public let prefix: [UInt8]
+        public let pool: Int
+        /// Whether the servers know the keys without the prefix.
+        public let removesPrefix: Bool
+        /// Pools that get the same commands, whose answers nobody sees.
+        public let mirrors: [Mirror]
+        /// Whether letters of either case match those of the prefix.
+        public let ignoresCase: Bool
+        /// Whether it stands for another route whose prefix begins with the same letter in the other case.
+        var isAlias: Bool { name != prefix }
+        /// The prefix as it was configured.
+        public private(set) var name: [UInt8]
+
+        public init(prefix: [UInt8], pool: Int, removesPrefix: Bool, mirrors: [Mirror] = [], ignoresCase: Bool = false) {
+            (self.prefix, self.pool, self.removesPrefix, self.mirrors) = (prefix, pool, removesPrefix && !prefix.isEmpty, mirrors)
+            (self.ignoresCase, name) = (ignoresCase, prefix)
+        }
+
+        /// What it does with its keys.
+        fileprivate var way: Way { Way(pool: pool, removesPrefix: removesPrefix, mirrors: mirrors) }
+
+        /// The route for keys that begin with the other case of the prefix's first letter; nil if there are none.
+        var alias: Route? {
+            guard ignoresCase, let first = prefix.first else { return nil }
+            let other = ASCII.lowercased(first) == first ? ASCII.uppercased(first) : ASCII.lowercased(first)
+            guard other != first else { return nil }
+            var alias = Route(prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, mirrors: mirrors, ignoresCase: true)
+            alias.name = name
+            return alias
+        }
+    }
+
+    fileprivate struct Way: Hashable {
+        let pool: Int
+        let removesPrefix: Bool
+        let mirrors: [Mirror]
+    }
+
+    public struct Mirror: Sendable, Hashable {
+        public let pool: Int
+        /// How many commands it gets, in millionths.
+        public let frequency: Int
+        public let excludesReads: Bool
+        /// Whether to count the replies that differ from those of the pool itself.
+        public let comparesReplies: Bool
+
+        public init(pool: Int, frequency: Int, excludesReads: Bool, comparesReplies: Bool = false) {
+            (self.pool, self.frequency, self.excludesReads, self.comparesReplies) = (pool, frequency, excludesReads, comparesReplies)
+        }
+
+        /// Returns whether it gets its share of such commands.
+        public func gets(isRead: Bool) -> Bool { !(isRead && excludesReads) }
+    }
+
+    /// Those with a prefix, by its first byte, the longest of each first.
+    private let routes: [Route]
+    /// For each first byte, where its routes begin in ``routes``. Those of the next byte follow.
+    private let starts: [UInt16]
+    /// The first word of each prefix, which rules out most routes by one comparison.
+    private let beginnings: [(word: UInt64, mask: UInt64)]
+    private let otherwise: Route?
+    /// For each route, the place of the first one with the same pool and mirrors.
+    private let ways: [Int]
+    /// All pools, that of the remaining keys first. It gets what has no key.
+    public let pools: [Int]
+    /// The pools that get copies of commands.
+    public let mirrors: Set<Int>
+    /// Whether any route removes its prefix, and whether any has mirrors.
+    public let removesPrefixes: Bool
+    public let hasMirrors: Bool
+    /// Whether any mirror gets reads as well.
+    let mirrorsReads: Bool
+    /// Whether any mirror's replies are compared.
+    public let comparesReplies: Bool
+
+    /// - Parameter routes: at most 65,535, without duplicate prefixes.
+    public init(_ routes: [Route]) {
+        let prefixed = routes.flatMap { [$0] + ($0.alias.map { [$0] } ?? []) }.filter { !$0.prefix.isEmpty }.sorted {
+            ($0.prefix[0], -$0.prefix.count) < ($1.prefix[0], -$1.prefix.count)
+        }
+        self.routes = prefixed
+        beginnings = prefixed.map(\.prefix).map { (Self.firstWord(of: $0.span), ~(UInt64.max << (8 * $0.count))) }
+        starts = (0...256).map { byte in UInt16(clamping: prefixed.firstIndex { Int($0.prefix[0]) >= byte } ?? prefixed.count) }
+        let otherwise = routes.first(where: \.prefix.isEmpty)
+        self.otherwise = otherwise
+        let firsts = Dictionary(prefixed.indices.map { (prefixed[$0].way, $0) }) { first, _ in first }
+        ways = prefixed.map { $0.way == otherwise?.way ? -1 : firsts[$0.way] ?? -1 }
+        var seen: Set<Int> = []
+        pools = ((otherwise.map { [$0] } ?? []) + routes).map(\.pool).filter { seen.insert($0).inserted }
+        removesPrefixes = routes.contains(where: \.removesPrefix)
+        mirrors = Set(routes.flatMap { $0.mirrors.map(\.pool) })
+        hasMirrors = routes.contains { !$0.mirrors.isEmpty }
+        mirrorsReads = routes.contains { $0.mirrors.contains { !$0.excludesReads } }
+        comparesReplies = routes.contains { $0.mirrors.contains(where: \.comparesReplies) }
+    }
+
+    public static func == (left: KeyRoutes, right: KeyRoutes) -> Bool {
+        left.routes == right.routes && left.otherwise == right.otherwise && left.pools == right.pools
+    }
+
+    /// Returns the route of `key`; nil if it has none.
+    public func route(of key: Span<UInt8>) -> Route? { route(at: place(of: key)) }
+
+    /// Returns the pool of `key` without copying its route; nil if it has none.
+    public func pool(of key: Span<UInt8>) -> Int? { pool(at: place(of: key)) }
+
+    func pool(at place: Int) -> Int? { place >= 0 ? routes[place].pool : otherwise?.pool }
+
+    /// Returns whether either pool gets copies of what runs in the other.
+    public func areMirrored(_ one: Int, _ other: Int) -> Bool {
+        hasMirrors
+            && (routes + (otherwise.map { [$0] } ?? [])).contains { route in
+                route.mirrors.contains { [route.pool, $0.pool] == [one, other] || [route.pool, $0.pool] == [other, one] }
+            }
+    }
+
+    func removesPrefix(for pool: Int) -> Bool { removesPrefixes && routes.contains { $0.pool == pool && $0.removesPrefix } }
+
+    /// Whether a key decides anything.
+    public var hasPrefixes: Bool { !routes.isEmpty }
+
+    var placeCount: Int { routes.count }
+
+    /// Returns whether the routes at two places treat their keys alike.
+    func areAlike(_ one: Int, _ other: Int) -> Bool { (one < 0 ? one : ways[one]) == (other < 0 ? other : ways[other]) }
+
+    private func index(of key: Span<UInt8>) -> Int? {
+        guard key.count > 0 else { return nil }
+        let first = Int(key[0])
+        let candidates = Int(starts[first])..<Int(starts[first + 1])
+        guard !candidates.isEmpty else { return nil }
+        let word = Self.firstWord(of: key)
+        for index in candidates where word & beginnings[index].mask == beginnings[index].word && Self.begins(key, with: routes[index]) {
+            return index
+        }
+        return nil
+    }
+
+    /// Returns the place of the route of `key`, for ``route(at:)``.
+    public func place(of key: Span<UInt8>) -> Int { index(of: key) ?? -1 }
+
+    public func route(at place: Int) -> Route? { routes.indices.contains(place) ? routes[place] : otherwise }
+
+    /// Returns the first eight bytes in one word, in which the case of letters makes no difference.
+    private static func firstWord(of key: Span<UInt8>) -> UInt64 {
+        var word: UInt64 = 0
+        for index in 0..<min(8, key.count) { word |= UInt64(key[index] | 0x20) &<< UInt64(8 &* index) }
+        return word
+    }
+
+    private static func begins(_ key: Span<UInt8>, with route: Route) -> Bool {
+        let prefix = route.prefix
+        guard key.count >= prefix.count else { return false }
+        for index in prefix.indices where key[index] != prefix[index] {
+            guard route.ignoresCase, ASCII.lowercased(key[index]) == ASCII.lowercased(prefix[index]) else { return false }
+        }
+        return true
+    }
+
+    /// Returns the names by which clients can reach `key` of `pool`: usually one, or none if other routes take it.
+    public func names(of key: [UInt8], in pool: Int) -> [[UInt8]] {
+        var names: [[UInt8]] = []
+        if let own = route(of: key.span), own.pool == pool, !own.removesPrefix { names.append(key) }
+        for removing in routes where removing.pool == pool && removing.removesPrefix && !removing.isAlias {
+            let name = removing.prefix + key
+            if route(of: name.span) == removing { names.append(name) }
+        }
+        return names
+    }
+}
