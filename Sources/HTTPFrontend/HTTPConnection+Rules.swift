@@ -18,7 +18,7 @@ extension HTTPConnection {
     /// refused.
     func mayListen(as identity: Int, _ shown: borrowing ReplyPresentation) -> LinkAnswer? {
         guard identity != 0 else { return refusalWithoutPassword(shown) }
-        switch pool.sharedLink(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
+        switch pool.sharedLinks.link(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
         case .ready:
             stopWaiting()
             return nil
@@ -33,7 +33,7 @@ extension HTTPConnection {
     /// been refused.
     func refusalWithoutPassword(_ shown: borrowing ReplyPresentation) -> LinkAnswer? {
         if isServedWithoutPassword { return nil }
-        switch pool.accessOfNewcomers() {
+        switch pool.access.verdictOnNewcomers() {
         case .served:
             isServedWithoutPassword = true
             return nil

@@ -36,7 +36,7 @@ extension HTTPConnection {
             }
             if inFlight.count >= min(batch.window, pipelineMax) || !hasRoomForReplies { return false }
         }
-        if command.isRerun, !pool.mayRerun {
+        if command.isRerun, !pool.dedicatedLinks.mayRerun {
             guard inFlight.isEmpty else { return false }
             pool.counters.unknownOutcomes += 1
             respond(.outcomeUnknown, command.presentation)
@@ -86,7 +86,7 @@ extension HTTPConnection {
         let script = isTimed ? ShortScripts.Name(request.extracting(command.firstArgument ?? 0..<0)) : nil
         let placement = CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused)
         var answer = Dispatcher.Answer.needsDedicatedLink
-        if !command.isLarge, !command.isRerun, placement == .shared || script.map({ pool.mayShare($0, as: client.identity) }) == true {
+        if !command.isLarge, !command.isRerun, placement == .shared || script.map({ pool.scripts.mayShare($0, as: client.identity) }) == true {
             answer = dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: client)
         }
         let use = DedicatedUse(isRerun: command.isRerun, translation: translation)

@@ -13,7 +13,7 @@ extension RESPConnection {
             isAccessKnown = true
             return true
         }
-        switch pool.accessOfNewcomers() {
+        switch pool.access.verdictOnNewcomers() {
         case .served: break
         case .refused: session.state.identity = SessionState.unauthenticated
         // The server is slow now, but was serving such clients when this one connected.
@@ -38,16 +38,16 @@ extension RESPConnection {
     /// existing one will do; if there is none, the client counts as refused, like one that connects now.
     func mayTakeOwnLink() -> Bool {
         let identity = session.state.identity
-        if identity == SessionState.unauthenticated, pool.accessChanged(for: identity) { session.state.identity = 0 }
-        guard session.state.identity == 0, !session.needsLinkForLogin, pool.refusesWithoutPassword, !pool.hasOwnLinkReady else { return true }
-        if pool.freesSharedLink(identity: 0) { return false }
+        if identity == SessionState.unauthenticated, pool.access.hasChanged(for: identity) { session.state.identity = 0 }
+        guard session.state.identity == 0, !session.needsLinkForLogin, pool.access.refusesWithoutPassword, !pool.hasOwnLinkReady else { return true }
+        if pool.sharedLinks.freesLink(identity: 0) { return false }
         session.state.identity = SessionState.unauthenticated
         return true
     }
 
     /// The state of a link for a login. It contains nothing that the client's current user may not be allowed to choose.
     var stateForLogin: SessionState {
-        let isRefused = pool.refusesWithoutPassword || session.state.identity == SessionState.unauthenticated
+        let isRefused = pool.access.refusesWithoutPassword || session.state.identity == SessionState.unauthenticated
         return SessionState(identity: isRefused ? SessionState.unauthenticated : 0)
     }
 

@@ -12,7 +12,7 @@ extension RESPConnection {
             return true
         }
         if own == nil {
-            guard !session.state.name.isEmpty, let link = pool.namedLink(carrying: session.state, for: self) else { return true }
+            guard !session.state.name.isEmpty, let link = pool.dedicatedLinks.namedLink(carrying: session.state, for: self) else { return true }
             own = OwnLink(link: link, replies: pool.ownReplies.take(nestingDepthMax: pool.nestingDepthMax), showsName: true)
         }
         guard let link = own?.link else { return true }
@@ -44,7 +44,7 @@ extension RESPConnection {
 
     /// Forgets the own link, which has ended.
     func forgetOwnLink() {
-        if own?.showsName == true { pool.namedLinkEnded() }
+        if own?.showsName == true { pool.dedicatedLinks.namedLinkEnded() }
         own = nil
     }
 }

@@ -73,7 +73,7 @@ extension RESPConnection {
                 }
             case .rerun(let request):
                 guard session.awaitedCount == 0 else { return false }
-                guard !isRefusing, pool.mayRerun else {
+                guard !isRefusing, pool.dedicatedLinks.mayRerun else {
                     pool.counters.unknownOutcomes += 1
                     answer(ReturnedRequest.unknownReply)
                     break
@@ -121,7 +121,7 @@ extension RESPConnection {
             return false
         }
         forgetOwnLink()
-        if let generation { pool.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
+        if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
         if session.needsRestoration { waitForLink() }
         requeue(requests)
         return true

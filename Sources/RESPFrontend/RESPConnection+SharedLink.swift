@@ -131,8 +131,8 @@ extension RESPConnection {
         var wanted = session.state
         wanted.protocolVersion = version
         if let result = awaitLink(carrying: wanted) { return result }
-        guard pool.hasFreshFacts(for: wanted) else { return refuseIfOverdue(1) }
-        guard let facts = pool.facts(protocolVersion: version) else {
+        guard pool.greetings.areFresh(for: wanted) else { return refuseIfOverdue(1) }
+        guard let facts = pool.greetings.told(protocolVersion: version) else {
             // A server that does not know HELLO answers it itself.
             return !isRefusing && takeOwnLink() ? .again : refuseIfOverdue(1)
         }

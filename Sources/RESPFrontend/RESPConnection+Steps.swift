@@ -32,7 +32,7 @@ extension RESPConnection {
     /// Sends the call of a script over the shared link, or takes a link of the client's own for it.
     func call(_ script: ShortScripts.Name, _ kind: CommandKind, _ request: UnsafeRawBufferPointer) -> StepResult {
         let before = session.inFlight
-        let isShared = refusalInProgress == nil && pool.mayShare(script, as: session.state.identity)
+        let isShared = refusalInProgress == nil && pool.scripts.mayShare(script, as: session.state.identity)
         guard isShared || before == 0 else { return .waits }
         let result = isShared ? share(request, .script, reads: 0) : useOwnLink(endsHere: true)
         if session.inFlight > before { pool.tally.recountWrite(as: kind) }

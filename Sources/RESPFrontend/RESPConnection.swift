@@ -43,7 +43,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         session = Self.newSession(context.services[service])
         connectedAt = ShortStamp(context.loop.nowMilliseconds)
         lastActivity = connectedAt
-        cameWhileServed = pool.servesWithoutPassword
+        cameWhileServed = pool.access.servesWithoutPassword
     }
 
     /// Begins to serve the client on `socket`.
@@ -85,7 +85,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         (serviceNumber, pool) = (UInt16(clamping: index), context.services[index].pool)
         context.moveClient(from: former, to: pool)
         session = Self.newSession(context.services[index])
-        cameWhileServed = pool.servesWithoutPassword
+        cameWhileServed = pool.access.servesWithoutPassword
     }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
@@ -317,7 +317,7 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         if session.linkMayOweReplies { own.link.mayOweReplies = true }
         let isGood = session.isOwnLinkClean && own.link.isReady && own.replies.isClean
         if own.showsName, isGood { pool.recycle(own.link) } else { own.link.release() }
-        if own.showsName { pool.namedLinkEnded() }
+        if own.showsName { pool.dedicatedLinks.namedLinkEnded() }
     }
 
     /// Ends the service. Pending output is still sent, and accepted requests still reach the master. The loop counts the

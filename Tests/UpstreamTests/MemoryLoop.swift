@@ -38,7 +38,7 @@ final class MemoryLoop {
         }
         for pool in context.pools {
             try open(pool)
-            _ = pool.sharedLink(carrying: SessionState(), slot: 0)
+            _ = pool.sharedLinks.link(carrying: SessionState(), slot: 0)
         }
         settle()
     }
@@ -54,7 +54,7 @@ final class MemoryLoop {
     func client(of pool: UpstreamPool) -> MemoryClient {
         let client = MemoryClient(pool, context.clients.reserve())
         context.clients.fill(client.owner, client)
-        _ = pool.sharedLink(carrying: SessionState(), slot: Int(client.owner.slot))
+        _ = pool.sharedLinks.link(carrying: SessionState(), slot: Int(client.owner.slot))
         settle()
         return client
     }

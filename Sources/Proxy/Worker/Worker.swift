@@ -251,7 +251,7 @@ final class Worker {
 
     /// Connects to the replica of `pool` that is being promoted.
     func prepare(pool: Int, for address: SocketAddress, serverName: String) {
-        if context.pools.indices.contains(pool) { context.pools[pool].prepare(for: address, serverName: serverName) }
+        if context.pools.indices.contains(pool) { context.pools[pool].promotions.prepare(for: address, serverName: serverName) }
     }
 
     /// Sends nothing more to the master of `pool` until it is opened again; its links stay.

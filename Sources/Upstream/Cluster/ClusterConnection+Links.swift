@@ -89,13 +89,13 @@ extension ClusterConnection: ClusterLinks {
             if !tracking.isEmpty || session.protocolVersion == 3 { link?.listener = owner }
             return link
         }
-        guard case .ready(let link) = pool.sharedLink(carrying: state, slot: Int(owner.slot)) else { return nil }
+        guard case .ready(let link) = pool.sharedLinks.link(carrying: state, slot: Int(owner.slot)) else { return nil }
         return link
     }
 
     func refusal(by node: ClusterMap.Node) -> [UInt8]? {
         guard context.pools.indices.contains(node), context.pools[node].hasRoute, let state = state(at: context.pools[node]) else { return nil }
-        switch context.pools[node].sharedLink(carrying: state, slot: Int(owner.slot)) {
+        switch context.pools[node].sharedLinks.link(carrying: state, slot: Int(owner.slot)) {
         case .refused(let text): return Array("-\(text)\r\n".utf8)
         case .accessChanged: return Array("-\(UpstreamPool.wantsPassword)\r\n".utf8)
         case .ready, .waiting, .exhausted: return nil

@@ -280,7 +280,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// Asks the masters about a command. Returns whether it can be sent as the table has it.
     private func inquire(about name: String, isListed: Bool) -> Bool {
         // The master refuses this client whatever it sends.
-        if credentials == nil, anyMaster?.isKnownToWantPassword() == true { return true }
+        if credentials == nil, anyMaster?.access.isKnownToWantPassword() == true { return true }
         let (map, since) = (server.map, inquirySince ?? context.loop.nowMilliseconds)
         // The nodes of a cluster have the same commands, and redirect one that is not theirs.
         let asked = map.isAcrossPools ? map.masters : map.masters.first(where: isServing).map { [$0] } ?? []

@@ -68,7 +68,7 @@ public final class ClusterServer {
             seenScripts.removeAll()
             evaluatedScripts = EvaluatedScripts()
         }
-        for node in map.masters where context.pools.indices.contains(node) { _ = context.pools[node].noteScriptEvent(event) }
+        for node in map.masters where context.pools.indices.contains(node) { _ = context.pools[node].scripts.note(event) }
     }
 
     /// Sends `count` requests to the mirror `node`.
@@ -113,7 +113,7 @@ public final class ClusterServer {
         self.map = map
         routeTally.routesChanged(map.routes)
         for cache in pool.caches { cache.mastersChanged() }
-        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].adoptScripts(of: pool) }
+        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].scripts.adopt(pool.scripts) }
         for connection in Array(connections.values) { connection.mapChanged(map) }
     }
 

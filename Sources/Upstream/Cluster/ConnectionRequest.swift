@@ -136,7 +136,7 @@ extension ClusterConnection {
 
     /// Returns the error for a client that has shown no password although the servers want one; nil if it may go on.
     func refusalWithoutPassword(_ kind: CommandKind, _ arguments: @autoclosure () -> [[UInt8]]) -> [UInt8]? {
-        guard credentials == nil, anyMaster?.isKnownToWantPassword() == true else { return nil }
+        guard credentials == nil, anyMaster?.access.isKnownToWantPassword() == true else { return nil }
         switch kind {
         case .auth, .quit, .reset: return nil
         case .hello: return arguments().contains { CommandWord.equals($0, "AUTH") } ? nil : Self.wantsPasswordFirst
@@ -156,7 +156,7 @@ extension ClusterConnection {
         guard (0..<1 << 20).contains(wanted) else { return Array("-ERR DB index is out of range\r\n".utf8) }
         guard let master = anyMaster, var state = state(at: master) else { return nil }
         state.database = wanted
-        switch master.sharedLink(carrying: state, slot: Int(owner.slot)) {
+        switch master.sharedLinks.link(carrying: state, slot: Int(owner.slot)) {
         case .ready:
             if database != wanted {
                 database = wanted
@@ -200,9 +200,9 @@ extension ClusterConnection {
             guard reply.first == UInt8(ascii: "+") else { return reply }
         }
         guard let master = anyMaster else { return nil }
-        guard let facts = master.facts(protocolVersion: 2) ?? master.facts(protocolVersion: 3) else {
+        guard let facts = master.greetings.told(protocolVersion: 2) ?? master.greetings.told(protocolVersion: 3) else {
             // Each new link asks for them. Without a password, the next attempt tells the client.
-            if case .ready = master.sharedLink(carrying: SessionState(identity: state(at: master)?.identity ?? 0), slot: 0) {
+            if case .ready = master.sharedLinks.link(carrying: SessionState(identity: state(at: master)?.identity ?? 0), slot: 0) {
                 return Array("-ERR unknown command 'HELLO'\r\n".utf8)
             }
             master.addWaiter(self)
@@ -230,7 +230,7 @@ extension ClusterConnection {
             return Array("+OK\r\n".utf8)
         }
         guard !isAsking, let master = anyMaster else { return nil }
-        let state = SessionState(identity: master.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
+        let state = SessionState(identity: master.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
         ask(master, [Array("AUTH".utf8)] + (client.user.map { [$0] } ?? []) + [client.password], carrying: state) { [weak self] answered in
             answered?.link.discard()
             self?.answered(answered?.answer)

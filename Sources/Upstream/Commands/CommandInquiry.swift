@@ -59,7 +59,7 @@ final class CommandInquiry: FrontConnection {
     private func ask() {
         let now = pool.loop.nowMilliseconds
         guard asked.isEmpty, !wanted.isEmpty, now >= askedAt + Self.paceMilliseconds else { return }
-        switch pool.sharedLink(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
+        switch pool.sharedLinks.link(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
         case .ready(let link):
             (asked, wanted, askedAt, generation) = (Array(wanted), [], now, pool.route?.generation)
             let request = OwnCommand.encode("COMMAND", (["INFO"] + asked).map { Array($0.utf8) })

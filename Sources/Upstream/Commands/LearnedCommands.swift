@@ -36,7 +36,7 @@ package final class LearnedCommands {
 
     func met(_ name: String, at pool: UpstreamPool) {
         // Before several masters, the command waits for the answer further on. And without a password of its own, the proxy cannot ask.
-        guard pool.cluster == nil, !pool.lacksPassword || pool.servesWithoutPassword else { return }
+        guard pool.cluster == nil, !pool.access.lacksPassword || pool.access.servesWithoutPassword else { return }
         _ = inquiry(at: pool).verdict(on: name, since: pool.loop.nowMilliseconds - Self.absenceMilliseconds)
     }
 
@@ -46,7 +46,7 @@ package final class LearnedCommands {
     ///   - since: when the command came, in monotonic milliseconds.
     ///   - identity: of the client in a pool.
     func verdict(on name: String, at pools: [UpstreamPool], since: Int, holdMilliseconds: Int, identity: (UpstreamPool) -> Int) -> Verdict {
-        for pool in pools { inquiry(at: pool).identity = pool.isKnownToWantPassword() ? identity(pool) : 0 }
+        for pool in pools { inquiry(at: pool).identity = pool.access.isKnownToWantPassword() ? identity(pool) : 0 }
         let verdicts = pools.map { inquiry(at: $0).verdict(on: name, since: since) }
         guard verdicts.contains(.awaited), let waited = pools.first.map({ $0.loop.nowMilliseconds - since }) else {
             return verdicts.contains(.untold) ? .untold : .absent

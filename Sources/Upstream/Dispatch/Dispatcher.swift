@@ -105,7 +105,7 @@ public struct Dispatcher {
     }
 
     @inline(never) private mutating func anotherSharedLink(at pool: UpstreamPool, _ client: Client, isNewcomer: Bool) -> Answer {
-        let answer = pool.sharedLink(carrying: client.state, slot: Int(client.owner.slot), isNewcomer: isNewcomer)
+        let answer = pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot), isNewcomer: isNewcomer)
         guard case .ready(let next) = answer, client.inFlight == 0 || next === link else {
             return client.inFlight > 0 ? .awaitsReplies : Answer(refusal: answer) ?? (answer.isExhausted ? .exhausted : .awaitsLink)
         }
@@ -118,12 +118,12 @@ public struct Dispatcher {
     public mutating func dedicatedLink(_ use: DedicatedUse, at pool: UpstreamPool, for client: Client) -> Answer {
         guard client.inFlight == 0 else { return .awaitsReplies }
         // Otherwise a link that the server refuses would be opened again at once, without end.
-        if use.isRerun, pool.accessChanged(for: client.identity) { return .accessChanged }
+        if use.isRerun, pool.access.hasChanged(for: client.identity) { return .accessChanged }
         // If Redis refuses a shared link of this kind, it will refuse this one as well.
-        if let refusal = Answer(refusal: pool.sharedLink(carrying: client.state, slot: Int(client.owner.slot))) { return refusal }
+        if let refusal = Answer(refusal: pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot))) { return refusal }
         if link.map({ $0.use == use && !$0.isGone && $0.carries(client) }) != true {
             change(to: nil, client.owner)
-            link = pool.dedicatedLink(use, carrying: client.state)
+            link = pool.dedicatedLinks.link(use, carrying: client.state)
         }
         guard let link, link.isReady else { return .awaitsLink }
         return .ready(link)
@@ -160,7 +160,7 @@ public struct Dispatcher {
     private func readyLink(of server: UpstreamPool, _ client: Client) -> SharedLink? {
         let isNewcomer = server.context.isNewcomer(client)
         if let link, link.pool === server, link.isForNewcomers == isNewcomer, link.serves(client), link.hasRoom { return link }
-        guard client.inFlight == 0, let next = server.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer) else { return nil }
+        guard client.inFlight == 0, let next = server.sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer) else { return nil }
         next.servesOtherPools = true
         return next
     }

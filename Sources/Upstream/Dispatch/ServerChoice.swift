@@ -16,7 +16,7 @@ extension ClusterServer {
         guard let master = server(plan.master) else { return nil }
         switch unit {
         case .transaction: return master.transactions.includes(0) && !master.serverIsPaused ? master : nil
-        case .script: return plan.replicaReads == .none && master.sharesScripts(as: 0) ? master : nil
+        case .script: return plan.replicaReads == .none && master.scripts.areShared(as: 0) ? master : nil
         case .commands: break
         }
         guard plan.replicaReads != .none, let servers = master.readChoices, servers.policy != .master else { return master }

@@ -53,7 +53,7 @@ final class KeyFetcher: FrontConnection {
     /// Begins a read. Returns false if it cannot be sent now.
     func fetch(_ number: Int, _ request: Span<UInt8>, key: Range<Int>) -> Bool {
         if link?.isAccepting != true {
-            guard awaited.isEmpty, case .ready(let ready) = pool.sharedLink(carrying: state, slot: Int(owner.slot)) else { return false }
+            guard awaited.isEmpty, case .ready(let ready) = pool.sharedLinks.link(carrying: state, slot: Int(owner.slot)) else { return false }
             link = ready
         }
         guard let link, link.hasRoom else { return false }
@@ -140,7 +140,7 @@ final class KeyFetcher: FrontConnection {
     }
 
     private var mayExpireFields: Bool {
-        let facts = master.facts(protocolVersion: 2) ?? master.facts(protocolVersion: 3)
+        let facts = master.greetings.told(protocolVersion: 2) ?? master.greetings.told(protocolVersion: 3)
         return facts.flatMap(ServerVersion.init).map { $0 >= FieldExpiry.firstVersion } ?? false
     }
 

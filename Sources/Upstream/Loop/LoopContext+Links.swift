@@ -37,8 +37,8 @@ extension LoopContext {
 
     /// Notes a change to the server's scripts, on all loops if it is new.
     public func noteScriptEvent(_ event: ScriptEvent, _ pool: UpstreamPool) {
-        guard pool.noteScriptEvent(event) else { return }
-        tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { _ = $0.pools[index].noteScriptEvent(event) } }
+        guard pool.scripts.note(event) else { return }
+        tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { _ = $0.pools[index].scripts.note(event) } }
     }
 
     /// Records how long a command took that was sent alone.

@@ -81,7 +81,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         generation = route.generation
         startedAt = pool.loop.nowMilliseconds
         let socket =
-            pool.inMemoryTransport?(self) ?? pool.preparedConnection(for: route, self)
+            pool.inMemoryTransport?(self) ?? pool.promotions.take(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
         socket.watermarkBytes = pool.bufferBytes
         self.socket = socket
@@ -304,8 +304,8 @@ public final class UpstreamLink: StreamSocketDelegate {
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
-            if session.demandsPassword { pool.noteRequiredPassword() } else { pool.served(self) }
-            if let facts = session.facts { pool.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
+            if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
+            if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
             pool.linkSettled(self)
             pool.settlingEnded(inSuccess: true)
             becomeReady()

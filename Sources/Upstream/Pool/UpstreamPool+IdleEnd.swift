@@ -17,21 +17,10 @@ extension UpstreamPool {
         if case .lost = reason { serverClosedIdleLink(after: loop.nowMilliseconds - link.idleSince) }
     }
 
-    /// Closes links before the server does, and renews what is known of access.
-    func maintainLinksAndAccess(now: Int) {
-        releaseLinksBeforeServerDoes(now: now)
-        refreshAccess(now: now)
-    }
-
     /// Closes the links that the server may be about to close.
-    private func releaseLinksBeforeServerDoes(now: Int) {
+    func releaseLinksBeforeServerDoes(now: Int) {
         guard idleMillisecondsMax < .max else { return }
         idle.release(unusedSince: now - idleMillisecondsMax)
-        for group in groups {
-            for case let link? in group.links where link.isUnused(since: now - idleMillisecondsMax) {
-                link.release()
-                retired(link)
-            }
-        }
+        sharedLinks.release(unusedSince: now - idleMillisecondsMax)
     }
 }

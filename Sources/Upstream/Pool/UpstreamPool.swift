@@ -27,8 +27,6 @@ public final class UpstreamPool {
     /// The most with TLS at first; each that settles allows one more. A handshake costs the server milliseconds, which delays the others
     /// and the commands of the first clients.
     static let firstHandshakesMax = 2
-    /// Shared links that may be replaced at a time because a command holds them up.
-    private static let stalledLinksMax = 4
 
     let loop: EventLoop
     public let context: LoopContext
@@ -39,9 +37,9 @@ public final class UpstreamPool {
             identities.change(own: settings.login.user, settings.login.password)
             areLinksRefused = false
             limitShortScripts()
-            for index in groups.indices { groups[index].refusal = nil }
+            sharedLinks.forgetRefusals()
             (idle.warmCount, idle.timeoutMilliseconds) = (settings.warmLinks, settings.idleLinkTimeoutMilliseconds)
-            if settings.sharedLinksPerLoop != oldValue.sharedLinksPerLoop { replaceSharedLinks() }
+            if settings.sharedLinksPerLoop != oldValue.sharedLinksPerLoop { sharedLinks.replace() }
             if settings.login.user != oldValue.login.user { ownUserChanged() }
         }
     }
@@ -69,7 +67,7 @@ public final class UpstreamPool {
     public let transactions: TransactionTrust
     public let shortScripts = ShortScripts()
     /// The replicas that may answer reads in place of the pool's master; nil without such a rule.
-    var readServers: ReadServers?
+    private var readServers: ReadServers?
     /// The same, or the policy alone while they are unknown.
     var readChoices: ReadServers? { cluster == nil ? readServers ?? settings.readServers : nil }
     /// The number of clients that have got a server for reads.
@@ -82,33 +80,24 @@ public final class UpstreamPool {
     }
 
     /// The TLS settings for links; nil for plain TCP.
-    public var tls: TLSClientContext? { didSet { dropPrepared() } }
+    public var tls: TLSClientContext? { didSet { promotions.drop() } }
     /// Where links may go, and whether anything may be sent.
     private var gate = RouteGate<MasterRoute>()
     /// The master's state, as last reported by the control loop.
     package var topology: Topology
     private var settlingCount = 0
     private var isWakingDue = false
-    var isAskingServer = false
     var links: [ObjectIdentifier: UpstreamLink] = [:]
-    var groups: [SharedLinkGroup] = []
-    var rerunLinkCount = 0
-    var lostRequests = LostRequests()
-    /// Links that take no more requests and await their last replies.
-    private(set) var retiredLinks: [SharedLink] = []
+    public private(set) lazy var sharedLinks = SharedLinks(self)
+    public private(set) lazy var dedicatedLinks = DedicatedLinks(self)
     let idle: IdleLinks
     public let ownReplies = OwnLinkRepliesReserve()
     var identities: ClientIdentities
-    /// The master's replies to HELLO 2 and HELLO 3.
-    var facts: [Int: ServerFacts] = [:]
-    /// When a client last changed the server's configuration, in monotonic milliseconds.
-    var reconfiguredAt = Int.min
-    var demandsPassword = false
-    var access = DefaultUserAccess()
-    private(set) lazy var accessProbe = AccessProbe(self)
+    public private(set) lazy var greetings = Greetings(self)
+    public private(set) lazy var access = ServerAccess(self)
+    public private(set) lazy var scripts = MasterScripts(self)
+    public private(set) lazy var promotions = PromotionConnections(self)
     var idleMillisecondsMax = Int.max
-    var namedLinkCount = 0
-    let scripts: MasterScripts
     /// The subscriptions of HTTP and WebSocket clients.
     public private(set) lazy var channels = ChannelHubs(self, context, countMax: settings.subscriptionLinks)
     /// They answer reads of some keys from memory, each for the services that have its settings.
@@ -125,10 +114,7 @@ public final class UpstreamPool {
         transactions = TransactionTrust(isPossible: settings.keepsClients)
         login = ChangingLogin(settings.login)
         identities = ClientIdentities(own: settings.login.user, settings.login.password, countMax: settings.identitiesMax)
-        scripts = MasterScripts(bytesMax: settings.keepsClients ? settings.scriptMemoryBytes : 0, nestingDepthMax: settings.nestingDepthMax)
         idle = IdleLinks(warmCount: settings.warmLinks, timeoutMilliseconds: settings.idleLinkTimeoutMilliseconds)
-        // Most clients use the default state, so its group comes first.
-        groups = [SharedLinkGroup(SessionState().shared, count: settings.sharedLinksPerLoop)]
         limitShortScripts()
         idle.wasLost = { [unowned self] link, reason in
             idleLinkEnded(link, reason)
@@ -186,8 +172,6 @@ public final class UpstreamPool {
     /// The number of links that have settled since the route was opened.
     private var settledCount = 0
     private var settlingLimit: Int { tls == nil ? Self.settlingMax : min(Self.settlingMax, Self.firstHandshakesMax + settledCount) }
-    /// Connections to a replica that is being promoted.
-    var prepared: [PreparedConnections] = []
     /// Whether the server had no room for the last link.
     var isServerFull = false
     /// Whether there is a master that answers, as far as is known.
@@ -206,8 +190,8 @@ public final class UpstreamPool {
     package var snapshot: PoolCounters {
         var counters = counters
         counters.links = links.count
-        counters.linksShared = groups.reduce(0) { $0 + $1.links.count { $0?.isAccepting == true } }
-        counters.linksIdle = idle.count + accessProbe.settledCount
+        counters.linksShared = sharedLinks.acceptingCount
+        counters.linksIdle = idle.count + access.probe.settledCount
         counters.linksSettling = settlingCount
         counters.linkBufferBytes = links.values.reduce(0) { $0 + $1.unsentBytes }
         counters.clientsWaiting = waiters.count
@@ -229,15 +213,15 @@ public final class UpstreamPool {
         for cache in caches { cache.mastersChanged() }
         gate.closed()
         settledCount = 0
-        facts = [:]
+        greetings.forget()
         distrustServer()
         // Links opened before this no longer count. Those opened within this millisecond do.
-        access.forget(now: loop.nowMilliseconds - 1)
+        access.forget(upTo: loop.nowMilliseconds - 1)
         idleMillisecondsMax = .max
         pausedUntilMilliseconds = 0
         unblocking?.end()
         unblocking = isEnd ? nil : beginUnblocking()
-        if isEnd { dropPrepared() }
+        if isEnd { promotions.drop() }
         idle.removeAll()
         for link in Array(links.values) where !link.isUnblocking {
             counters.linksFenced += 1
@@ -253,8 +237,8 @@ public final class UpstreamPool {
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         for link in links.values where !link.isUnblocking { link.resumeWriting() }
         // First, before waiting clients take all the room that the server has.
-        if lacksPassword, access.hasHadNewcomers { accessProbe.check(now: loop.nowMilliseconds) }
-        loadScripts()
+        access.masterChanged()
+        scripts.load()
         wakeWaiters()
         warmUp()
     }
@@ -336,7 +320,7 @@ public final class UpstreamPool {
 
     func newLink(carrying state: SessionState, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
         guard let route, settlingCount < settlingLimit else { return nil }
-        guard isForAccessCheck || links.count - accessProbe.linkCount < settings.linksMax else {
+        guard isForAccessCheck || links.count - access.probe.linkCount < settings.linksMax else {
             context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.
             if owner !== idle { idle.releaseOldest() }
@@ -348,13 +332,13 @@ public final class UpstreamPool {
         let client = identities.credentials(of: state.identity)
         var handshake = UpstreamHandshake(
             user: login.shown.user, password: state.identity == SessionState.unauthenticated ? nil : login.shown.password, client: client,
-            clientComesFirst: demandsPassword, database: state.database, protocolVersion: state.protocolVersion, clientName: state.name,
-            asksForFacts: facts[state.protocolVersion]?.told == nil, asksForID: settings.keepsClients && !isForAccessCheck,
+            clientComesFirst: access.demandsPassword, database: state.database, protocolVersion: state.protocolVersion, clientName: state.name,
+            asksForFacts: greetings.told(protocolVersion: state.protocolVersion) == nil, asksForID: settings.keepsClients && !isForAccessCheck,
             verifiesRole: settings.verifiesRole)
         handshake.greets = cluster == nil && !isForAccessCheck
         handshake.isForReplica = settings.isReplica
         handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
-        handshake.mustBeServed = state.identity == 0 && lacksPassword
+        handshake.mustBeServed = state.identity == 0 && access.lacksPassword
         handshake.mustBeRefused = state.identity == SessionState.unauthenticated
         handshake.waitsForData = settings.keepsClients
         handshake.introducer = identities.introducer(of: state.identity)
@@ -369,16 +353,47 @@ public final class UpstreamPool {
     /// Opens another idle link if there are too few, one at a time.
     private func warmUp() {
         guard hasRoute, !census.isMonitored, let missing = idle.missing else { return }
-        if missing.identity != 0 || !lacksPassword || !access.wasRefused { idle.settling = newLink(carrying: missing, for: idle) }
+        if missing.identity != 0 || access.mayServeOwnUser { idle.settling = newLink(carrying: missing, for: idle) }
     }
 
-    /// Notes that `link` accepts no more requests, so that the next client gets another one.
-    func retired(_ link: SharedLink) {
-        for group in groups.indices {
-            for place in groups[group].links.indices where groups[group].links[place] === link { groups[group].links[place] = nil }
+    /// Counts what becomes of a request that its server has not answered.
+    public func count(_ verdict: ReturnedRequest) {
+        switch verdict {
+        case .resend, .rerun: counters.requestsRunAgain += 1
+        case .unknown: counters.unknownOutcomes += 1
+        case .notExecuted: counters.refusedNoMaster += 1
+        case .reply: break
         }
-        retiredLinks.removeAll { $0.isGone }
-        if !link.isGone { retiredLinks.append(link) }
+    }
+
+    // MARK: The server
+
+    /// Updates the replicas that may answer reads. If the master has fallen silent, the reads that it owes run there.
+    public func readServersChanged(_ servers: ReadServers?) {
+        let fallsSilent = servers?.isMasterSilent == true && readServers?.isMasterSilent != true
+        readServers = servers
+        if fallsSilent { sharedLinks.handOverReads() }
+    }
+
+    /// Notes that the server was reconfigured, so that what is known of it may be outdated.
+    func serverReconfigured() {
+        distrustServer()
+        access.forget(upTo: loop.nowMilliseconds)
+        greetings.serverReconfigured()
+    }
+
+    private func limitShortScripts() { shortScripts.limitMicroseconds = settings.keepsClients ? settings.sharedScriptMicroseconds : 0 }
+
+    /// Notes bytes for `owner` in which `count` replies end.
+    @inline(__always) public func timeScripts(_ bytes: UnsafeRawBufferPointer, completing count: Int, for owner: RequestLedger.Owner) {
+        if shortScripts.isTiming { shortScripts.repliesArrived(count, isError: bytes.first == UInt8(ascii: "-"), for: owner, now: loop.turnStamp) }
+    }
+
+    /// Uses own links for transactions and scripts again, because the server is another one, or may have changed its rules.
+    func distrustServer() {
+        transactions.forget()
+        shortScripts.forget()
+        (shortScripts.server, shortScripts.usersWithoutEval) = (.unknown, [])
     }
 
     // MARK: Time
@@ -387,26 +402,11 @@ public final class UpstreamPool {
     /// them give up.
     public func sweep(now: Int) {
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
-        var stalledCount = retiredLinks.count { $0.isStalled(now: now) }
-        if stalledCount > 0, hasRoute { askWhetherServerAnswers() }
-        for group in groups {
-            for case let link? in group.links {
-                maintain(link, now: now)
-                // A cluster has no single command that holds up all others.
-                guard cluster == nil else { continue }
-                // If the server itself does not answer, more links are of no use.
-                guard stalledCount < Self.stalledLinksMax, link.isStalled(now: now) else { continue }
-                stalledCount += 1
-                link.retire()
-            }
-        }
-        for link in retiredLinks { maintain(link, now: now) }
-        if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
-        dropLinksOfNewcomers()
-        dropLinksOfNobody()
+        sharedLinks.sweep(now: now)
         idle.sweep(now: now)
-        maintainLinksAndAccess(now: now)
-        loadScripts()
+        releaseLinksBeforeServerDoes(now: now)
+        access.refresh(now: now)
+        scripts.load()
         for cache in caches { cache.sweep(now: now) }
         warmUp()
         guard !waiters.isEmpty else { return }

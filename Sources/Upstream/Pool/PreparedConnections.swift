@@ -71,31 +71,3 @@ final class PreparedConnections: StreamSocketDelegate {
     func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) { ended(socket) }
 }
-
-extension UpstreamPool {
-    /// For how many replicas such connections are kept. Only one can be promoted, but a sentinel may lie about which.
-    private static var preparedMax: Int { 4 }
-
-    /// Connects to a replica that is being promoted, if links have TLS.
-    public func prepare(for address: SocketAddress, serverName: String) {
-        prepared.removeAll { $0.isOver }
-        guard tls != nil, prepared.count < Self.preparedMax, !prepared.contains(where: { $0.address == address }) else { return }
-        prepared.append(PreparedConnections(loop, to: address, connectOptions(serverName: serverName), count: Self.firstHandshakesMax))
-    }
-
-    /// Closes connections that no link may take over any longer.
-    func dropPrepared() {
-        for connections in prepared { connections.close() }
-        prepared = []
-    }
-
-    /// Returns a connection to the master that was made before it was one, for `link`; nil if there is none.
-    func preparedConnection(for route: MasterRoute, _ link: UpstreamLink) -> StreamSocket? {
-        for connections in prepared {
-            guard let socket = connections.take(for: route, link) else { continue }
-            counters.linksPrepared += 1
-            return socket
-        }
-        return nil
-    }
-}

@@ -5,7 +5,7 @@ extension UpstreamPool {
     /// Notes that `link` has settled, perhaps with a server that has started again.
     func linkSettled(_ link: UpstreamLink) {
         term.linkSettled(census) { [links] time in links.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
-        loadScripts()
+        scripts.load()
     }
 
     /// Draws conclusions from the end of a link.
@@ -13,8 +13,8 @@ extension UpstreamPool {
         if link.isUnblocking { return }
         switch reason {
         case .fenced: return
-        case .handshake(let failure) where noteAccess(link, failure) || failure == .passwordMustComeFirst:
-            if failure == .passwordMustComeFirst { demandsPassword = true }
+        case .handshake(let failure) where access.note(link, failure) || failure == .passwordMustComeFirst:
+            if failure == .passwordMustComeFirst { access.noteRequiredPassword() }
             counters.linksFailed += 1
             return wakeLater()
         // A refusal of what a client wants is no reason to doubt the master.
@@ -34,7 +34,7 @@ extension UpstreamPool {
         case .handshake(.full):
             counters.linksFailed += 1
             isServerFull = true
-            if link.isForAccessCheck { accessCheckFailed() }
+            if link.isForAccessCheck { access.checkFailed() }
             return context.boundReached("maxclients of Redis", "links to it wait for room")
         case .handshake, .unreachable: counters.linksFailed += 1
         case .lost:

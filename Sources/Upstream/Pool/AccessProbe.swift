@@ -91,10 +91,10 @@ final class AccessProbe: UpstreamLinkOwner {
             switch answer {
             case .simpleString:
                 wasRefused = false
-                pool.sawAccess(served: true, at: askedAt)
+                pool.access.saw(served: true, at: askedAt)
             case .error(let text) where text.hasPrefix("WRONGPASS"):
                 wasRefused = true
-                pool.sawAccess(served: false, at: askedAt)
+                pool.access.saw(served: false, at: askedAt)
             // Redis before 6.0 has no users. Only a new connection can show it there.
             default:
                 forget()

@@ -80,7 +80,7 @@ public final class SharedLink: UpstreamLinkOwner {
     let loop: EventLoop
     private let newcomers: NewcomerWindow
     private let clients: ConnectionTable
-    private(set) var link: UpstreamLink? { didSet { if isForRerun, link == nil { pool.rerunLinkEnded() } } }
+    private(set) var link: UpstreamLink? { didSet { if isForRerun, link == nil { pool.dedicatedLinks.rerunLinkEnded() } } }
     public internal(set) var session: SharedLinkSession
     private(set) var isRetired = false
     private var hasScripts: Bool
@@ -212,7 +212,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public func retire() {
         guard !isRetired, !isOwn || session.isDisowned else { return }
         isRetired = true
-        pool.retired(self)
+        pool.sharedLinks.retired(self)
         recycleWhenIdle()
     }
 
@@ -353,7 +353,7 @@ public final class SharedLink: UpstreamLinkOwner {
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         self.link = nil
         pausedSince = nil
-        let isAnswer = if case .handshake(let failure) = reason { pool.refused(self, failure) } else { false }
+        let isAnswer = if case .handshake(let failure) = reason { pool.sharedLinks.refused(self, failure) } else { false }
         if case .lost = reason {
             closedByServer = link.generation
             pool.distrustServer()
@@ -363,7 +363,7 @@ public final class SharedLink: UpstreamLinkOwner {
         returnRequests(unsentBytes: unsentBytes(of: link))
         // It may have awaited nothing but messages.
         listener.flatMap { clients[$0] }?.requestsReturned([], replyHasBegun: false, from: self)
-        pool.retired(self)
+        pool.sharedLinks.retired(self)
         if isAnswer { pool.wakeWaiters() }
     }
 
@@ -384,7 +384,7 @@ public final class SharedLink: UpstreamLinkOwner {
         self.link = nil
         link.discard()
         returnRequests(unsentBytes: unsentBytes)
-        pool.retired(self)
+        pool.sharedLinks.retired(self)
     }
 
     private func returnRequests(unsentBytes: Int) {
@@ -393,7 +393,7 @@ public final class SharedLink: UpstreamLinkOwner {
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
             busyMilliseconds: loop.nowMilliseconds - busySince)
-        if let closedByServer { pool.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer) }
+        if let closedByServer { pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer) }
         if !writes.isEmpty { writes.lost(.shared) }
         large = nil
         timedSince = 0

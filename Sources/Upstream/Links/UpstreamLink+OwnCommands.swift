@@ -4,7 +4,7 @@ import Forwarding
 extension UpstreamLink {
     /// Sets the library that the server shows for the link, if the server can. Nothing may be in flight.
     public func show(_ wanted: ClientLibrary?) {
-        guard library !== wanted, isReady, wanted == nil || pool.showsLibraries else { return }
+        guard library !== wanted, isReady, wanted == nil || pool.greetings.showsLibraries else { return }
         let (requests, count) = ClientLibrary.requests(from: library, to: wanted)
         library = wanted
         repliesToDiscard += count

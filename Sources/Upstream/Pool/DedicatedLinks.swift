@@ -1,0 +1,61 @@
+import Forwarding
+
+/// The links of one pool that serve one request or one name, and the bounds on them.
+public final class DedicatedLinks {
+    /// The most links for requests that may have caused the loss of a link.
+    private static let rerunLinksMax = 32
+
+    /// Counts the requests in flight when a server closed its links.
+    private struct LostRequests {
+        /// The generation of the route to it.
+        var generation: UInt64 = 0
+        var count = 0
+    }
+
+    private unowned let pool: UpstreamPool
+    private var rerunLinkCount = 0
+    private var namedLinkCount = 0
+    private var lostRequests = LostRequests()
+
+    init(_ pool: UpstreamPool) { self.pool = pool }
+
+    /// Returns a link for one request; nil while there is no master, or if too many requests run again.
+    func link(_ use: DedicatedUse, carrying state: SessionState) -> SharedLink? {
+        guard !use.isRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
+        var carried = state
+        carried.name = pool.settings.sharedLinkName
+        let link = SharedLink(pool, pool.context, state: carried, mayCallScripts: use == DedicatedUse(), use: use)
+        if use.isRerun, link != nil { rerunLinkCount += 1 }
+        return link
+    }
+
+    /// Notes that a server closed a link with `count` requests in flight.
+    ///
+    /// - Parameter isBlocked: whether one of them was a blocking command. Losing that is nothing unusual.
+    public func lost(_ count: Int, isBlocked: Bool, generation: UInt64) {
+        if lostRequests.generation != generation { lostRequests = LostRequests(generation: generation) }
+        lostRequests.count += isBlocked ? count + 1 : count
+    }
+
+    /// Whether a read that lost its link may run on the current server. Not if it was the only request lost with the previous
+    /// server, because it may have crashed that one.
+    public var mayRerun: Bool { !pool.hasRoute || lostRequests.count != 1 || lostRequests.generation == pool.route?.generation }
+
+    func rerunLinkEnded() {
+        rerunLinkCount -= 1
+        pool.wakeLater()
+    }
+
+    /// Returns a link for a client with a name, so that CLIENT LIST shows it; nil if too many are used for names, or if there is
+    /// no room for another one. The server shows the name once the link is ready.
+    public func namedLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
+        guard namedLinkCount < pool.settings.namedLinksMax, pool.linkCount < pool.settings.linksMax,
+            let link = pool.link(carrying: state, confirmsName: true, for: owner)
+        else { return nil }
+        namedLinkCount += 1
+        return link
+    }
+
+    /// Notes that a link from ``namedLink(carrying:for:)`` is no longer needed for its name.
+    public func namedLinkEnded() { namedLinkCount -= 1 }
+}

@@ -1,0 +1,69 @@
+import Forwarding
+import RESP
+
+/// The replies of a pool's master to HELLO 2 and HELLO 3, which clients get without asking it.
+public final class Greetings {
+    private unowned let pool: UpstreamPool
+    private var facts: [Int: ServerFacts] = [:]
+    /// When a client last changed the server's configuration, in monotonic milliseconds.
+    private var reconfiguredAt = Int.min
+
+    init(_ pool: UpstreamPool) { self.pool = pool }
+
+    func forget() { facts = [:] }
+
+    func serverReconfigured() {
+        reconfiguredAt = pool.loop.nowMilliseconds
+        for version in facts.keys { facts[version]?.mayHaveChanged = true }
+    }
+
+    /// Notes what the server said of itself to a link that was opened at `askedAt`, in monotonic milliseconds.
+    func learned(_ facts: ReplyValue, protocolVersion: Int, askedAt: Int) {
+        if self.facts.isEmpty, pool.context.index == 0 { warnOfCluster(facts) }
+        self.facts[protocolVersion] = ServerFacts(told: facts, at: pool.loop.nowMilliseconds, mayHaveChanged: reconfiguredAt >= askedAt)
+    }
+
+    /// Warns if the server is one node of a cluster, but was not named as such.
+    private func warnOfCluster(_ facts: ReplyValue) {
+        guard !pool.settings.isClusterNode, pool.cluster == nil, let elements = facts.elements,
+            let place = elements.firstIndex(where: { $0.text == "mode" }), place + 1 < elements.count, elements[place + 1].text == "cluster"
+        else { return }
+        pool.context.log.warning(
+            "this server is a node of a Redis Cluster, and clients get MOVED for keys of other nodes: name it in the setting cluster",
+            metadata: ["redis": "\(pool.route.map { "\($0.address)" } ?? "unknown")"])
+    }
+
+    /// Returns whether the server's facts are up to date. If they are more than a second old, asks the server again; waiting
+    /// clients are notified afterwards.
+    ///
+    /// - Parameter state: of the client that needs them. The server is asked on a link that suits this client, to be used again.
+    public func areFresh(for state: SessionState) -> Bool {
+        let protocolVersion = state.protocolVersion
+        // A server that did not know HELLO has no facts at all, and is not asked.
+        let unasked = facts.isEmpty ? nil : ServerFacts(told: nil, at: 0, mayHaveChanged: true)
+        guard var known = facts[protocolVersion] ?? unasked else { return true }
+        if known.isAsking { return false }
+        if known.isFresh(now: pool.loop.nowMilliseconds) { return true }
+        let askedAt = pool.loop.nowMilliseconds
+        let question = ServerQuestion(CommandWriter.encode("HELLO", "\(protocolVersion)")) { [unowned self] answered in
+            facts[protocolVersion]?.isAsking = false
+            if let answered {
+                if answered.answer.elements != nil { facts[protocolVersion]?.told = answered.answer }
+                facts[protocolVersion]?.at = askedAt
+                pool.recycle(answered.link)
+            }
+            pool.wakeLater()
+        }
+        guard let link = pool.link(carrying: SessionState(database: state.database, protocolVersion: protocolVersion), for: question) else { return true }
+        (known.isAsking, known.mayHaveChanged) = (true, false)
+        facts[protocolVersion] = known
+        if link.isReady { question.linkBecameReady(link) }
+        return false
+    }
+
+    /// Returns the server's reply to HELLO; nil if it does not know HELLO.
+    public func told(protocolVersion: Int) -> ReplyValue? { facts[protocolVersion]?.told }
+
+    /// Whether the server can show which library a client uses.
+    var showsLibraries: Bool { facts.values.contains { $0.told.map(ClientLibrary.isKnown(byServer:)) == true } }
+}

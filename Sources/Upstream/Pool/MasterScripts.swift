@@ -1,0 +1,157 @@
+import EventLoop
+import Forwarding
+import RESP
+
+/// Loads the known scripts into a new master, over a link of its own, before clients may call them there.
+final class ScriptLoader: UpstreamLinkOwner {
+    private static let limitMilliseconds = 1000
+
+    private let requests: [UInt8]
+    private var repliesLeft: Int
+    private var framer: ReplyFramer
+    private let startedAt: Int
+    private var done: ((UpstreamLink?) -> Void)?
+
+    /// - Parameter done: called with the link once all replies have arrived, or with nil if the link is lost.
+    init(_ cache: ScriptCache, nestingDepthMax: Int, now: Int, _ done: @escaping (UpstreamLink?) -> Void) {
+        requests = cache.requests
+        repliesLeft = cache.scripts.count
+        framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
+        startedAt = now
+        self.done = done
+    }
+
+    /// Returns whether loading takes longer than clients should wait.
+    func isOverdue(now: Int) -> Bool { now - startedAt > Self.limitMilliseconds }
+
+    func linkBecameReady(_ link: UpstreamLink) { link.send(requests) }
+
+    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+        let span = bytes.bindMemory(to: UInt8.self).span
+        var start = 0
+        while start < bytes.count {
+            switch framer.advance(span, from: start) {
+            case .incomplete: return
+            case .malformed: return link.abandon("unreadable reply to SCRIPT LOAD")
+            case .reply(_, let end):
+                repliesLeft -= 1
+                start = end
+            }
+        }
+        if repliesLeft == 0 { end(link) }
+    }
+
+    func linkDrained(_ link: UpstreamLink) {}
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { end(nil) }
+
+    private func end(_ link: UpstreamLink?) {
+        let done = done
+        self.done = nil
+        done?(link)
+    }
+}
+
+/// The scripts of a pool's master: those to load into the next one, and whether short ones may share its links.
+public final class MasterScripts {
+    private unowned let pool: UpstreamPool
+    private var cache: ScriptCache
+    /// The generation of the master that has them; 0 before the first master.
+    private var generation: UInt64 = 0
+    private var loader: ScriptLoader?
+
+    init(_ pool: UpstreamPool) {
+        self.pool = pool
+        cache = ScriptCache(bytesMax: pool.keepsClients ? pool.settings.scriptMemoryBytes : 0)
+    }
+
+    var known: [[UInt8]] { cache.scripts }
+
+    /// Whether the scripts are being loaded, so that none may be called yet.
+    var isLoading: Bool { loader != nil }
+
+    /// Notes a change to the server's scripts. Returns whether it is new.
+    func note(_ event: ScriptEvent) -> Bool {
+        switch event {
+        case .loaded(let script): guard cache.insert(script) else { return false }
+        case .flushed:
+            pool.shortScripts.forget()
+            guard !cache.isEmpty else { return false }
+            cache.removeAll()
+        }
+        pool.cluster?.noteScriptEvent(event)
+        return true
+    }
+
+    /// Loads what `other` knows into a master that has none of it.
+    func adopt(_ other: MasterScripts) {
+        for script in other.cache.scripts { _ = cache.insert(script) }
+        serverMayBeEmpty()
+        load()
+    }
+
+    func serverMayBeEmpty() { generation = .max }
+
+    /// Loads the scripts into the master, unless it has them. Links on which they may be called are opened only afterwards.
+    func load() {
+        guard let current = pool.route?.generation else { return }
+        let now = pool.loop.nowMilliseconds
+        if let loader, loader.isOverdue(now: now) {
+            // Clients do not wait any longer. EVALSHA returns NOSCRIPT then, which they can handle.
+            generation = current
+            self.loader = nil
+        }
+        guard generation != current, loader == nil else { return }
+        guard generation != 0, !cache.isEmpty else {
+            generation = current
+            return
+        }
+        let loader = ScriptLoader(cache, nestingDepthMax: pool.nestingDepthMax, now: now) { [unowned self] link in
+            self.loader = nil
+            if let link {
+                generation = current
+                link.mayOweReplies = true
+                pool.recycle(link)
+            }
+            pool.wakeWaiters()
+        }
+        if pool.newLink(carrying: SessionState(), for: loader) != nil { self.loader = loader }
+    }
+
+    // MARK: Scripts on shared links
+
+    private var shortScripts: ShortScripts { pool.shortScripts }
+
+    /// Returns whether a call of `script` by a user may use a shared link now. Behind routes, the server of its keys has a say as well.
+    public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
+        shortScripts.isShort(script) && (pool.cluster == nil ? areShared(as: identity) : !pool.serverIsPaused)
+    }
+
+    /// Returns whether the server's shared links may carry short scripts of a user now.
+    func areShared(as identity: Int) -> Bool {
+        guard shortScripts.limitMicroseconds > 0, !pool.serverIsPaused else { return false }
+        if shortScripts.server == .unknown, !shortScripts.usersWithoutEval.contains(identity) { checkScriptErrors(as: identity) }
+        return shortScripts.server == .safe
+    }
+
+    /// Lets a script fail with a line end in its error. A safe server sends both halves as one reply.
+    private func checkScriptErrors(as identity: Int) {
+        let script = #"error('Mastergate checks' .. '\r\n+' .. 'line' .. ' ends')"#
+        let question = ServerQuestion(CommandWriter.encode("EVAL", script, "0")) { [unowned self] answered in
+            answered?.link.discard()
+            guard shortScripts.server == .asked else { return }
+            guard case .error(let text)? = answered?.answer, !text.hasPrefix("BUSY"), !text.hasPrefix("LOADING") else { return pool.distrustServer() }
+            if text.hasPrefix("NOPERM") || text.hasPrefix("NOAUTH"), shortScripts.usersWithoutEval.count < pool.settings.identitiesMax {
+                shortScripts.usersWithoutEval.insert(identity)
+                shortScripts.server = .unknown
+                return
+            }
+            shortScripts.server = text.split(separator: "+").dropFirst().contains { $0.hasPrefix("line ends") } ? .safe : .unsafe
+            if shortScripts.server == .unsafe {
+                pool.context.notice("scripts keep connections of their own: the server has not shown that it is free of CVE-2025-67733", [:])
+            }
+        }
+        guard let link = pool.link(carrying: SessionState(identity: identity), for: question) else { return }
+        shortScripts.server = .asked
+        if link.isReady { question.linkBecameReady(link) }
+    }
+}

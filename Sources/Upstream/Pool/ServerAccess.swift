@@ -1,0 +1,91 @@
+import Forwarding
+
+/// What a pool knows of how its server treats clients without a password.
+public final class ServerAccess {
+    private unowned let pool: UpstreamPool
+    private var observed = DefaultUserAccess()
+    let probe: AccessProbe
+    /// Whether the server refused the last link that showed none.
+    private(set) var demandsPassword = false
+
+    init(_ pool: UpstreamPool) { (self.pool, probe) = (pool, AccessProbe(pool)) }
+
+    /// Whether a link with the proxy's own identity is worth opening.
+    var mayServeOwnUser: Bool { !lacksPassword || !observed.wasRefused }
+
+    func noteRequiredPassword() { demandsPassword = true }
+
+    /// Disregards the links that were opened up to `time`, in monotonic milliseconds.
+    func forget(upTo time: Int) { observed.forget(now: time) }
+
+    /// Asks a new master, if clients have needed to know.
+    func masterChanged() { if lacksPassword, observed.hasHadNewcomers { probe.check(now: pool.loop.nowMilliseconds) } }
+
+    /// Whether Redis decides about clients without a password, because the proxy has none of its own.
+    var lacksPassword: Bool { pool.settings.login.password == nil }
+
+    /// Returns whether Redis serves a client that connects now without a password. If that is unknown, opens a link to find out;
+    /// waiting clients are notified afterwards.
+    public func verdictOnNewcomers() -> DefaultUserAccess.Verdict {
+        guard lacksPassword else { return .served }
+        observed.noteNewcomer(at: pool.loop.nowMilliseconds)
+        let verdict = observed.verdict(now: pool.loop.nowMilliseconds)
+        // The first client makes the probe connect, because there may be no room for its connection later.
+        if verdict == .unknown || verdict == .served && !probe.hasLink && !pool.isServerFull { probe.check(now: pool.loop.nowMilliseconds) }
+        return verdict
+    }
+
+    /// Renews what is known of access before new clients have to wait for it.
+    func refresh(now: Int) {
+        if lacksPassword, observed.isDue(now: now) { probe.check(now: now) }
+        probe.keepAlive(now: now)
+    }
+
+    /// Notes whether Redis would serve a new client without a password, as asked at `at` on an existing connection.
+    func saw(served isServed: Bool, at: Int) {
+        observed.saw(served: isServed, at: at)
+        demandsPassword = !isServed
+    }
+
+    /// Handles a check that failed because the server had no room: closes an idle link, or else keeps the last result for a
+    /// moment longer.
+    func checkFailed() { if pool.idle.count > 0 { pool.idle.releaseOldest() } else { observed.extendObservation(now: pool.loop.nowMilliseconds) } }
+
+    /// Whether Redis recently refused a link without a password.
+    public var refusesWithoutPassword: Bool { lacksPassword && observed.verdict(now: pool.loop.nowMilliseconds) == .refused }
+
+    /// Returns whether Redis refused the last link without a password, however long ago. If that is not recent, it is checked again.
+    func isKnownToWantPassword() -> Bool { lacksPassword && demandsPassword && verdictOnNewcomers() != .served }
+
+    /// Whether Redis recently served a link without a password.
+    public var servesWithoutPassword: Bool { observed.verdict(now: pool.loop.nowMilliseconds) == .served }
+
+    /// Notes that a link with the proxy's own identity has settled.
+    func served(_ link: UpstreamLink) {
+        guard lacksPassword, link.carried.identity == 0 else { return }
+        observed.saw(served: true, at: link.startedAt)
+        demandsPassword = false
+    }
+
+    /// Returns whether Redis now treats clients without a password differently than `identity` implies.
+    public func hasChanged(for identity: Int) -> Bool {
+        switch identity {
+        case 0: refusesWithoutPassword
+        case SessionState.unauthenticated: observed.verdict(now: pool.loop.nowMilliseconds) == .served
+        default: false
+        }
+    }
+
+    /// Notes a failure that shows how Redis now treats clients without a password. Returns false for any other failure.
+    func note(_ link: UpstreamLink, _ failure: HandshakeFailure) -> Bool {
+        if failure == .servedWithoutPassword {
+            observed.saw(served: true, at: link.startedAt)
+            demandsPassword = false
+            return true
+        }
+        guard lacksPassword, link.carried.identity == 0, case .authentication = failure else { return false }
+        observed.saw(served: false, at: link.startedAt)
+        demandsPassword = true
+        return true
+    }
+}

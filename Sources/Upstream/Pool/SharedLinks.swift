@@ -1,0 +1,220 @@
+import Forwarding
+import RESP
+
+/// The links of one pool that many clients share: which one a client gets, and when one is replaced.
+public final class SharedLinks {
+    /// How long a refusal of Redis holds for a kind of link.
+    private static let refusalMilliseconds = 1000
+    /// Links that may be replaced at a time because a command holds them up.
+    private static let stalledLinksMax = 4
+
+    private unowned let pool: UpstreamPool
+    private var groups: [SharedLinkGroup]
+    /// Links that take no more requests and await their last replies.
+    private var retiredLinks: [SharedLink] = []
+    private var isAskingServer = false
+
+    init(_ pool: UpstreamPool) {
+        self.pool = pool
+        // Most clients use the default state, so its group comes first.
+        groups = [SharedLinkGroup(SessionState(), count: pool.settings.sharedLinksPerLoop)]
+    }
+
+    var acceptingCount: Int { groups.reduce(0) { $0 + $1.links.count { $0?.isAccepting == true } } }
+
+    /// Returns the shared link for a client in `slot` whose state is `state`.
+    ///
+    /// - Parameter isNewcomer: whether to separate the client from those whose replies are known to be of usual size.
+    public func link(carrying state: SessionState, slot: Int, isNewcomer: Bool = false) -> SharedLinkAnswer {
+        guard pool.hasRoute else { return .waiting }
+        let wanted = state.shared
+        guard let index = groupIndex(wanted, isNewcomer) ?? (isNewcomer ? groupIndex(wanted, false) : nil) else {
+            pool.context.boundReached("kinds of shared links")
+            return .exhausted
+        }
+        if let refusal = groups[index].refusal {
+            if pool.loop.nowMilliseconds - refusal.at < Self.refusalMilliseconds { return .refused(refusal.text) }
+            groups[index].refusal = nil
+        }
+        let place = groups[index].place(of: slot, isPrivate: pool.cluster != nil)
+        if let link = groups[index].links[place], !link.isGone { return link.isAccepting ? .ready(link) : .waiting }
+        if pool.access.hasChanged(for: wanted.identity) { return .accessChanged }
+        // Redis's answer is known without a link.
+        if pool.isServerFull, wanted.identity == SessionState.unauthenticated { return .refused(UpstreamPool.wantsPassword) }
+        var carried = wanted
+        carried.name = pool.settings.sharedLinkName
+        groups[index].links[place] = SharedLink(pool, pool.context, state: carried, isForNewcomers: groups[index].isForNewcomers)
+        guard let link = groups[index].links[place], link.isAccepting else { return .waiting }
+        return .ready(link)
+    }
+
+    /// Returns the shared link for a client of another pool; nil if it takes nothing now.
+    func readyLink(carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool = false) -> SharedLink? {
+        guard pool.cluster == nil, pool.isServing, case .ready(let ready) = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer) else {
+            return nil
+        }
+        return ready.hasRoom ? ready : nil
+    }
+
+    /// Returns the index of the group for `state`, which is created if there is none; nil if there are too many. Clients can name
+    /// any database, so the table needs a limit.
+    private func groupIndex(_ state: SessionState, _ isForNewcomers: Bool) -> Int? {
+        if let index = groups.firstIndex(where: { $0.state == state && $0.isForNewcomers == isForNewcomers }) { return index }
+        guard groups.count < pool.settings.groupsMax || dropIdleGroup() else { return nil }
+        groups.append(SharedLinkGroup(state, isForNewcomers: isForNewcomers, count: pool.settings.sharedLinksPerLoop))
+        return groups.count - 1
+    }
+
+    /// Adapts the number of shared links to the settings. Existing links are closed to new requests.
+    func replace() {
+        for group in groups { for link in group.links { link?.retire() } }
+        for index in groups.indices { groups[index].links = Array(repeating: nil, count: pool.settings.sharedLinksPerLoop) }
+    }
+
+    private func dropIdleGroup() -> Bool {
+        guard let index = groups.firstIndex(where: { ($0.state != SessionState() || $0.isForNewcomers) && $0.isIdle }) else { return false }
+        for link in groups.remove(at: index).links { link?.release() }
+        return true
+    }
+
+    /// Closes the links of a cluster that no client can use: each slot has its own, and a connection of the cluster itself may have taken the
+    /// slot of a client that has left.
+    private func dropLinksOfNobody() {
+        guard pool.cluster != nil else { return }
+        for group in groups.indices {
+            for (slot, link) in groups[group].links.enumerated() {
+                guard let link, link.isIdle, !mayServe(slot: slot) else { continue }
+                groups[group].links[slot] = nil
+                link.spend()
+                link.release()
+            }
+        }
+    }
+
+    /// Returns whether the connection in `slot` can be a client of this pool: one of a front, or a connection of another pool.
+    private func mayServe(slot: Int) -> Bool {
+        guard slot < pool.context.clients.slotCount, let connection = pool.context.clients[slot: slot] else { return false }
+        return (connection.front == nil) == (connection.pool !== pool)
+    }
+
+    /// Releases the separate links of new clients, if no replies have been large for a while.
+    private func dropLinksOfNewcomers() {
+        guard !pool.context.newcomers.isCautious, groups.contains(where: { $0.isForNewcomers }) else { return }
+        for group in groups where group.isForNewcomers && group.isIdle { for link in group.links { link?.release() } }
+        groups.removeAll { $0.isForNewcomers && $0.isIdle }
+    }
+
+    func dropGroups(of identity: Int) {
+        for group in groups where group.state.identity == identity { for link in group.links { link?.release() } }
+        groups.removeAll { $0.state.identity == identity }
+    }
+
+    /// Frees a shared link for a client that needs its own, because Redis accepts no new ones. Returns false if there is only one.
+    public func freesLink(identity: Int) -> Bool {
+        let ready = groups.filter { $0.state.identity == identity }.flatMap { $0.links.compactMap { $0 } }.filter { $0.isAccepting }
+        guard ready.count > 1, let last = ready.last else { return false }
+        last.retire()
+        return true
+    }
+
+    /// Handles a link that failed to settle. Returns whether that is Redis's answer to the clients that need such a link.
+    func refused(_ link: SharedLink, _ failure: HandshakeFailure) -> Bool {
+        let text: String
+        if link.state.identity == 0, pool.access.refusesWithoutPassword, case .authentication = failure { return true }
+        switch failure {
+        case .passwordMustComeFirst, .servedWithoutPassword: return true
+        case .refused(let words) where pool.findsIntroducer(link.state, words): return true
+        case .refused(let words): text = words
+        // The operator must fix the proxy's own credentials. A client's are the client's problem.
+        case .authentication(let words) where link.state.identity != 0: text = words
+        case .authentication where pool.settings.tellsOfRefusedPassword: text = "NOAUTH Authentication required."
+        default: return false
+        }
+        let wanted = link.state.shared
+        guard groups.contains(where: { $0.state == wanted }) else { return false }
+        // The nodes of a cluster remember their own refusals, until their passwords change. The cluster itself refuses databases, and HELLO.
+        guard pool.cluster == nil || wanted.database != 0 || text.hasPrefix("ERR unknown command") else { return true }
+        for index in groups.indices where groups[index].state == wanted { groups[index].refusal = (text, pool.loop.nowMilliseconds) }
+        return true
+    }
+
+    func forgetRefusals() { for index in groups.indices { groups[index].refusal = nil } }
+
+    /// Notes that `link` accepts no more requests, so that the next client gets another one.
+    func retired(_ link: SharedLink) {
+        for group in groups.indices {
+            for place in groups[group].links.indices where groups[group].links[place] === link { groups[group].links[place] = nil }
+        }
+        retiredLinks.removeAll { $0.isGone }
+        if !link.isGone { retiredLinks.append(link) }
+    }
+
+    /// Closes the links on which nothing was sent or received since `limit`, in monotonic milliseconds.
+    func release(unusedSince limit: Int) {
+        for group in groups {
+            for case let link? in group.links where link.isUnused(since: limit) {
+                link.release()
+                retired(link)
+            }
+        }
+    }
+
+    // MARK: Links that are held up
+
+    /// Cuts links with an overdue reply, and replaces those that one command holds up.
+    func sweep(now: Int) {
+        var stalledCount = retiredLinks.count { $0.isStalled(now: now) }
+        if stalledCount > 0, pool.hasRoute { askWhetherServerAnswers() }
+        for group in groups {
+            for case let link? in group.links {
+                maintain(link, now: now)
+                // A cluster has no single command that holds up all others.
+                guard pool.cluster == nil else { continue }
+                // If the server itself does not answer, more links are of no use.
+                guard stalledCount < Self.stalledLinksMax, link.isStalled(now: now) else { continue }
+                stalledCount += 1
+                link.retire()
+            }
+        }
+        for link in retiredLinks { maintain(link, now: now) }
+        if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
+        dropLinksOfNewcomers()
+        dropLinksOfNobody()
+    }
+
+    private func maintain(_ link: SharedLink, now: Int) {
+        // The links to the nodes of a cluster have their own timeouts, and some commands wait for a failover first.
+        if pool.settings.commandTimeoutMilliseconds > 0, pool.cluster == nil { link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds) }
+        link.giveUpOnSlowClient(now: now)
+        link.relieveKnownClients(now: now)
+        link.closeIfAbandoned()
+    }
+
+    /// Lets the reads that a silent master owes run elsewhere.
+    func handOverReads() {
+        replace()
+        for link in retiredLinks { _ = link.handOverReads() }
+    }
+
+    /// How long writes are assumed to be blocked each time one is seen waiting while reads are answered.
+    private static let presumedPauseMilliseconds = 500
+
+    /// Checks whether the server answers on another link while some get no replies. If so, a command holds them up: for example a
+    /// write, during a CLIENT PAUSE that did not come through the proxy. Reads do not wait for that.
+    private func askWhetherServerAnswers() {
+        guard !isAskingServer, let link = pool.idle.takeAny() else { return }
+        isAskingServer = true
+        let question = ServerQuestion(CommandWriter.encode("PING")) { [unowned self] answered in
+            isAskingServer = false
+            guard let answered else { return }
+            pool.recycle(answered.link)
+            let now = pool.loop.nowMilliseconds
+            var isBehindWrite = false
+            for link in retiredLinks where link.isStalled(now: now) { if link.handOverReads() { isBehindWrite = true } }
+            if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
+            pool.wakeWaiters()
+        }
+        link.lend(to: question)
+        question.linkBecameReady(link)
+    }
+}
