@@ -54,7 +54,7 @@ extension HTTPConnection {
 
     /// Reads the commands in `message` on another thread, where it holds up nobody.
     func readElsewhere(_ message: [UInt8], _ session: WebSocketSession) {
-        guard let room = context.sideMailbox() else { return take(session.commands.read(message.span), session) }
+        guard let room = context.sideMailbox() else { return session.take(session.commands.read(message.span)) }
         let number = beginPlanning(message.count)
         let (job, commands, owner) = (Handoff(message), session.commands, owner)
         room.post { [post = context.post] _ in
@@ -68,7 +68,7 @@ extension HTTPConnection {
 
     private func messageRead(_ outcome: WebSocketCommands.Outcome, _ number: Int) {
         guard endPlanning(number), let webSocket else { return }
-        take(outcome, webSocket)
+        webSocket.take(outcome)
         pump()
     }
 }

@@ -45,7 +45,7 @@ extension HTTPConnection {
         guard let work = unfinished, let long = work.long, let answer = long.output, let socket else { return }
         let end = min(answer.bytes.count, long.sentBytes + LongAnswer.sliceBytes)
         noteActivity()
-        work.webSocket?.lastActivity = context.loop.nowMilliseconds
+        work.webSocket?.noteActivity()
         context.counters.bytesToClients += end - long.sentBytes
         answer.bytes.withUnsafeBytes { socket.send(UnsafeRawBufferPointer(rebasing: $0[long.sentBytes..<end])) }
         socket.reportWhenSent()
@@ -53,7 +53,7 @@ extension HTTPConnection {
         guard end == answer.bytes.count else { return }
         endLongAnswer()
         context.discard(answer)
-        if !long.laterFrames.isEmpty { sendFrame(long.laterFrames) }
+        if !long.laterFrames.isEmpty { webSocket?.send(long.laterFrames) }
         afterLongAnswer(keepAlive: answer.keepsConnection)
     }
 

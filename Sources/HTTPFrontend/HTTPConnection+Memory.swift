@@ -41,14 +41,14 @@ extension HTTPConnection {
 
     private func refuseForMemory() {
         context.counters.memoryRefusals += 1
-        if webSocket != nil { return close(1013, "The proxy is short of memory.") }
+        if let webSocket { return webSocket.close(1013, "The proxy is short of memory.") }
         respond(.outOfMemory, awaitedFraming.closing)
     }
 
     var heldBytes: Int {
         guard let unfinished else { return bufferedBytes }
         return owedBytes + unfinished.reply.capacity + unfinished.input.capacity + bodyBytes + unfinished.plannedBytes
-            + (unfinished.webSocket?.frames.messageBytes ?? 0)
+            + (unfinished.webSocket?.messageBytes ?? 0)
     }
 
     func evict() {

@@ -186,7 +186,7 @@ extension HTTPConnection {
     private func respondFrame(_ shown: ReplyPresentation, _ reply: Span<UInt8>) {
         http.scratch.removeAll(keepingCapacity: true)
         WebSocketAnswer.append(shown, reply: reply, rules, to: &http.scratch)
-        webSocket?.lastActivity = context.loop.nowMilliseconds
+        webSocket?.noteActivity()
         answered(200, shown.format, keepAlive: true)
     }
 
@@ -287,7 +287,7 @@ extension HTTPConnection {
     func respond(_ answer: GatewayAnswer, _ framing: ResponseFraming) {
         noteRefusal(answer)
         if let webSocket {
-            return sendFrame { [rules] in WebSocketAnswer.append(answer, isRaw: webSocket.isRaw, rules, to: &$0) }
+            return webSocket.send { [rules] in WebSocketAnswer.append(answer, isRaw: webSocket.isRaw, rules, to: &$0) }
         }
         http.scratch.removeAll(keepingCapacity: true)
         answer.append(framing, rules, to: &http.scratch)

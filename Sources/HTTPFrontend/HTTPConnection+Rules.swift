@@ -69,10 +69,10 @@ extension HTTPConnection {
             // Each new command is checked anyway. What lasts must be checked here.
             let client = webSocket.client
             let mayStay =
-                client.isAccepted(by: rules) && (webSocket.hub == nil || mayListenOn(webSocket, rules)) && refusalOfBlocked(client, rules) == nil
-            if !mayStay { close(WebSocketCloseCode.policyViolation, "The rules have changed.") }
+                client.isAccepted(by: rules) && webSocket.subscriptions?.areAllowed(by: rules) != false && refusalOfBlocked(client, rules) == nil
+            if !mayStay { webSocket.close(WebSocketCloseCode.policyViolation, "The rules have changed.") }
         } else if let stream, let sender = stream.command.sender {
-            if refusal(of: stream.command, sender.client, rules) != nil { endStream(of: stream) }
+            if refusal(of: stream.command, sender.client, rules) != nil { stream.end(with: .forbidden) }
         } else if let sender = unfinished?.blocked?.sender, let answer = refusalOfBlocked(sender.client, rules) {
             endBlocked(answer)
         }
@@ -98,25 +98,5 @@ extension HTTPConnection {
         inFlight.releaseMemory()
         dropLink()
         respond(answer, shown.framing.closing)
-    }
-
-    private func endStream(of stream: HTTPStream) {
-        if stream.hasBegun { return finishStream(stream) }
-        endStream()
-        respond(.forbidden, stream.events.presentation)
-        pump()
-    }
-
-    private func mayListenOn(_ session: WebSocketSession, _ rules: GatewayRules) -> Bool {
-        guard CommandGate(session.client, rules).redisUser == session.hubUser else { return false }
-        var all = Array(session.topics.keys)
-        if let pending = session.pending, pending.isSubscribe { all += pending.topics }
-        for isPattern in [false, true] {
-            let topics = all.filter { $0.isPattern == isPattern }
-            guard !topics.isEmpty else { continue }
-            let command = WebSocketCommands.subscription(topics.map(\.name), isPattern: isPattern, database: rules.database)
-            guard command.refusal(of: session.client, rules) == nil else { return false }
-        }
-        return true
     }
 }

@@ -23,7 +23,7 @@ extension HTTPConnection {
                 return true
             }
             if let answer = mayListen(as: identity, command.presentation) { return if case .waits = answer { false } else { true } }
-            begin(command, identity)
+            HTTPStream.begin(copy command, as: identity, on: self)
             return true
         }
         if let batch = command.presentation.batch {

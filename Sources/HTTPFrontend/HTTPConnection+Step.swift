@@ -32,15 +32,18 @@ extension HTTPConnection {
         if case .run(let command) = step { return run(command) }
         if case .transaction(let batch) = step { return run(batch) }
         if case .batch(let batch) = step { return runParts(of: batch) }
-        if case .endWebSocket(let payload) = step { return endWebSocket(payload) }
+        if case .endWebSocket(let payload) = step { return webSocket?.answerClose(payload) ?? true }
         guard inFlight.isEmpty else { return false }
-        if case .subscription(let subscription, let command) = step, let webSocket { return change(subscription, command, webSocket) }
+        if case .subscription(let subscription, let command) = step, let webSocket { return webSocket.change(subscription, command) }
         switch step {
         case .respond(let answer, let framing): respond(answer, framing)
         case .proceed: socket?.send(Array(ResponseHead.continuing.description.utf8))
         case .reply(let shown, let reply): respond(shown, reply: reply)
-        case .upgrade(let start): upgrade(start)
-        case .refuseAfterSubscription: sendFrame { WebSocketAnswer.append(text: "Command not allowed after subscribe", to: &$0) }
+        case .upgrade(let start):
+            begunWork.webSocket = WebSocketSession(start, on: self)
+            context.counters.countResponse(status: 101, .own)
+            socket?.send(start.response)
+        case .refuseAfterSubscription: webSocket?.send { WebSocketAnswer.append(text: "Command not allowed after subscribe", to: &$0) }
         case .refusedPart(let answer, let shown): respond(answer, shown)
         case .run, .batch, .transaction, .subscription, .endWebSocket: break
         }

@@ -8,11 +8,11 @@ extension HTTPConnection {
         if let memorySince = unfinished?.memorySince { sweepWaitForMemory(since: memorySince, now: now) }
         if let webSocket {
             if inFlight.isEmpty { inFlight.releaseMemory() }
-            return sweepWebSocket(webSocket, now: now)
+            return webSocket.sweep(now: now)
         }
         if let stream {
             if socket.hasPeerLeftUnread { return leave() }
-            return sweepStream(stream, now: now)
+            return stream.sweep(now: now)
         }
         // A blocking command would take an element for nobody.
         if isBlocked, socket.hasPeerLeftUnread { return leave() }

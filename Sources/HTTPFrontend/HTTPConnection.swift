@@ -143,10 +143,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
             if context.isTurnLong { context.postpone { [weak self] in self?.sendSlice() } } else { sendSlice() }
         }
         if owedBytes <= context.comfortableOutputBytes { link?.clientDrained(owner) }
-        if let requestNext = stream?.requestNext, hasRoomForReplies {
-            stream?.requestNext = nil
-            requestNext()
-        }
+        stream?.clientDrained()
         pump()
     }
 
@@ -168,7 +165,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         guard !isPumping else { return }
         isPumping = true
         defer { isPumping = false }
-        while socket != nil, stream == nil, webSocket?.pending == nil {
+        while socket != nil, stream == nil, webSocket?.isChangingSubscriptions != true {
             if let step = unfinished?.backlog.first {
                 guard begin(step) else { break }
                 // A response may have been the connection's last.
@@ -178,8 +175,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
             }
         }
         guard let socket else { return }
-        if let stream, isDraining { return finishStream(stream) }
-        if webSocket != nil, isDraining, inFlight.isEmpty { return close(WebSocketCloseCode.goingAway, "The server is going away.") }
+        if let stream, isDraining { return stream.finish() }
+        if let webSocket, isDraining, inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
         let isSettled = inFlight.isEmpty && isBacklogEmpty && stream == nil
         // Requests that were sent before the client closed its side wait for room like all others.
         if isSettled, hasEnded && (hasRoom || inputCount == 0) || (isDraining && !intake.isMidRequest && inputCount == 0) { return leave() }
@@ -194,7 +191,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
     private func readRequest() -> Bool {
-        if let webSocket { return readFrame(webSocket) }
+        if let webSocket { return webSocket.readFrame() }
         let count = inputCount
         guard count > 0, hasRoom, !isPostponed(count), mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) else { return false }
         let step = context.rates == nil && context.accessLog == nil ? nextStep().0 : watched(nextStep().0)
@@ -317,17 +314,33 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         return result
     }
 
-    /// Reads frames up to the next event.
-    func nextFrameEvent(_ session: WebSocketSession) -> WebSocketFrameReader.Event? {
+    /// Lets `read` use the beginning of the client's input.
+    func readInput<Event>(_ read: (Span<UInt8>) -> (event: Event?, used: Int)) -> Event? {
         guard let bytes = arriving else {
             let work = begunWork
-            let result = session.frames.next(work.input.readable.bindMemory(to: UInt8.self).span)
+            let result = read(work.input.readable.bindMemory(to: UInt8.self).span)
             work.input.consume(result.used, retainedBytesMax: 0)
             return result.event
         }
-        let result = session.frames.next(bytes.bindMemory(to: UInt8.self).span)
+        let result = read(bytes.bindMemory(to: UInt8.self).span)
         arriving = UnsafeRawBufferPointer(rebasing: bytes[result.used...])
         return result.event
+    }
+
+    /// Sends frames or events, which the client cannot slow down by asking for less.
+    func sendUnrequested(_ bytes: [UInt8]) {
+        guard let socket else { return }
+        noteActivity()
+        context.counters.bytesToClients += bytes.count
+        bytes.withUnsafeBytes(socket.sendSoon)
+        cutIfOverLimit()
+    }
+
+    /// Disconnects a client that does not read its messages, at no cost to the others.
+    func cutIfOverLimit() {
+        guard let socket, socket.unsentBytes + (unfinished?.long?.laterFrames.count ?? 0) > context.outputLimitBytes, let cut = end() else { return }
+        context.cutsForOutput(cut)
+        cut.abort()
     }
 
     // MARK: The end
@@ -346,7 +359,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
     func end() -> StreamSocket? {
         http.forget(owner)
         dropLink()
-        endStream()
+        unfinished?.webSocket.take()?.end()
+        stream?.end()
         inFlight.releaseMemory()
         unfinished?.backlog.releaseMemory()
         unfinished?.headStartedAt = nil

@@ -226,8 +226,8 @@ final class ChannelArchive: ChannelListener {
         for client in lost { tell(client) { $0.subscriptionsLost() } }
     }
 
-    private func tell(_ client: Client, _ what: @escaping @Sendable (HTTPConnection) -> Void) {
+    private func tell(_ client: Client, _ what: @escaping @Sendable (HTTPStream) -> Void) {
         let owner = client.listener.key.owner
-        client.listener.post { context in if let connection = context.clients[owner] as? HTTPConnection { what(connection) } }
+        client.listener.post { context in if let stream = (context.clients[owner] as? HTTPConnection)?.stream { what(stream) } }
     }
 }

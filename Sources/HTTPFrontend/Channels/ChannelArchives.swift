@@ -28,7 +28,7 @@ package final class ChannelArchives {
         guard let pool = context.pools.indices.contains(index) ? context.pools[index] : nil,
             let identity = user.map({ pool.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) }) ?? 0
         else {
-            return listener.post { ($0.clients[listener.key.owner] as? HTTPConnection)?.subscriptionsLost() }
+            return listener.post { ($0.clients[listener.key.owner] as? HTTPConnection)?.stream?.subscriptionsLost() }
         }
         let key = Key(pool: index, identity: identity)
         let archive =

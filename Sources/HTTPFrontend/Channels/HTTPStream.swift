@@ -1,0 +1,268 @@
+import Bytes
+import EventLoop
+import Forwarding
+import Gateway
+import RESP
+import Upstream
+
+/// The response to a client that subscribes to channels, follows streams or runs MONITOR. It continues for as long as the client stays.
+///
+///     requested ──all topics are confirmed──▶ begun: head, confirmations ──messages──▶ … ──client leaves, no master──▶ over
+///     MONITOR begins at once; following streams begins once the ids at their ends are known, if the client needs these
+final class HTTPStream: ChannelListener {
+    /// Where the events come from.
+    private enum Source {
+        /// In the order requested, repetitions included.
+        case channels(ChannelHub, [ChannelTopic])
+        /// The same, with a history, on the first loop.
+        case archive(ArchiveListener.Key)
+        /// MONITOR, or repeated XREAD.
+        case link(PersistentLink)
+    }
+
+    /// The command that requested it.
+    let command: GatewayCommand
+    /// Keeps the stream until it calls ``end()``.
+    private let connection: HTTPConnection
+    private let events: EventStream
+    private var source: Source?
+    /// Topics that are not confirmed yet.
+    private var missing: Set<ChannelTopic> = []
+    private var hasBegun = false
+    /// The id that the client should reconnect with.
+    private var eventID: [UInt8]?
+    /// Requests the next entries once the client has read the last ones; nil if nothing is to be requested.
+    private var requestNext: (() -> Void)?
+    private var lastSentAt = 0
+    /// How many topics were confirmed to the client, repetitions included, and which ones.
+    private var confirmedCount = 0
+    private var confirmed: Set<ChannelTopic> = []
+    private var nextSlice: LoopTimer?
+
+    private var context: LoopContext { connection.context }
+    private var rules: GatewayRules { connection.rules }
+
+    private init(_ command: GatewayCommand, _ connection: HTTPConnection) {
+        (self.command, self.connection) = (command, connection)
+        events = EventStream(command.presentation, isServerSent: command.acceptsEvents)
+    }
+
+    /// Begins the response to `command`, as the Redis user `identity`.
+    static func begin(_ command: GatewayCommand, as identity: Int, on connection: HTTPConnection) {
+        connection.context.counters.countHTTPCommands(1)
+        if case .subscription = command.kind,
+            TopicMemory.bytes(ofRequest: command.arguments.span) > connection.context.settings.failover.clientMemoryBytes
+        {
+            return connection.respond(.tooManyTopics, command.presentation)
+        }
+        let stream = HTTPStream(command, connection)
+        connection.begunWork.stream = stream
+        switch command.kind {
+        case .single: preconditionFailure("Cannot stream the answer to a command with one reply")
+        case .subscription(let isPattern): stream.listen(isPattern, identity)
+        case .monitoring: stream.monitor(identity)
+        case .following(let follower): stream.follow(follower, identity)
+        }
+    }
+
+    // MARK: Channels
+
+    private func listen(_ isPattern: Bool, _ identity: Int) {
+        let request = command.arguments
+        let topics = RequestArguments.all(of: request.span).dropFirst().map { ChannelTopic(isPattern: isPattern, name: $0) }
+        if context.settings.http.gateway.channelHistoryCount > 0, events.isServerSent, connection.http.archives.onFirstLoop != nil {
+            return listenByArchive(topics)
+        }
+        let hub = connection.pool.channels.next(identity: identity)
+        (source, missing) = (.channels(hub, topics), Set(topics))
+        hub.add(self, topics)
+    }
+
+    func subscribed(to topic: ChannelTopic) {
+        guard !hasBegun, case .channels(_, let topics) = source, missing.remove(topic) != nil, missing.isEmpty else { return }
+        sendHead()
+        confirm(topics)
+    }
+
+    /// Sends a confirmation for each topic; many topics are confirmed in slices.
+    private func confirm(_ topics: [ChannelTopic]) {
+        var output: [UInt8] = []
+        let tellsCounts = events.tellsCounts(rules)
+        for topic in topics.dropFirst(confirmedCount).prefix(ChannelHub.sliceCount) {
+            // A topic that is named twice counts once.
+            confirmed.insert(topic)
+            let reply = SubscriptionReply.bytes(topic, isSubscribe: true, count: tellsCounts ? confirmed.count : nil)
+            events.append(reply.span, rules, to: &output)
+        }
+        confirmedCount += ChannelHub.sliceCount
+        nextSlice = nil
+        if confirmedCount >= topics.count {
+            confirmed = []
+        } else {
+            nextSlice = LoopTimer(context.loop, milliseconds: ChannelHub.pauseMilliseconds) { [unowned self] in confirm(topics) }
+        }
+        send(output)
+    }
+
+    func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) { if !hasBegun { refuse(with: error) } }
+
+    func published(_ messages: MessageRun, by hub: ChannelHub) { if hasBegun { send(hub.rendering(.stream(events), messages, rules)) } }
+
+    func subscriptionsLost() {
+        // Without its last chunk, the response is visibly incomplete.
+        if hasBegun { return connection.leave() }
+        connection.pool.counters.refusedNoMaster += 1
+        end(with: .masterUnavailable)
+    }
+
+    // MARK: Channels with a history
+
+    private func listenByArchive(_ topics: [ChannelTopic]) {
+        let key = ArchiveListener.Key(loop: context.index, owner: connection.owner)
+        source = .archive(key)
+        let listener = ArchiveListener(key: key, post: context.post, topics: topics, lastEventID: command.lastEventID, events: Handoff(events))
+        let (pool, user) = (connection.pool.index, command.presentation.redisUser)
+        connection.http.archives.onFirstLoop? { $0.add(listener, pool: pool, as: user) }
+    }
+
+    /// Begins the response. `bytes` start with what the client has missed.
+    func archiveBegan(_ bytes: [UInt8], _ id: [UInt8]) {
+        guard case .archive = source, !hasBegun else { return }
+        sendHead()
+        archiveSent(bytes, id)
+    }
+
+    func archiveSent(_ bytes: [UInt8], _ id: [UInt8]) {
+        guard case .archive = source, hasBegun else { return }
+        eventID = id
+        send(bytes)
+    }
+
+    // MARK: MONITOR and streams
+
+    private func monitor(_ identity: Int) {
+        let link = PersistentLink(connection.pool, context, state: SessionState(identity: identity))
+        link.greeting = { CommandWriter.encode("MONITOR") }
+        var view = context.ownTraffic.view()
+        let monitor = Monitor(connection.pool.census)
+        link.received = { [unowned self] line in
+            defer { withExtendedLifetime(monitor) {} }
+            if context.ownTraffic.isShown(by: line, now: context.loop.nowMilliseconds, in: &view) { return }
+            var output: [UInt8] = []
+            events.append(line, rules, to: &output)
+            send(output)
+        }
+        source = .link(link)
+        sendHead()
+        start(link)
+    }
+
+    /// Sends the client the entries of streams, and requests the next ones. An error ends the response; the client reconnects with the last id
+    /// that it knows.
+    private func follow(_ first: StreamFollower, _ identity: Int) {
+        var follower = first
+        let link = PersistentLink(connection.pool, context, state: SessionState(identity: identity, database: command.database))
+        link.greeting = {
+            follower.linkIsNew()
+            return follower.request
+        }
+        link.received = { [weak self, unowned link] reply in
+            guard let self, source != nil else { return }
+            var entries: [UInt8] = []
+            guard follower.append(reply, to: &entries) else { return hasBegun ? finish() : refuse(with: [UInt8](reply)) }
+            eventID = follower.eventID
+            if !hasBegun, !follower.isLocating { beginFollowing(follower) }
+            send(events: entries)
+            guard connection.socket != nil else { return }
+            // The next entries are requested once the client has read these.
+            if connection.hasRoomForReplies { link.send(follower.request) } else { requestNext = { [unowned link] in link.send(follower.request) } }
+        }
+        (source, eventID) = (.link(link), follower.eventID)
+        if !follower.isLocating { beginFollowing(follower) }
+        start(link)
+    }
+
+    /// Begins the response with the id from which on the client will miss nothing.
+    private func beginFollowing(_ follower: StreamFollower) {
+        sendHead()
+        var line: [UInt8] = []
+        follower.appendEventID(to: &line)
+        send(events: line)
+    }
+
+    private func start(_ link: PersistentLink) {
+        // The client may have been cut off by now.
+        guard source != nil else { return }
+        link.gaveUp = { [weak self] in self?.subscriptionsLost() }
+        link.start()
+    }
+
+    func clientDrained() { if connection.hasRoomForReplies { requestNext.take()?() } }
+
+    // MARK: Output
+
+    private func sendHead() {
+        hasBegun = true
+        var output: [UInt8] = []
+        events.appendHead(rules, to: &output)
+        connection.count(200, .own)
+        send(output)
+    }
+
+    private func send(events entries: [UInt8]) {
+        var output: [UInt8] = []
+        events.append(events: entries, to: &output)
+        if !output.isEmpty { send(output) }
+    }
+
+    private func send(_ bytes: [UInt8]) {
+        lastSentAt = context.loop.nowMilliseconds
+        connection.sendUnrequested(bytes)
+    }
+
+    /// Sends a sign of life if it has been silent.
+    func sweep(now: Int) {
+        let interval = context.settings.http.gateway.heartbeatMilliseconds
+        guard hasBegun, interval > 0, now - lastSentAt >= interval else { return }
+        var output: [UInt8] = []
+        events.appendHeartbeat(id: eventID, to: &output)
+        if !output.isEmpty { send(output) }
+    }
+
+    // MARK: The end
+
+    /// Completes the response, and closes the connection.
+    func finish() {
+        if hasBegun {
+            var output: [UInt8] = []
+            events.appendEnd(to: &output)
+            connection.socket?.send(output)
+        }
+        connection.leave()
+    }
+
+    /// Completes the response, or gives `answer` in its place if it has not begun.
+    func end(with answer: GatewayAnswer) {
+        if hasBegun { return finish() }
+        end()
+        connection.respond(answer, events.presentation)
+        connection.pump()
+    }
+
+    private func refuse(with error: [UInt8]) {
+        end()
+        connection.respond(events.presentation, reply: error)
+        connection.pump()
+    }
+
+    func end() {
+        connection.unfinished?.stream = nil
+        (nextSlice, requestNext) = (nil, nil)
+        switch source.take() {
+        case .channels(let hub, let topics): hub.forget(self, topics)
+        case .archive(let key): connection.http.archives.onFirstLoop? { $0.remove(key) }
+        case .link(let link): link.stop()
+        case nil: break
+        }
+    }
+}
