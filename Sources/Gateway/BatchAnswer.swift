@@ -6,7 +6,8 @@ import Rendering
 /// The response to several commands, built as their replies arrive. It belongs to one loop, together with its connection.
 ///
 /// A short response is sent whole, with its length. Once it grows beyond ``partBytes``, it is sent in chunks as the replies
-/// arrive (RFC 9112, section 7.1), so that only a part of it is held in memory. A transaction has a single result.
+/// arrive (RFC 9112, section 7.1), so that only a part of it is held in memory. A transaction has a single result, unless that is large: see
+/// ``beginResults(in:)``.
 ///
 ///     collecting ──part is full──▶ begun: head and chunks ──last reply──▶ complete
 ///         └──────────────last reply─────────────────────────────────────────▲
@@ -23,7 +24,7 @@ public final class BatchAnswer: Equatable {
     private static let largeReplyBytes = 64 << 10
     private static let tooLarge: StaticString = "the answer is larger than http.max_reply allows"
 
-    public let isTransaction: Bool
+    public private(set) var isTransaction: Bool
     /// How the response is presented.
     public private(set) var presentation: ReplyPresentation
     private let look: UpstashRules
@@ -49,7 +50,23 @@ public final class BatchAnswer: Equatable {
         self.bytesMax = bytesMax
         // A transaction has a reply for MULTI, for each command and for EXEC.
         remaining = isTransaction ? count + 2 : count
-        if !isTransaction { body.append(contentsOf: look.isRESP2 ? Array("*\(count)\r\n".utf8) : [UInt8(ascii: "[")]) }
+        if !isTransaction { beginList() }
+    }
+
+    private func beginList() { body.append(contentsOf: look.isRESP2 ? Array("*\(remaining)\r\n".utf8) : [UInt8(ascii: "[")]) }
+
+    /// Turns the answer to a transaction that has run into that to a pipeline of its commands, which looks the same and is sent in parts.
+    ///
+    /// - Parameter replies: the beginning of all replies that were not added yet.
+    /// - Returns: the number of results, and where the first begins; nil if `replies` do not reach it.
+    public func beginResults(in replies: Span<UInt8>) -> (count: Int, start: Int)? {
+        guard isTransaction, queueError.isEmpty else { return nil }
+        var reader = ReplyReader()
+        for _ in 1..<max(1, remaining) { guard case .simpleString? = reader.next(in: replies) else { return nil } }
+        guard case .array(let count)? = reader.next(in: replies), count > 0 else { return nil }
+        (isTransaction, remaining) = (false, count)
+        beginList()
+        return (count, reader.offset)
     }
 
     /// Marks the response as the last one on its connection.

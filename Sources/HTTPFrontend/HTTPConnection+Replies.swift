@@ -15,6 +15,8 @@ extension HTTPConnection {
     /// Smaller responses are sent together at the end of the turn.
     private static var copiedBytesMax: Int { 16 << 10 }
 
+    private static var wholeResultBytesMax: Int { 1 << 20 }
+
     /// Receives the reply to the oldest command in flight, or a part of it.
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === self.link, !inFlight.isEmpty else { return }
@@ -22,8 +24,39 @@ extension HTTPConnection {
         dispatcher.repliesArrived(at: pool, for: owner)
         pool.timeScripts(bytes, completing: count, for: owner)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
-        if unfinished?.long != nil { return hold(bytes, isWhole: count > 0) }
-        guard count > 0 else { return keep(bytes) }
+        if unfinished?.results != nil { return takeResults(bytes) }
+        takeReply(bytes, isWhole: count > 0)
+        if count == 0 { beginResultsIfLarge() }
+    }
+
+    /// Lets the result of a transaction pass command by command, so that it is not held whole.
+    private func beginResultsIfLarge() {
+        guard let work = unfinished, work.reply.count > Self.wholeResultBytesMax, work.long == nil, let shown = inFlight.first,
+            let (count, start) = shown.batch?.beginResults(in: work.reply.readable.bindMemory(to: UInt8.self).span)
+        else { return }
+        for _ in 1..<count { inFlight.append(shown) }
+        (work.results, work.transaction) = ((ReplyFramer(nestingDepthMax: pool.nestingDepthMax), count), nil)
+        let begun = work.reply.takeAll()
+        takeResults(UnsafeRawBufferPointer(rebasing: begun.readable[start...]))
+    }
+
+    private func takeResults(_ bytes: UnsafeRawBufferPointer) {
+        var start = 0
+        while start < bytes.count, var (framer, count) = unfinished?.results {
+            var end = bytes.count
+            let outcome = framer.advance(bytes.bindMemory(to: UInt8.self).span, from: start)
+            let isWhole = if case .reply = outcome { true } else { false }
+            if case .reply(_, let next) = outcome { (end, count) = (next, count - 1) }
+            unfinished?.results = count > 0 ? (framer, count) : nil
+            takeReply(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), isWhole: isWhole)
+            start = end
+        }
+    }
+
+    /// - Parameter isWhole: whether the reply ends with `bytes`.
+    @inline(__always) private func takeReply(_ bytes: UnsafeRawBufferPointer, isWhole: Bool) {
+        if unfinished?.long != nil { return hold(bytes, isWhole: isWhole) }
+        guard isWhole else { return keep(bytes) }
         guard let unfinished, unfinished.skipped != nil || !unfinished.reply.isEmpty else { return render(bytes) }
         if let reason = unfinished.skipped {
             unfinished.skipped = nil
@@ -104,7 +137,7 @@ extension HTTPConnection {
     /// Makes a shared link wait for a client that does not read: replies in flight would arrive nevertheless.
     func noteUnsent() {
         let owed = owedBytes
-        guard socket != nil, let link, !isLinkExclusive, !inFlight.isEmpty, owed > context.comfortableOutputBytes else { return }
+        guard socket != nil, let link, !isLinkExclusive || unfinished?.results != nil, !inFlight.isEmpty, owed > context.comfortableOutputBytes else { return }
         if owed > context.outputLimitBytes { link.waitFor(owner) } else { link.waitIfAlone(owner) }
     }
 
@@ -118,8 +151,10 @@ extension HTTPConnection {
         guard link === self.link else { return }
         // Nothing runs again for a client that has left.
         if hasEnded { return leave() }
-        let verdicts = dispatcher.recover(requests, at: pool, for: owner)
-        requeue(awaitsSharedTransaction ? Array(verdicts.suffix(1)) : verdicts, database: link.state.database, isCounted: true)
+        var verdicts = dispatcher.recover(requests, at: pool, for: owner)
+        if awaitsSharedTransaction { verdicts = verdicts.suffix(1) }
+        if let count = unfinished?.results?.count { verdicts = Array(repeating: .unknown, count: count) }
+        requeue(verdicts, database: link.state.database, isCounted: true)
     }
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {

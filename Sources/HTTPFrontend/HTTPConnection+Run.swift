@@ -263,5 +263,6 @@ extension HTTPConnection {
     func forgetPartOfReply() {
         unfinished?.reply.removeAll()
         unfinished?.skipped = nil
+        unfinished?.results = nil
     }
 }

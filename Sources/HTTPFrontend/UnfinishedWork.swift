@@ -1,5 +1,6 @@
 import Bytes
 import Gateway
+import RESP
 
 /// State of an HTTP client that lasts longer than one call: a partial request or reply, a continuing
 /// response. An idle connection has none, and takes only one word for it.
@@ -10,6 +11,8 @@ final class UnfinishedWork {
     var input = ByteBuffer()
     /// The received part of the current reply.
     var reply = ByteBuffer()
+    /// Cuts the large result of a transaction into the replies to its commands, of which `count` are incomplete.
+    var results: (framer: ReplyFramer, count: Int)?
     /// An answer so large that it is rendered on another thread and sent in slices.
     var long: LongAnswer?
     /// How many long answers and large requests there have been: the number of the last one.
@@ -56,7 +59,7 @@ final class UnfinishedWork {
 
     /// Whether nothing is left.
     var isEmpty: Bool {
-        input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && skipped == nil && long == nil && planning == nil
+        input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && results == nil && skipped == nil && long == nil && planning == nil
             && memorySince == nil && !isPostponed && stream == nil && webSocket == nil
     }
 }

@@ -1,6 +1,6 @@
 """A large request passes in pieces. Not so over HTTP, where a body is read whole, within http.max_body and memory.unfinished."""
 
-from clients import RESP, RESP2, is_error
+from clients import HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
 from stages import CALM, CRASH, Moment
 
@@ -45,3 +45,20 @@ def test_large_request_that_is_cut_short_has_not_run(cell):
     expect(reply == "OK" or is_error(reply, "NOMASTER"), f"SET: {reply}")
     expect_equal(client.call("STRLEN", cell.key()), len(value) if reply == "OK" else 0, "the length of the value")
     client.must("DEL", cell.key())
+
+
+@promise(CALM, [HTTP])
+def test_large_result_of_a_transaction_needs_little_memory(cell):
+    size, count = MEGABYTE // 2, 96
+    cell.home.master.direct.must("SET", cell.key(), "x" * size)
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    # The first transaction takes a link of its own, and later ones may share one.
+    assert client.transaction(["STRLEN", cell.key()]) == [size]
+    before = gate.peak_memory()
+    results = client.transaction(["INCR", cell.key("n")], ["INCR", cell.key()], *[["GET", cell.key()]] * count)
+    growth = gate.peak_memory() - before
+    cell.home.master.direct.must("DEL", cell.key())
+    expect(results[0] == 1 and is_error(results[1], "ERR"), f"the first results: {results[:2]}"[:200])
+    expect_equal([len(result) for result in results[2:]], [size] * count, "the lengths of the values")
+    expect(growth < size * count / 2, f"memory has grown by {growth // MEGABYTE} MB for a result of {size * count // MEGABYTE} MB")

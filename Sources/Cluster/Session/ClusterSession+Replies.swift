@@ -54,6 +54,7 @@ extension ClusterSession {
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
+        if !isEnd, next.place == head, !units.isEmpty { passResultInParts(bytes, lane) }
         if next.place < head {
             if isEnd { lane.awaited.dropFirst() }
         } else if let answer = gathered[next.place] {

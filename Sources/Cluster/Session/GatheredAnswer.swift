@@ -44,6 +44,8 @@ final class GatheredAnswer {
     }
 
     var heldBytes: Int { replies.byteCount }
+    /// Whether a byte of the first reply has come.
+    var hasBegun: Bool { !replies[0].isEmpty }
     var hasFailed: Bool { !failures.isEmpty }
     var isComplete: Bool { missingCount <= 0 }
 
