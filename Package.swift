@@ -65,18 +65,22 @@ let package = Package(
         .target(
             name: "Upstream",
             dependencies: [
-                "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP", "Bytes",
+                "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
+                "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
         .target(
             name: "RESPFrontend",
-            dependencies: ["Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes"],
+            dependencies: [
+                "Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
+            ],
             swiftSettings: hot),
         .target(
             name: "HTTPFrontend",
             dependencies: [
-                "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
+                "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1",
+                "HTTP2",
                 "WebSocket", "Access", "RESP", "Bytes",
             ],
             swiftSettings: hot),
@@ -95,7 +99,8 @@ let package = Package(
         .target(
             name: "Proxy",
             dependencies: [
-                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding", "Sentinel", "Kubernetes",
+                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding",
+                "Sentinel", "Kubernetes",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
@@ -133,7 +138,10 @@ let package = Package(
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
         tests(
             "UpstreamTests",
-            ["Upstream", "EventLoop", "Routing", "Forwarding", "Settings", "Observability", "RESP", "Bytes", .product(name: "Logging", package: "swift-log")]),
+            [
+                "Upstream", "EventLoop", "Routing", "Forwarding", "Settings", "Observability", "RESP", "Bytes",
+                .product(name: "Logging", package: "swift-log"),
+            ]),
         tests("WatchTests", ["Watch", "Sentinel", "RESP"]),
         tests("SimulationTests", ["Sentinel", "Routing", "Cache", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests(

@@ -9,7 +9,9 @@ extension HTTPConnection {
 
     /// Answers a read from memory. Returns false if it must wait, and nil if it must be sent.
     @inline(__always) func answerFromMemory(_ command: borrowing GatewayCommand, _ client: Dispatcher.Client) -> Bool? {
-        guard let hotKeys = pool.hotKeys(of: service), inFlight.isEmpty, let link = dispatcher.acceptingLink(at: pool, for: client) else { return nil }
+        guard let hotKeys = pool.hotKeys(of: service), inFlight.isEmpty, let link = dispatcher.acceptingLink(at: pool, for: client) else {
+            return nil
+        }
         return answer(command, from: hotKeys, link)
     }
 

@@ -137,7 +137,9 @@ extension HTTPConnection {
     /// Makes a shared link wait for a client that does not read: replies in flight would arrive nevertheless.
     func noteUnsent() {
         let owed = owedBytes
-        guard socket != nil, let link, !isLinkExclusive || unfinished?.results != nil, !inFlight.isEmpty, owed > context.comfortableOutputBytes else { return }
+        guard socket != nil, let link, !isLinkExclusive || unfinished?.results != nil, !inFlight.isEmpty, owed > context.comfortableOutputBytes else {
+            return
+        }
         if owed > context.outputLimitBytes { link.waitFor(owner) } else { link.waitIfAlone(owner) }
     }
 

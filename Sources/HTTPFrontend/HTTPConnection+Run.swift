@@ -195,7 +195,10 @@ extension HTTPConnection {
         }
     }
 
-    private enum Admission { case admitted(Dispatcher.Client), waits, done }
+    private enum Admission {
+        case admitted(Dispatcher.Client)
+        case waits, done
+    }
 
     /// Finds out as whom a command runs, and whether Redis serves that user.
     @inline(__always) private func admit(_ shown: borrowing ReplyPresentation, database: Int) -> Admission {

@@ -59,7 +59,8 @@ final class UnfinishedWork {
 
     /// Whether nothing is left.
     var isEmpty: Bool {
-        input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && results == nil && skipped == nil && long == nil && planning == nil
+        input.isEmpty && headStartedAt == nil && backlog.isEmpty && reply.isEmpty && results == nil && skipped == nil && long == nil
+            && planning == nil
             && memorySince == nil && !isPostponed && stream == nil && webSocket == nil
     }
 }

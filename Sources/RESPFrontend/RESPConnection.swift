@@ -159,7 +159,8 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
                 next = end
                 progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), .transaction(count), reads: reads)
             case .callScript(let name, let kind, let end): (next, progress) = (end, call(name, kind, .init(rebasing: bytes[offset..<end])))
-            case .shareRewritten(let request, let end, let reads): (next, progress) = (end, request.withUnsafeBytes { share($0, .commands(1), reads: reads) })
+            case .shareRewritten(let request, let end, let reads):
+                (next, progress) = (end, request.withUnsafeBytes { share($0, .commands(1), reads: reads) })
             case .translate(let translation, let rewritten, let end):
                 next = end
                 progress = translate(translation, rewritten ?? Array(bytes[offset..<end]))

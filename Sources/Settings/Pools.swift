@@ -85,7 +85,8 @@ extension Settings {
 extension ResolvedSettings {
     /// Settings that identify a client to a server. A pool that sets one of a group sets them all.
     private static let credentialGroups: [[SettingKey]] = [
-        [.redisUser, .redisPassword], [.redisWatchUser, .redisWatchPassword], [.sentinelUser, .sentinelPassword], [.sentinelRedisUser, .sentinelRedisPassword],
+        [.redisUser, .redisPassword], [.redisWatchUser, .redisWatchPassword], [.sentinelUser, .sentinelPassword],
+        [.sentinelRedisUser, .sentinelRedisPassword],
         [.redisTLSCert, .redisTLSKey], [.sentinelTLSCert, .sentinelTLSKey],
     ]
 

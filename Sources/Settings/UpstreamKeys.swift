@@ -123,7 +123,8 @@ extension SettingKey {
 
     static let redisKeys: [SettingKey] =
         [
-            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout, redisSharedLinks, redisWarmLinks, redisNamedLinks,
+            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
+            redisSharedLinks, redisWarmLinks, redisNamedLinks,
             redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCommandTimeout, redisTCPUserTimeout, redisTCPKeepAlive,
             redisDedicatedLinksMax,
             redisClientName, redisInfo, redisCheckLinks,

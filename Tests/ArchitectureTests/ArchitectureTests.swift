@@ -27,25 +27,31 @@ import Testing
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
-            "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP", "Bytes", "Logging",
+            "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Bytes", "Logging",
         ],
-        "RESPFrontend": ["Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes"],
+        "RESPFrontend": [
+            "Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
+        ],
         "HTTPFrontend": [
             "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
             "WebSocket", "Access", "RESP", "Bytes",
         ],
         "Watch": [
-            "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP", "Bytes",
+            "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Bytes",
             "Logging",
         ],
         "Kubernetes": ["Watch", "EventLoop", "Settings", "HTTP1", "Bytes", "Logging"],
         "Proxy": [
-            "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding", "Kubernetes",
+            "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding",
+            "Kubernetes",
             "Sentinel", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
         "LocalCluster": ["EventLoop", "RESP", "Bytes", "Glibc"],
         "mastergate": [
-            "Proxy", "HTTPFrontend", "Watch", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes", "ArgumentParser", "Logging", "Glibc",
+            "Proxy", "HTTPFrontend", "Watch", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes", "ArgumentParser", "Logging",
+            "Glibc",
         ],
     ]
 
@@ -66,7 +72,9 @@ import Testing
     ]
 
     /// The imports allowed in benchmarks. They measure only pure modules: no sockets, no clocks of their own and no libevent.
-    private static let benchmarksMayImport: Set = ["Cluster", "Routing", "Cache", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes"]
+    private static let benchmarksMayImport: Set = [
+        "Cluster", "Routing", "Cache", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes",
+    ]
 
     private let sources = SourceTree.package.swiftFiles("Sources")
     private let tests = SourceTree.package.swiftFiles("Tests")

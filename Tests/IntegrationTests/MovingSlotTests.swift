@@ -5,7 +5,9 @@ import Testing
 
 extension RealServers {
     @Suite("Commands for a slot that is being moved") struct MovingSlots {
-        @Test("a redirected command counts once for the rate, and runs also if it is large or its client has closed its side") func redirected() throws {
+        @Test("a redirected command counts once for the rate, and runs also if it is large or its client has closed its side") func redirected()
+            throws
+        {
             let cluster = try LocalShards()
             defer { cluster.stop() }
             try cluster.start()

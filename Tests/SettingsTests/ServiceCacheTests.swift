@@ -21,7 +21,9 @@ import Testing
         #expect(errors.map { $0.hasSuffix("such as 250ms, 5s or 2m, found \"10\"") } == [true])
     }
 
-    @Test("one that cannot answer gets a warning", arguments: ["read_policy: any", "routes: [{prefix: x, remove_prefix: true, pool: main}]", "faults: [{type: error, percentage: 1}]"])
+    @Test(
+        "one that cannot answer gets a warning",
+        arguments: ["read_policy: any", "routes: [{prefix: x, remove_prefix: true, pool: main}]", "faults: [{type: error, percentage: 1}]"])
     func unused(service: String) throws {
         func isWarned(_ service: String) throws -> Bool {
             try fixture(service).load().settings.serviceWarnings.contains { $0.hasPrefix("the service web answers nothing from memory") }

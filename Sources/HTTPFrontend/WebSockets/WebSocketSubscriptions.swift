@@ -106,7 +106,8 @@ final class WebSocketSubscriptions: ChannelListener {
         guard connection.socket != nil else { return }
         self.pending?.confirmedCount += ChannelHub.sliceCount
         guard pending.confirmedCount + ChannelHub.sliceCount < pending.topics.count else { return endPending() }
-        self.pending?.nextSlice = LoopTimer(connection.context.loop, milliseconds: ChannelHub.pauseMilliseconds) { [unowned self] in confirmPending() }
+        self.pending?.nextSlice = LoopTimer(connection.context.loop, milliseconds: ChannelHub.pauseMilliseconds) { [unowned self] in confirmPending()
+        }
     }
 
     private func endPending() {

@@ -29,7 +29,8 @@ public struct KeyEventNames {
         guard literal.starts(with: Self.keyspace) || Self.keyspace.starts(with: literal) else { return pattern }
         // A user may be allowed no other pattern than its own, so one that takes any key stays.
         let colon = pattern.firstIndex(of: UInt8(ascii: ":"))
-        let takesAnyKey = colon.map { pattern[..<$0].suffix(2).elementsEqual("__".utf8) && pattern[($0 + 1)...] == [star] } ?? (pattern == literal + [star])
+        let takesAnyKey =
+            colon.map { pattern[..<$0].suffix(2).elementsEqual("__".utf8) && pattern[($0 + 1)...] == [star] } ?? (pattern == literal + [star])
         return takesAnyKey ? pattern : Array(literal.prefix(Self.keyspace.count)) + [star]
     }
 

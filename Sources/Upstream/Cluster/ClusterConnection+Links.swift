@@ -228,7 +228,9 @@ extension ClusterConnection: ClusterLinks {
         let settings = server.map.isAcrossPools ? link.pool.settings : pool.settings
         let wasBlocked = link.endedBlocked && requests.first == .unknown
         let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
-        takeBack(requests, replyHasBegun: replyHasBegun, from: link, endsClient: isOfMaster && !settings.keepsClients || wasBlocked && settings.closesBlocked)
+        takeBack(
+            requests, replyHasBegun: replyHasBegun, from: link,
+            endsClient: isOfMaster && !settings.keepsClients || wasBlocked && settings.closesBlocked)
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { takeBack(reads, replyHasBegun: false, from: link, endsClient: false) }

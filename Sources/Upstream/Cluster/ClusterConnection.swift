@@ -328,7 +328,9 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     func proceed() {
         guard let socket else { return }
         // Nothing that was held back runs for a client that has left.
-        if session.holdsRequests || awaitsInquiry || streamed?.needsRetry == true, context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true {
+        if session.holdsRequests || awaitsInquiry || streamed?.needsRetry == true,
+            context.loop.nowMilliseconds - busySince > Self.usualWaitMilliseconds, link?.isAbandoned == true
+        {
             return socket.carrierReachedEnd()
         }
         if unfinished != nil { finishConnectionRequest() }

@@ -113,7 +113,9 @@ public final class ClusterServer {
         self.map = map
         routeTally.routesChanged(map.routes)
         for cache in pool.caches { cache.mastersChanged() }
-        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) { context.pools[node].scripts.adopt(pool.scripts) }
+        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) {
+            context.pools[node].scripts.adopt(pool.scripts)
+        }
         for connection in Array(connections.values) { connection.mapChanged(map) }
     }
 

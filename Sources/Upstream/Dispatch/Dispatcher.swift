@@ -160,7 +160,9 @@ public struct Dispatcher {
     private func readyLink(of server: UpstreamPool, _ client: Client) -> SharedLink? {
         let isNewcomer = server.context.isNewcomer(client)
         if let link, link.pool === server, link.isForNewcomers == isNewcomer, link.serves(client), link.hasRoom { return link }
-        guard client.inFlight == 0, let next = server.sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer) else { return nil }
+        guard client.inFlight == 0, let next = server.sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer) else {
+            return nil
+        }
         next.servesOtherPools = true
         return next
     }
@@ -244,7 +246,8 @@ public struct Dispatcher {
     /// Does the same for a request that its server has refused, and for the reads behind it.
     ///
     /// - Parameter inFlight: the number of all of these.
-    public mutating func recover(refused request: [UInt8], inFlight: Int, at pool: UpstreamPool, for owner: RequestLedger.Owner) -> [ReturnedRequest] {
+    public mutating func recover(refused request: [UInt8], inFlight: Int, at pool: UpstreamPool, for owner: RequestLedger.Owner) -> [ReturnedRequest]
+    {
         recover([.resend(request)] + (inFlight > 1 ? link?.takeBackReads(of: owner, count: inFlight - 1) ?? [] : []), at: pool, for: owner)
     }
 }

@@ -40,7 +40,8 @@ final class SplitReader: FrontConnection {
         defer { links.removeAll(keepingCapacity: true) }
         for part in 0..<read.partCount {
             let node = read.node(of: part)
-            guard pool.context.pools.indices.contains(node), let link = pool.context.pools[node].sharedLinks.readyLink(carrying: state, for: client) else {
+            guard pool.context.pools.indices.contains(node), let link = pool.context.pools[node].sharedLinks.readyLink(carrying: state, for: client)
+            else {
                 return false
             }
             links.append(link)

@@ -393,7 +393,9 @@ public final class SharedLink: UpstreamLinkOwner {
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
             busyMilliseconds: loop.nowMilliseconds - busySince)
-        if let closedByServer { pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer) }
+        if let closedByServer {
+            pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer)
+        }
         if !writes.isEmpty { writes.lost(.shared) }
         large = nil
         timedSince = 0

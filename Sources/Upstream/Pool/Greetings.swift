@@ -54,7 +54,9 @@ public final class Greetings {
             }
             pool.wakeLater()
         }
-        guard let link = pool.link(carrying: SessionState(database: state.database, protocolVersion: protocolVersion), for: question) else { return true }
+        guard let link = pool.link(carrying: SessionState(database: state.database, protocolVersion: protocolVersion), for: question) else {
+            return true
+        }
         (known.isAsking, known.mayHaveChanged) = (true, false)
         facts[protocolVersion] = known
         if link.isReady { question.linkBecameReady(link) }

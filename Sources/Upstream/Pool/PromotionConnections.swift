@@ -14,7 +14,8 @@ public final class PromotionConnections {
     public func prepare(for address: SocketAddress, serverName: String) {
         prepared.removeAll { $0.isOver }
         guard pool.tls != nil, prepared.count < Self.preparedMax, !prepared.contains(where: { $0.address == address }) else { return }
-        prepared.append(PreparedConnections(pool.loop, to: address, pool.connectOptions(serverName: serverName), count: UpstreamPool.firstHandshakesMax))
+        prepared.append(
+            PreparedConnections(pool.loop, to: address, pool.connectOptions(serverName: serverName), count: UpstreamPool.firstHandshakesMax))
     }
 
     /// Closes connections that no link may take over any longer.

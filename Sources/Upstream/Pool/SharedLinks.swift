@@ -50,7 +50,8 @@ public final class SharedLinks {
 
     /// Returns the shared link for a client of another pool; nil if it takes nothing now.
     func readyLink(carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool = false) -> SharedLink? {
-        guard pool.cluster == nil, pool.isServing, case .ready(let ready) = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer) else {
+        guard pool.cluster == nil, pool.isServing, case .ready(let ready) = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer)
+        else {
             return nil
         }
         return ready.hasRoom ? ready : nil
@@ -184,7 +185,9 @@ public final class SharedLinks {
 
     private func maintain(_ link: SharedLink, now: Int) {
         // The links to the nodes of a cluster have their own timeouts, and some commands wait for a failover first.
-        if pool.settings.commandTimeoutMilliseconds > 0, pool.cluster == nil { link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds) }
+        if pool.settings.commandTimeoutMilliseconds > 0, pool.cluster == nil {
+            link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds)
+        }
         link.giveUpOnSlowClient(now: now)
         link.relieveKnownClients(now: now)
         link.closeIfAbandoned()

@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Measures the tables of WhatItCosts.md with turns.py. Each line has the first program's microseconds of CPU for a request, and the others' ratios.
+
+Tests/Tools/costs.py floor            # against the C programs that do the least
+Tests/Tools/costs.py routes replicas  # against the same program without these settings
+"""
+
+import argparse
+import contextlib
+import json
+import subprocess
+import tempfile
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+import turns
+from loopback import free_port
+
+ROOT = Path(__file__).resolve().parents[2]
+PORTS = " --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1"
+ROUTED = "get,get_p16,multi,script,hget,hpipe"
+MEASURES = {
+    "floor": "get,set,get_p16,set_p16,ping1,c1000,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
+    "routes": ROUTED,
+    "replicas": ROUTED,
+    "mirror": "set,set_p16",
+    "cache": "ping1,get,get_p16,keys,keys_p16,setkeys_p16",
+}
+
+
+@dataclass
+class Bench:
+    stack: contextlib.ExitStack
+    folder: str
+    program: str
+    redis: int
+
+    def mastergate(self, name: str, settings: dict[str, object]) -> str:
+        path = Path(self.folder, f"{name}.yaml")
+        path.write_text(json.dumps(settings))
+        return f"{self.program} --config {path}{PORTS}"
+
+    def another_server(self, options: str = "") -> str:
+        port = free_port()
+        turns.start(self.stack, f'redis-server --bind 127.0.0.1 --port {port} --save "" --dir {tempfile.mkdtemp(dir=self.folder)} {options}', port)
+        return f"127.0.0.1:{port}"
+
+    def replica(self) -> str:
+        address = self.another_server(f"--replicaof 127.0.0.1 {self.redis}")
+        for _ in range(300):
+            if b"master_link_status:up" in subprocess.check_output(["redis-cli", "-u", f"redis://{address}", "INFO", "replication"]):
+                return address
+            time.sleep(0.1)
+        raise SystemExit("the replica does not follow its master")
+
+    def commands(self, table: str) -> list[str]:
+        """The programs to compare, the yardstick first."""
+        master = f"127.0.0.1:{self.redis}"
+        plain = self.mastergate("plain", {"upstream": master})
+        if table == "floor":
+            tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
+            return [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}", plain]
+        settings: dict[str, object]
+        if table == "cache":
+            settings = {"upstream": master, "cache": {"keys": ["key*"]}}
+        elif table == "replicas":
+            settings = {"upstream": [master, self.replica()], "redis": {"read_policy": "prefer_replica"}}
+        else:
+            prefixes = [{"prefix": f"k{number}:", "pool": "other"} for number in range(40)]
+            routes = [*prefixes, {"pool": "main"}] if table == "routes" else [{"pool": "main", "mirrors": [{"pool": "other"}]}]
+            settings = {"pools": {"main": {"servers": [master]}, "other": {"servers": [self.another_server()]}}, "routes": routes}
+        return [plain, self.mastergate(table, settings)]
+
+
+def measure(load: str, name: str, commands: list[str], rounds: int) -> str:
+    front = turns.front(turns.MEASURES[name])
+    with contextlib.ExitStack() as proxies:
+        targets = []
+        for command in (command for command in commands if f"{{{front}}}" in command):
+            ports = {"port": free_port(), "http": free_port()}
+            targets.append(f"{ports[front]}:{turns.start(proxies, command.format(**ports), ports[front])}")
+        return f"{name:11} " + " |".join(turns.compare(load, turns.MEASURES[name], targets, rounds))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("tables", nargs="+", choices=MEASURES)
+    parser.add_argument("--program", type=Path, default=ROOT / ".build/release/mastergate")
+    parser.add_argument("--rounds", type=int, default=100)
+    options = parser.parse_args()
+    if not options.program.exists():
+        parser.error(f"there is no program at {options.program}; `make build` builds it")
+    for table in options.tables:
+        with contextlib.ExitStack() as stack:
+            folder = stack.enter_context(tempfile.TemporaryDirectory())
+            load = turns.build("turns", folder)
+            commands = Bench(stack, folder, str(options.program), turns.start_redis(stack, folder)).commands(table)
+            print(table)
+            for name in MEASURES[table].split(","):
+                print(measure(load, name, commands, options.rounds), flush=True)
+
+
+if __name__ == "__main__":
+    main()
