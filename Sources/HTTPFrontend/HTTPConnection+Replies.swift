@@ -182,8 +182,7 @@ extension HTTPConnection {
             return step(for: verdict, shown, database: database)
         }
         begunWork.backlog.putFirst(steps)
-        // The other links to a lost server may not be closed yet, and a large request should not be sent often.
-        if begunWork.cutShortCount > 0, pool.hasRoute { waitForMaster() } else { pump() }
+        pump()
     }
 
     /// Returns what can be done of `verdict`. The replies to a transaction on a dedicated link are read one by one, so it cannot begin again.

@@ -89,7 +89,7 @@ extension HTTPConnection {
         if !command.isLarge, !command.isRerun, placement == .shared || script.map({ pool.scripts.mayShare($0, as: client.identity) }) == true {
             answer = dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: client)
         }
-        let use = DedicatedUse(isRerun: command.isRerun, translation: translation)
+        let use = DedicatedUse(isRerun: command.isRerun, translation: translation, isNew: unfinished?.cutShortCount ?? 0 > 0)
         switch take(answer, or: use, mayBlock: placement != .shared && translation == nil, client, for: command.presentation) {
         case .waits: return false
         case .done: return true

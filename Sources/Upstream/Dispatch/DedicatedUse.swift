@@ -6,6 +6,10 @@ public struct DedicatedUse: Equatable, Sendable {
     public let isRerun: Bool
     /// What to change in its reply.
     public let translation: ReplyTranslation?
+    /// Whether the link must be a new one, which shows that the server answers. Idle links may have ended together with one that was lost.
+    let isNew: Bool
 
-    public init(isRerun: Bool = false, translation: ReplyTranslation? = nil) { (self.isRerun, self.translation) = (isRerun, translation) }
+    public init(isRerun: Bool = false, translation: ReplyTranslation? = nil, isNew: Bool = false) {
+        (self.isRerun, self.translation, self.isNew) = (isRerun, translation, isNew || isRerun)
+    }
 }

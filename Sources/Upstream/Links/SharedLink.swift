@@ -138,7 +138,7 @@ public final class SharedLink: UpstreamLinkOwner {
         session = SharedLinkSession(
             kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.nestingDepthMax, discardedBytesMax: pool.largeReplyBytes)
         waitingSince = loop.nowMilliseconds
-        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew || isForRerun, for: self)
+        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
         if link == nil { return nil }
         if translation == .cursor, pool.cluster == nil { link?.identifyServer() }
     }

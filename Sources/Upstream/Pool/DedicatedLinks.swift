@@ -24,7 +24,7 @@ public final class DedicatedLinks {
         guard !use.isRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
         var carried = state
         carried.name = pool.settings.sharedLinkName
-        let link = SharedLink(pool, pool.context, state: carried, mayCallScripts: use == DedicatedUse(), use: use)
+        let link = SharedLink(pool, pool.context, state: carried, mayCallScripts: !use.isRerun && use.translation == nil, isNew: use.isNew, use: use)
         if use.isRerun, link != nil { rerunLinkCount += 1 }
         return link
     }
