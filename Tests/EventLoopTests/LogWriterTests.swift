@@ -45,15 +45,19 @@ import Testing
         for _ in 0..<500 { writer.write(line) }
         #expect(writer.droppedCount > 400 - 64)
         writer.flush(milliseconds: 10)
-        // Once somebody reads, the remaining lines arrive, with the number of those missing.
+        // Once somebody reads, the remaining lines arrive. Reports of those missing may stand anywhere among them.
         var read: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        while !String(decoding: read.suffix(40), as: UTF8.self).contains("dropped ") {
-            let count = Glibc.read(reader, &buffer, buffer.count)
-            try #require(count > 0)
-            read += buffer[..<count]
+        var (keptCount, reportedCount) = (0, 0)
+        while keptCount + reportedCount < 500 {
+            var readable = pollfd(fd: reader, events: Int16(POLLIN), revents: 0)
+            try #require(poll(&readable, 1, 10_000) == 1)
+            read += buffer.withUnsafeMutableBytes { Array($0[..<max(0, Glibc.read(reader, $0.baseAddress, $0.count))]) }
+            let lines = read.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropLast()
+            keptCount = lines.count { $0 == line.dropLast() }
+            reportedCount = lines.compactMap { Int(String(decoding: $0.dropFirst("dropped ".count), as: UTF8.self)) }.reduce(0, +)
         }
-        #expect(read.count(where: { $0 == UInt8(ascii: "x") }) == (500 - writer.droppedCount) * 999)
+        #expect([keptCount, reportedCount] == [500 - writer.droppedCount, writer.droppedCount])
     }
 
     @Test("a file that was moved away is reopened")

@@ -27,8 +27,9 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
 SERVER_TARGET = "IntegrationTests"
-# These use sockets and timers, though no server.
-TIMED_TARGETS = {"EventLoopTests", "MastergateTests"}
+# These use sockets and timers, though no server. Their tests run one after another: they share the umask, and a child of one would keep the
+# sockets of another open.
+TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = 1200
@@ -86,7 +87,9 @@ def swift_jobs(build: Path) -> list[Job]:
     # The longest first.
     for group, tests in sorted(groups.items(), key=lambda item: item[0] != "SimulationTests"):
         if not group.startswith(SERVER_TARGET):
-            jobs.append(swift_job(group, runner, [group + "."], len(tests), Kind.WAITING if group in TIMED_TARGETS else Kind.COMPUTING))
+            is_timed = group in TIMED_TARGETS
+            serial = ["--no-parallel"] if is_timed else []
+            jobs.append(swift_job(group, runner + serial, [group + "."], len(tests), Kind.WAITING if is_timed else Kind.COMPUTING))
             continue
         suite = re.split("[./]", group)[-1]
         kind = SUITE_KINDS.get(suite, Kind.WAITING)

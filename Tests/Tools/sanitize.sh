@@ -49,7 +49,7 @@ run() {
         "${test[@]}" "$@" || status=$?
     else
         # The simulations take every thread for so long that a test with servers beside them would count as hanging.
-        "${test[@]}" --skip IntegrationTests || status=$?
+        "${test[@]}" --no-parallel --skip IntegrationTests || status=$?
         "${test[@]}" --filter IntegrationTests || status=$?
     fi
     if [ -n "$(ls -A "$reports")" ]; then

@@ -5,12 +5,14 @@ import Forwarding
 import Routing
 
 /// A Redis Cluster as one server, on one loop. The links of the cluster's pool connect to it, not to a socket, so that clients
-/// meet what they know from a single master: each link leads to a ``ClusterConnection``, which finds the node for each command.
+/// meet what they know from a single master: each link leads to a ``ClusterConnection``, which finds the node for each command. What one
+/// server takes verbatim does not come here: see ``Dispatcher``.
 ///
 ///     client ──▶ pool of the cluster ──▶ ClusterConnection ──▶ pools of the nodes ──▶ nodes
 public final class ClusterServer {
-    unowned let pool: UpstreamPool
-    unowned let context: LoopContext
+    // Not counted, for the sake of speed: both outlive it.
+    unowned(unsafe) let pool: UpstreamPool
+    unowned(unsafe) let context: LoopContext
     /// The masters and their slots. The nodes' numbers are those of their pools.
     public private(set) var map = ClusterMap.empty
     /// Whether faults are injected into the answers.
