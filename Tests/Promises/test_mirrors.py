@@ -1,6 +1,7 @@
 """A mirror can run what it gets."""
 
-from matrix import expect, promise
+from clients import RESP2
+from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from stages import CALM
 
@@ -19,3 +20,21 @@ def test_new_mirror_gets_the_scripts_of_before(cell, before):
     wait_until(lambda: client.must("SET", cell.key("seen"), 1) and cell.stored(cell.key("seen"), mirror), "the mirror gets copies")
     client.must("EVALSHA", digest, 1, cell.key())
     expect(eventually(lambda: cell.stored(cell.key(), mirror) == "1", cell.patience), "the script has not run at the mirror")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout.has_mirror)
+def test_mirror_gets_a_push_before_the_pop_that_it_wakes(cell):
+    worker, producer, mirror = cell.connect(), cell.connect(), cell.layout.mirror
+    for job in range(5):
+        blocked = cell.home.master.direct.must("INFO", "clients")
+        worker.send("BLPOP", cell.key(), 0)
+        wait_until(lambda before=blocked: blocked_count(cell.home.master.direct.must("INFO", "clients")) > blocked_count(before), "the worker blocks")
+        producer.must("RPUSH", cell.key(), job)
+        assert worker.receive() == [cell.key(), str(job)]
+    worker.must("SET", cell.key("done"), 1)
+    expect(eventually(lambda: cell.stored(cell.key("done"), mirror)), "the mirror does not get the last write")
+    expect_equal(mirror.master.direct.must("LRANGE", cell.key(), 0, -1), [], "the jobs at the mirror")
+
+
+def blocked_count(information):
+    return int(information.partition("blocked_clients:")[2].split()[0])

@@ -64,13 +64,14 @@ def test_missing_hello_gets_an_error(cell):
         expect_equal(client.call("SET", cell.key(), version), "OK", "SET")
 
 
-@promise(CALM, [RESP2], where=lambda layout: layout.has_shards)
-def test_script_of_eval_reaches_other_masters_only_when_it_is_named(cell):
+@promise(CALM, [RESP2], where=lambda layout: layout.has_shards, command=["EVALSHA", "EXISTS"])
+def test_script_of_eval_reaches_other_masters_only_when_it_is_named(cell, command):
     """A server evicts the scripts of EVAL, but none of SCRIPT LOAD."""
     client, other = cell.connect(), cell.layout.shards[-1]
     script = f"return 7 -- {cell.name}"
     digest = hashlib.sha1(script.encode()).hexdigest()
     expect_equal(client.call("EVAL", script, 1, cell.key(shard=cell.layout.shards[0])), 7, "EVAL")
     expect_equal(other.master.direct.call("SCRIPT", "EXISTS", digest), [0], "SCRIPT EXISTS at another master")
-    expect_equal(cell.connect().call("EVALSHA", digest.upper(), 1, cell.key(shard=other)), 7, "EVALSHA for a key of that master")
+    if command == "EVALSHA":
+        expect_equal(cell.connect().call("EVALSHA", digest.upper(), 1, cell.key(shard=other)), 7, "EVALSHA for a key of that master")
     expect_equal(client.call("SCRIPT", "EXISTS", digest), [1], "SCRIPT EXISTS")

@@ -14,7 +14,7 @@ extension ClusterSession {
     func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
         guard pools.hasMirrors, Self.isMirrored(name, traits) else { return }
         if BlockingEffect.isKnown(name), let effect = BlockingEffect(RequestArguments.all(of: request)) {
-            return keep(.blocking(effect), for: mirrors(of: pools.route(of: effect.key.span), isRead: false))
+            return keep(.blocking(effect), for: mirrors(of: pools.route(of: effect.key.span), isRead: false), mayBlock: true)
         }
         if let split {
             let arguments = RequestArguments.all(of: request)
@@ -26,9 +26,10 @@ extension ClusterSession {
         let key = commands.keys(of: request)?.first
         let mirrors = mirrors(of: key.map { pools.route(of: request.extracting($0)) } ?? pools.route(of: Span()), isRead: traits.isReadOnly)
         guard !mirrors.isEmpty else { return }
-        let sent = Self.withoutBlocking(request, name) ?? [UInt8](request)
+        let unblocked = Self.withoutBlocking(request, name)
+        let sent = unblocked ?? [UInt8](request)
         let callsScript = CommandKinds.standard.kind(of: name, second: Span()).callsScript
-        keep(callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [])
+        keep(callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [], mayBlock: unblocked != nil)
     }
 
     /// Keeps a transaction that has just been submitted.
@@ -52,13 +53,25 @@ extension ClusterSession {
     }
 
     /// Keeps a copy until the last request has its answer.
-    private func keep(_ content: MirrorCopy.Content, for mirrors: [KeyRoutes.Mirror], comparedName: [UInt8] = []) {
+    private func keep(_ content: MirrorCopy.Content, for mirrors: [KeyRoutes.Mirror], comparedName: [UInt8] = [], mayBlock: Bool = false) {
         let place = nextPlace - 1
         // What is answered already was refused.
         guard !mirrors.isEmpty, place >= head else { return }
         if gathered[place] == nil { gathered[place] = GatheredAnswer(place: place) }
-        copies.append(MirrorCopy(place: place, content: content, sender: sender, mirrors: mirrors, comparedName: comparedName))
+        if mayBlock { hasBlockingCopies = true }
+        copies.append(MirrorCopy(place: place, content: content, sender: sender, mirrors: mirrors, comparedName: comparedName, mayBlock: mayBlock))
     }
+
+    /// Holds the answer to a blocking command back for a moment. The server answers it together with the write that has woken it, whose copy
+    /// must reach the mirrors first.
+    func holdIfWoken(_ answer: GatheredAnswer) {
+        guard answer.delayMilliseconds == 0, copies.all.contains(where: { $0.place == answer.place && $0.mayBlock }) else { return }
+        answer.delayMilliseconds = 1
+        delayedCount += 1
+    }
+
+    /// Whether the next answer is held back so.
+    public var holdsWokenAnswer: Bool { delayedCount > 0 && copies.first.map { $0.mayBlock && gathered[$0.place]?.isComplete == true } == true }
 
     /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
     func sendCopies(of answer: GatheredAnswer) {

@@ -30,6 +30,8 @@ public struct MirrorCopy {
     let mirrors: [KeyRoutes.Mirror]
     /// The name of the command if the replies can be compared; otherwise empty.
     var comparedName: [UInt8] = []
+    /// Whether the request may be woken by another client's write.
+    var mayBlock = false
 
     /// Returns what has run according to `answer`; nil if nothing has, or nobody can tell.
     func requests(after answer: GatheredAnswer) -> (bytes: [UInt8], count: Int)? {

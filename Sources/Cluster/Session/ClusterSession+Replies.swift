@@ -108,6 +108,7 @@ extension ClusterSession {
         if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
         if !waiting.isEmpty { settleFollowers(of: answer) }
         if !units.isEmpty { noteOutcome(answer) }
+        if hasBlockingCopies { holdIfWoken(answer) }
         if answer.place == head { passOnReady() }
     }
 

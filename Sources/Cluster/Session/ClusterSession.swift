@@ -85,6 +85,8 @@ public final class ClusterSession {
     var waitPlace = -1
     /// What the mirrors get of the unanswered requests if these run, in the order of their places.
     var copies = FirstInFirstOut<MirrorCopy>()
+    /// Whether the client has ever had a blocking command mirrored.
+    var hasBlockingCopies = false
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
 

@@ -219,6 +219,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
             server.routeTally.count(request, frame, at: place, session.commands)
         }
         if let faults = server.map.faults, injects(faults, request, frame, place) { return }
+        if kind != .read, kind != .eval, !server.evaluatedScripts.isEmpty { loadNamedScripts(request, frame, kind) }
         if kind == .read || kind == .plain, subscriptionCount == 0, !session.isInTransaction, frame.argumentCount > 1 {
             return session.submit(request, frame, kind, at: place, now: context.loop.nowMilliseconds)
         }
@@ -243,7 +244,6 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         if !kind.leavesLinkClean { (usesOwnLinks, leavesTraces) = (true, true) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: request) != nil { server.evaluates([UInt8](request.extracting(frame.second))) }
-        if kind != .eval, !server.evaluatedScripts.isEmpty { loadNamedScripts(request, frame, kind) }
         session.submit(request, frame, kind, now: context.loop.nowMilliseconds)
     }
 
@@ -316,7 +316,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     /// Loads the ``EvaluatedScripts`` that an EVALSHA or SCRIPT EXISTS names into all masters.
     private func loadNamedScripts(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind) {
-        let asks = lastPlace.flatMap { session.commands.table.name(at: $0) } == "script|exists"
+        let asks = ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCRIPT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "EXISTS")
         guard asks || kind.callsScript else { return }
         for digest in asks ? Array(RequestArguments.all(of: request).dropFirst(2)) : [[UInt8](request.extracting(frame.second))] {
             guard let script = server.evaluatedScripts.take(digest) else { continue }
@@ -347,7 +347,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     /// Does the same after a moment, so that what has just failed is not tried again at once.
     func proceedLater() {
         guard retryTimer == nil, socket != nil else { return }
-        retryTimer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds) { [unowned self] in
+        retryTimer = LoopTimer(context.loop, milliseconds: session.holdsWokenAnswer ? 1 : Self.retryMilliseconds) { [unowned self] in
             retryTimer = nil
             proceed()
         }
