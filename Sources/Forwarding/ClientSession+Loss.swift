@@ -27,7 +27,6 @@ extension ClientSession {
         guard let box = pinBox else { return [] }
         hasLostScans = true
         let isStreaming = box.session.isStreaming
-        let unfinished = partial
         let keeps =
             !replyHasBegun && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
             && !box.subscriptions.isIncomplete && box.failure == nil && box.sent.count == box.session.awaited.count
@@ -45,8 +44,6 @@ extension ClientSession {
         let aftermath = self.aftermath ?? Aftermath()
         aftermath.transaction = transaction
         if begun != nil {
-            partial = unfinished
-            aftermath.isSkipping = true
             if case .open = transaction {
                 aftermath.replyToSkipped = LostTransaction.queued
             } else {
@@ -81,7 +78,7 @@ extension ClientSession {
         }
     }
 
-    /// Skips the rest of an incomplete request that was refused. The client has already been answered.
+    /// Skips the rest of an incomplete request that cannot run. The client gets no reply at its end.
     public mutating func beginningRefused() {
         aftermath = aftermath ?? Aftermath()
         aftermath?.isSkipping = true

@@ -129,6 +129,8 @@ public struct ClientSession: ~Copyable {
 
     /// Does the same, and returns the state of the link.
     mutating func takePin() -> PinnedBox? {
+        // The rest of a request that was passing in pieces is data, and must never be read as commands.
+        if isMidRequest { beginningRefused() }
         defer {
             pinBox = nil
             forgetPartial()
@@ -178,6 +180,8 @@ public struct ClientSession: ~Copyable {
     /// Returns what to do with the client's bytes from `start` on. Call it until it returns ``Step/needInput``, ``Step/wait`` or
     /// ``Step/close(_:)``, each time from the end of the last step.
     public mutating func next(_ bytes: Span<UInt8>, from start: Int) -> Step {
+        // A link for a login has the proxy's own user, so no step but that of the login may take one.
+        needsLinkForLogin = false
         if !detour.isNone {
             if aftermath?.isSkipping == true { return skipRequest(bytes, from: start) }
             if pinBox != nil { return nextPinned(bytes, from: start) }
@@ -213,7 +217,6 @@ public struct ClientSession: ~Copyable {
         }
         if let unshareable, unshareable.kind.needsOwnLinkAsItIs {
             unsharedKind = unshareable.kind
-            needsLinkForLogin = false
             if unshareable.kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue,
                 let name = ShortScripts.Name(bytes.extracting(end..<bytes.count).extracting(unshareable.frame.second))
             {
@@ -282,6 +285,7 @@ public struct ClientSession: ~Copyable {
             aftermath?.replyToSkipped = reply
             return .skip(end: start)
         }
+        unsharedKind = request.kind
         return inFlight > 0 ? .wait : .needLink(end: nil)
     }
 

@@ -43,7 +43,7 @@ extension ClientSession {
             let whole = WholeTransaction(bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax)
         else { return nil }
         // It may get a link of its own after all.
-        (unsharedKind, needsLinkForLogin) = (.multi, false)
+        unsharedKind = .multi
         return .shareTransaction(end: start + whole.byteCount, count: whole.commandCount, reads: whole.readCount)
     }
 }

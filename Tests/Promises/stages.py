@@ -21,6 +21,7 @@ class Moment(enum.Enum):
     LINKS_LOST = "the master has run what it was sent, and has closed its connections without a reply"
     BUSY = "the master runs a script that does not end"
     IDLE = "the script has ended"
+    LIMITED = "the master takes no value of more than 1 MB"
 
 
 def crash(scene):
@@ -78,6 +79,15 @@ def run_endless_script(scene):
     yield Moment.IDLE
 
 
+def limit_values(scene):
+    master = scene.layout.home.master
+    master.direct.must("CONFIG", "SET", "proto-max-bulk-len", "1mb")
+    try:
+        yield Moment.LIMITED
+    finally:
+        master.direct.must("CONFIG", "SET", "proto-max-bulk-len", "512mb")
+
+
 @dataclass(frozen=True)
 class Stage:
     # Stages with the same cast run on the same servers, one after the other.
@@ -96,8 +106,10 @@ DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
 RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN", "TEXT.LENGTH"), ("ZUNIONSTORE", "UNITE")]})
+# The servers refuse a longer value as soon as it is announced, and close the connection.
+SMALL_VALUES = Stage("calm", limit_values)
 # As before Redis 6.
 WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

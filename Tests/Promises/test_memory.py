@@ -1,8 +1,8 @@
 """A large request passes in pieces. Not so over HTTP, where a body is read whole, within http.max_body and memory.unfinished."""
 
-from clients import HTTP, RESP, RESP2, is_error
+from clients import CLOSED, HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
-from stages import CALM, CRASH, Moment
+from stages import CALM, CRASH, SMALL_VALUES, Moment
 
 MEGABYTE = 1 << 20
 SIZE = 24 * MEGABYTE
@@ -45,6 +45,16 @@ def test_large_request_that_is_cut_short_has_not_run(cell):
     expect(reply == "OK" or is_error(reply, "NOMASTER"), f"SET: {reply}")
     expect_equal(client.call("STRLEN", cell.key()), len(value) if reply == "OK" else 0, "the length of the value")
     client.must("DEL", cell.key())
+
+
+@promise(SMALL_VALUES, [RESP2], megabytes=[4, 9])
+def test_rest_of_a_refused_value_does_not_run(cell, megabytes):
+    client, line = cell.connect(), f"INCR {cell.key('canary')}\r\n".encode()
+    yield Moment.LIMITED
+    reply = client.call("SET", cell.key(), line * (megabytes * MEGABYTE // len(line)))
+    expect(is_error(reply) or reply == CLOSED, f"SET: {reply}")
+    expect(client.call("PING") in ("PONG", CLOSED), "the next reply is not that of the next command")
+    expect_equal(cell.stored(cell.key("canary")), None, "the counter that the value names")
 
 
 @promise(CALM, [HTTP])
