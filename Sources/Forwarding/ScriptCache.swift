@@ -17,7 +17,11 @@ public enum ScriptEvent: Equatable, Sendable {
         case .scriptLoad:
             guard let body = Self.argument(2, of: request) else { return nil }
             self = .loaded(body)
-        case .scriptFlush: self = .flushed
+        case .scriptFlush:
+            // The server refuses any other option.
+            let options = RequestArguments.all(of: request).dropFirst(2)
+            guard options.count <= 1, options.allSatisfy({ CommandWord.equals($0, "SYNC") || CommandWord.equals($0, "ASYNC") }) else { return nil }
+            self = .flushed
         default: return nil
         }
     }

@@ -74,7 +74,7 @@ extension HTTPConnection {
     /// Answers a command whose reply was skipped.
     func respondSkipped(_ reason: UnfinishedWork.Skipped) {
         let shown = inFlight.removeFirst()
-        if isLinkExclusive { dropLink() }
+        if isLinkExclusive, inFlight.isEmpty { dropLink() }
         switch reason {
         case .tooLarge: respond(GatewayAnswer(status: 502, message: "the reply is larger than http.max_reply allows"), shown)
         case .noMemory:

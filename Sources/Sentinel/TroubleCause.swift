@@ -37,7 +37,7 @@ package enum TroubleCause {
         } else if text.contains("protected mode") || text.hasPrefix("DENIED") {
             "\(who) is in protected mode, which accepts only local clients: give it a password, and set \(group).password"
         } else if text.hasPrefix("NOPERM") {
-            "\(who) does not let \(group).user do what is needed (\(text)); see the guide Security.md for the ACL"
+            "\(who) does not let \(manner.credentials?.prefix { $0 != " " } ?? "\(group).user") do what is needed (\(text)); see the guide Security.md for the ACL"
         } else if peer == .sentinel, text.hasPrefix("ERR unknown command") {
             "this is a Redis server and no sentinel: sentinel.addresses must name sentinels, which usually listen on port 26379"
         } else if text.contains("cluster support disabled") {
@@ -51,7 +51,8 @@ package enum TroubleCause {
         let refusal = "\(who) refuses the password: see \(manner.credentials ?? "\(group).user and \(group).password")"
         if text.hasPrefix("WRONGPASS") || text.hasPrefix("ERR invalid password") { return refusal }
         if text.hasPrefix("NOAUTH") || text.contains("unauthenticated") {
-            return manner.showsPassword ? refusal : "\(who) wants a password: set \(group).password"
+            let other = manner.addresses == "cluster" ? ", or \(group).watch_password if clients are to bring their own" : ""
+            return manner.showsPassword ? refusal : "\(who) wants a password: set \(group).password\(other)"
         }
         guard NeedlessPassword.isMeant(by: text) else { return nil }
         return "\(who) has no password, so \(group).password is not needed"

@@ -26,11 +26,12 @@ struct RuleExplanation {
         let pool = settings.pools[service.pool]
         let first = "service: \(service.name)\(service.credentials == nil ? "" : ", with a password of its own")"
         guard case .routes(let routes, let faults) = pool.source else { return [first] + serverLines(pool) }
+        let doubt = command != nil && row == nil ? ["command: not built in; the rest holds if the servers know it, and name this key"] : []
         let pools = Dictionary(settings.pools.enumerated().map { ($1.name, $0) }) { first, _ in first }
         let map = ClusterMap(routes, faults, pools: pools)
         let bytes = Array(key.utf8)
         let met = (map.faults?.faults ?? []).filter { mayHit($0, bytes, map) }.map(\.index).sorted()
-        return [first] + met.map { "fault: \(faults[$0].yaml)" } + routeLines(bytes, routes, map)
+        return [first] + doubt + met.map { "fault: \(faults[$0].yaml)" } + routeLines(bytes, routes, map)
     }
 
     private var hasKeys: Bool {

@@ -77,6 +77,16 @@ extension RealServers {
             #expect(try client.get("/PING.txt").text == "+PONG")
         }
 
+        @Test("the results of a transaction go on after one that is too large") func skippedResult() throws {
+            let proxy = try redis.mastergate(["--threads", "1", "--http-max-reply", "3mb"])
+            #expect(try redis.client().command("SETRANGE", "huge", "\(8 << 20)", "x") == .integer((8 << 20) + 1))
+            let client = try proxy.http()
+            let commands = #"[["GET","huge"],["GET","huge"],["INCR","n"]]"#
+            let response = try client.request("POST", "/multi-exec", body: Array(commands.utf8))
+            let error = #"{"error":"the reply is larger than http.max_reply allows"}"#
+            #expect(response.text == "[\(error),\(error),{\"result\":1}]")
+        }
+
         @Test("a batch is answered in chunks and its total size is limited") func aBatchIsAnsweredInChunksAndItsTotalSizeIsLimited() throws {
             let proxy = try redis.mastergate(["--threads", "1", "--http-max-reply", "8mb"])
             let commands = (0..<100).map { $0 == 99 ? "[\"SET\",\"last\",\"ran\"]" : "[\"GET\",\"big\"]" }.joined(separator: ",")

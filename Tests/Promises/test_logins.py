@@ -54,19 +54,19 @@ def test_user_has_only_its_own_rights(cell):
     expect_equal(cell.stored(cell.key()), "value", "the value")
 
 
-@promise(CALM, [RESP2], kilobytes=[600, 9000])
+@promise(CALM, [RESP2], kilobytes=["600", "9000"])
 def test_large_request_runs_as_the_clients_user(cell, kilobytes):
     """It takes a link of its own, right after the login has had one."""
-    reply = log_in(cell, cell.gate(), READER).call("SET", cell.key(), b"x" * (kilobytes << 10))
+    reply = log_in(cell, cell.gate(), READER).call("SET", cell.key(), b"x" * (int(kilobytes) << 10))
     expect(is_error(reply, "NOPERM"), f"SET: {reply}")
     expect_equal(cell.stored(cell.key()), None, "the value")
 
 
-@promise(LOCKED, [RESP2], kilobytes=[600, 9000])
+@promise(LOCKED, [RESP2], kilobytes=["600", "9000"])
 def test_large_request_follows_the_login(cell, kilobytes):
     client = log_in(cell, cell.gate(WATCHED, ready=False), WRITER)
-    replies = client.pipeline(["APPEND", cell.key(), b"x" * (kilobytes << 10)], ["DEL", cell.key()])
-    expect_equal(replies, [kilobytes << 10, 1], "the replies")
+    replies = client.pipeline(["APPEND", cell.key(), b"x" * (int(kilobytes) << 10)], ["DEL", cell.key()])
+    expect_equal(replies, [int(kilobytes) << 10, 1], "the replies")
 
 
 @promise(LOCKED, [RESP2, HTTP])

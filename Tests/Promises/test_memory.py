@@ -47,11 +47,11 @@ def test_large_request_that_is_cut_short_has_not_run(cell):
     client.must("DEL", cell.key())
 
 
-@promise(SMALL_VALUES, [RESP2], megabytes=[4, 9])
+@promise(SMALL_VALUES, [RESP2], megabytes=["4", "9"])
 def test_rest_of_a_refused_value_does_not_run(cell, megabytes):
     client, line = cell.connect(), f"INCR {cell.key('canary')}\r\n".encode()
     yield Moment.LIMITED
-    reply = client.call("SET", cell.key(), line * (megabytes * MEGABYTE // len(line)))
+    reply = client.call("SET", cell.key(), line * (int(megabytes) * MEGABYTE // len(line)))
     expect(is_error(reply) or reply == CLOSED, f"SET: {reply}")
     expect(client.call("PING") in ("PONG", CLOSED), "the next reply is not that of the next command")
     expect_equal(cell.stored(cell.key("canary")), None, "the counter that the value names")

@@ -72,6 +72,7 @@ def test_script_of_eval_reaches_other_masters_only_when_it_is_named(cell, comman
     digest = hashlib.sha1(script.encode()).hexdigest()
     expect_equal(client.call("EVAL", script, 1, cell.key(shard=cell.layout.shards[0])), 7, "EVAL")
     expect_equal(other.master.direct.call("SCRIPT", "EXISTS", digest), [0], "SCRIPT EXISTS at another master")
+    assert is_error(client.call("SCRIPT", "FLUSH", "nonsense"))
     if command == "EVALSHA":
         expect_equal(cell.connect().call("EVALSHA", digest.upper(), 1, cell.key(shard=other)), 7, "EVALSHA for a key of that master")
     expect_equal(client.call("SCRIPT", "EXISTS", digest), [1], "SCRIPT EXISTS")

@@ -29,7 +29,9 @@ extension ClusterSession {
         let unblocked = Self.withoutBlocking(request, name)
         let sent = unblocked ?? [UInt8](request)
         let callsScript = CommandKinds.standard.kind(of: name, second: Span()).callsScript
-        keep(callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [], mayBlock: unblocked != nil)
+        keep(
+            callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [],
+            mayBlock: unblocked != nil)
     }
 
     /// Keeps a transaction that has just been submitted.

@@ -316,7 +316,8 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
 
     /// Loads the ``EvaluatedScripts`` that an EVALSHA or SCRIPT EXISTS names into all masters.
     private func loadNamedScripts(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind) {
-        let asks = ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCRIPT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "EXISTS")
+        let asks =
+            ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCRIPT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "EXISTS")
         guard asks || kind.callsScript else { return }
         for digest in asks ? Array(RequestArguments.all(of: request).dropFirst(2)) : [[UInt8](request.extracting(frame.second))] {
             guard let script = server.evaluatedScripts.take(digest) else { continue }
