@@ -135,6 +135,7 @@ public final class CommandRoutes: Sendable {
         case "flushall", "flushdb", "swapdb": .refused(severalPools)
         case "script|load", "script|flush", "function|load", "function|delete", "function|flush", "function|restore": .everyMaster(.succeeded)
         case "script|exists": .everyMaster(.everywhere)
+        case "script|kill", "function|kill": .everyMaster(.oneSucceeded)
         case "msetnx", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "debug": .keys
         case "spublish", "ssubscribe", "sunsubscribe": .oneMaster
         default:

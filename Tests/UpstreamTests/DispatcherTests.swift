@@ -131,6 +131,29 @@ import Testing
         }
     }
 
+    @Test("a write waits for the reads at a replica before it", arguments: ["SET a 1", "MSET a 1 c 2", "DEL a", "PUBLISH news 1"])
+    func writeAfterRead(write: String) throws {
+        let loop = try MemoryLoop(hasReplica: true)
+        let client = loop.client(of: loop.routed)
+        #expect(client.send("GET a", write, "GET a") == "pool3")
+        loop.settle()
+        #expect(loop.servers.map { $0.busy.flatMap(\.requests) } == [[], [], ["GET a"]])
+        loop.servers[2].busy.first?.answer("$-1")
+        loop.settle()
+        #expect(loop.servers.map { $0.busy.flatMap(\.requests) } == [[write, "GET a"], [], []])
+    }
+
+    @Test("SCRIPT KILL reaches every pool") func scriptKill() throws {
+        let loop = try MemoryLoop()
+        let client = loop.client(of: loop.routed)
+        client.send("SCRIPT KILL")
+        loop.settle()
+        loop.servers[0].busy.first?.answer("-NOTBUSY No scripts in execution right now.")
+        loop.servers[1].busy.first?.answer("+OK")
+        loop.settle()
+        #expect(client.replies == "+OK\r\n")
+    }
+
     @Test("if a replica refuses a read, those behind it return as well") func refusingReplica() throws {
         let loop = try MemoryLoop(hasReplica: true)
         let client = loop.client(of: loop.routed)

@@ -69,6 +69,14 @@ extension ClusterSession {
         return false
     }
 
+    /// Returns whether a replica owes the reply to a read of `slot`, or of any for -1. A write that did not wait for it could be seen by it.
+    func awaitsReplicaRead(of slot: Int) -> Bool {
+        map.hasReplicas
+            && lanes.contains { lane in
+                !lane.awaited.isEmpty && !map.masters.contains(lane.node) && lane.awaited.all.contains { $0.isRead && (slot < 0 || $0.slot == slot) }
+            }
+    }
+
     /// Returns whether the awaited reply is one of a replica.
     func isOfReplica(_ awaited: ReplyLane.Awaited, from node: ClusterMap.Node) -> Bool {
         awaited.isRead && awaited.slot >= 0 && map.owner(of: Int(awaited.slot)) != node

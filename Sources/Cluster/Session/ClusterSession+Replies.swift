@@ -133,7 +133,7 @@ extension ClusterSession {
                 if !units.isEmpty { units[head] = nil }
                 if !patience.isEmpty { patience[head] = nil }
                 if silentPlaces.isEmpty || silentPlaces.remove(head) == nil {
-                    answer.pass(to: links)
+                    answer.pass(to: links, isAcrossPools: map.isAcrossPools)
                     passedCount += 1
                 }
             } else {

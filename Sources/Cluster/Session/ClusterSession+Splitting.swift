@@ -19,7 +19,8 @@ extension ClusterSession {
         _ = reader.nextBulkString(in: request)
         let name = nameStart..<reader.offset
         // Usually nothing is in the way of any slot.
-        let isClear = waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= head
+        let isClear =
+            waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= head && (mayAskReplica || !awaitsReplicaRead(of: -1))
         for _ in 0..<(count - 1) / step {
             let start = reader.offset
             guard let key = reader.nextBulkString(in: request) else { return false }

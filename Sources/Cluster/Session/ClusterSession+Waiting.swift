@@ -41,12 +41,14 @@ struct WaitingRequest {
     var runsAlone = false
     /// Whether it is a read that a replica may answer.
     var mayAskReplica = false
+    /// Whether it has no slot and waits for reads at replicas. It may write any key.
+    var followsReads = false
 
     /// Whether it concerns all keys, so that nothing may overtake it.
     var isForAll: Bool {
         switch target {
         case .every, .written: true
-        default: false
+        default: followsReads
         }
     }
 
@@ -80,6 +82,7 @@ extension ClusterSession {
         request.companion = companion
         if isRerun { request.isRerun = true }
         request.mayAskReplica = mayAskReplica
+        request.followsReads = request.slot < 0 && awaitsReplicaRead(of: -1)
         let isFree = waiting.isEmpty || (!request.isForAll && !waiting.contains { $0.slot == request.slot || $0.isForAll })
         if !isFree || !start(request) { insert(request) }
     }
@@ -165,7 +168,7 @@ extension ClusterSession {
 
     /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
     private func awaitsReplies(_ request: WaitingRequest) -> Bool {
-        if request.follows != nil { return true }
+        if request.follows != nil || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
         if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) { return true }
         return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
     }

@@ -244,7 +244,7 @@ public final class ClusterSession {
     /// Returns whether an earlier request of `slot` could be overtaken at `node`.
     func mustWait(_ slot: Int, for node: ClusterMap.Node) -> Bool {
         if !waiting.isEmpty, waiting.contains(where: { $0.slot == slot || $0.isForAll }) { return true }
-        if isAloneInFlight || isProbed(slot) { return true }
+        if isAloneInFlight || isProbed(slot) || !mayAskReplica && awaitsReplicaRead(of: slot) { return true }
         return unsettledUntil > head && isInFlight(slot, elsewhereThan: node)
     }
 

@@ -109,8 +109,9 @@ final class GatheredAnswer {
     }
 
     /// Passes on the whole answer, once it is complete.
-    func pass(to links: any ClusterLinks) {
+    func pass(to links: any ClusterLinks, isAcrossPools: Bool) {
         if links.wantsSealedVerdicts, let verdict { return verdict.reply.withUnsafeBytes { links.answer($0) } }
+        if isAcrossPools, hasFailed, verdict == .notExecuted { return Self.notExecutedInPool.withUnsafeBytes { links.answer($0) } }
         if case .values = merge, keyPlaces.isEmpty, failures.isEmpty, replies.passElementsInOrder(to: links.answer) { return }
         reply.withUnsafeBytes { links.answer($0) }
     }
@@ -149,5 +150,6 @@ final class GatheredAnswer {
     }
 
     static let tooLarge = Array("-ERR these keys are in several slots, and hold more than redis.cross_slot_memory allows to compare\r\n".utf8)
+    private static let notExecutedInPool = Array("-NOMASTER the pool of this command has no master; the command was not executed\r\n".utf8)
     static let notExecuted = Array("-NOMASTER a part of the cluster has no master; the command was not executed\r\n".utf8)
 }
