@@ -2,11 +2,11 @@ import Bytes
 import RESP
 
 /// The proxy's own replies to commands about state that it keeps itself.
-enum LocalReply {
+public enum LocalReply {
     static let ok = Array("+OK\r\n".utf8)
     static let scanTooLong = Array("-ERR a request of SCAN, HSCAN, SSCAN or ZSCAN may not be this long\r\n".utf8)
     static let reset = Array("+RESET\r\n".utf8)
-    static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
+    public static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
 
     /// Returns the null of the protocol version.
     static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }

@@ -43,6 +43,12 @@ def test_client_brings_its_login(cell, login):
         expect_equal(client.call("GET", cell.key(shard=shard)), "value", "GET")
 
 
+@promise(CALM, [RESP2])
+def test_login_with_an_invalid_name_is_refused(cell):
+    reply = cell.connect().call("HELLO", 2, "AUTH", *WRITER, "SETNAME", "two words")
+    expect(is_error(reply, "ERR"), f"HELLO: {reply}")
+
+
 @promise(CALM)
 def test_user_has_only_its_own_rights(cell):
     cell.home.master.direct.must("SET", cell.key(), "value")

@@ -258,8 +258,20 @@ extension ClusterSession {
         completed(next.place, Int(next.part))
     }
 
+    /// Returns whether a large request was cut short for the second time. A server closes the link for one that is above its limits.
+    private func isCutShortAgain(_ next: ReplyLane.Awaited, byteCount: Int) -> Bool {
+        guard byteCount > Self.largeRequestBytes else { return false }
+        cutShort.removeAll { $0.place < head }
+        if cutShort.contains(where: { $0 == (next.place, next.part) }) { return true }
+        cutShort.append((next.place, next.part))
+        return false
+    }
+
     private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
         let part = Int(next.part)
+        if case .resend(let bytes) = request, isCutShortAgain(next, byteCount: units[next.place]?.requests.count ?? bytes.count) {
+            return failed(next.place, part, .notExecuted)
+        }
         if units[next.place] != nil {
             guard case .resend = request else { return failed(next.place, part, request == .notExecuted ? .notExecuted : .unknown) }
             return repeatTransaction(next.place)

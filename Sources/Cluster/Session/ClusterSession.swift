@@ -81,6 +81,10 @@ public final class ClusterSession {
     /// Transactions in flight, by the place of their EXEC.
     var units: [Int: SentTransaction] = [:]
 
+    /// Size above which a request goes over a link of its own, which Redis's memory for it ends with; in bytes.
+    public static let largeRequestBytes = 1 << 20
+    /// Those that have lost a link before they were sent whole.
+    var cutShort: [(place: Int, part: Int32)] = []
     /// The place of the last WAIT.
     var waitPlace = -1
     /// What the mirrors get of the unanswered requests if these run, in the order of their places.

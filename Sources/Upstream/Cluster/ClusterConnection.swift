@@ -15,8 +15,6 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
     private static let retryMilliseconds = 10
     /// How long a new link or a redirection may take for a client that has closed its side.
     private static let usualWaitMilliseconds = 200
-    /// Size from which on a request goes over a link of its own, which Redis's memory for it ends with; in bytes.
-    private static let largeRequestBytes = 1 << 20
 
     let server: ClusterServer
     let pool: UpstreamPool
@@ -208,7 +206,7 @@ final class ClusterConnection: StreamCarrier, TurnEndWorker, MasterWaiter {
         let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
         guard let (place, kind) = recentCommand(name) ?? command(request, name, second) else { return }
         let session = session
-        if frame.byteCount > Self.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
+        if frame.byteCount > ClusterSession.largeRequestBytes { (usesOwnLinks, leavesTraces) = (true, true) }
         if kind == .plain, pool.serverIsPaused { usesOwnLinks = true }
         lastPlace = place
         if kind != .read { mayWrite = true }

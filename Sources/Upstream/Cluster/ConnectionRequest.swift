@@ -189,6 +189,7 @@ extension ClusterConnection {
             if CommandWord.equals(option, "AUTH"), let user = options.popFirst(), let password = options.popFirst() {
                 client = UpstreamHandshake.Client(user: user, password: password)
             } else if CommandWord.equals(option, "SETNAME"), let name = options.popFirst() {
+                guard VisibleASCII.isAll(name.span) else { return LocalReply.invalidName }
                 self.name = name
             } else {
                 return Array("-ERR Syntax error in HELLO\r\n".utf8)
