@@ -8,26 +8,26 @@ public final class ServiceNames: Sendable {
         let service: Int
     }
 
-    private let entries: [UInt64: [Entry]]
+    /// By the low bits of their hashes. A dictionary would hash those again, for each request.
+    private let buckets: [[Entry]]
+    public let isEmpty: Bool
 
     /// - Parameter names: each name with the number of its service. The first of equal names counts.
     public init(_ names: [(name: String, service: Int)]) {
-        var entries: [UInt64: [Entry]] = [:]
+        var buckets = [[Entry]](repeating: [], count: 2 << (Int.bitWidth - names.count.leadingZeroBitCount))
         for (name, service) in names {
             let whole = Array(name.utf8)
             let bytes = Array(whole.prefix(Self.bareCount(whole.span)))
             guard !bytes.isEmpty else { continue }
-            entries[Self.hash(bytes.span), default: []].append(Entry(name: bytes, service: service))
+            buckets[Int(truncatingIfNeeded: Self.hash(bytes.span)) & (buckets.count - 1)].append(Entry(name: bytes, service: service))
         }
-        self.entries = entries
+        (self.buckets, isEmpty) = (buckets, buckets.allSatisfy(\.isEmpty))
     }
-
-    public var isEmpty: Bool { entries.isEmpty }
 
     /// Returns the number of the service that goes by `host`, which may have a port and a final dot; nil if none does.
     public func service(of host: Span<UInt8>) -> Int? {
         let name = host.extracting(0..<Self.bareCount(host))
-        guard let candidates = entries[Self.hash(name)] else { return nil }
+        let candidates = buckets[Int(truncatingIfNeeded: Self.hash(name)) & (buckets.count - 1)]
         for candidate in candidates where ASCII.equalsIgnoringCase(candidate.name.span, name) { return candidate.service }
         return nil
     }

@@ -1,5 +1,6 @@
 import Forwarding
 import Gateway
+import Routing
 import Upstream
 
 /// Sending an HTTP client's commands to the master.
@@ -54,10 +55,15 @@ extension HTTPConnection {
         case .done: return true
         }
         let request = command.arguments.span
-        let kind = context.kinds.kind(of: request.extracting(command.name), second: request.extracting(command.firstArgument ?? 0..<0))
+        let (kinds, second) = (context.kinds, command.firstArgument ?? 0..<0)
+        let row = kinds.place(of: request.extracting(command.name), second: request.extracting(second))
+        let kind = kinds.kind(at: row, request.extracting(command.name), second: request.extracting(second))
         guard kind == .read || kind == .plain && !pool.serverIsPaused, !command.isLarge, !command.isRerun else { return place(command, kind, client) }
         if kind == .read, let isAnswered = answerFromMemory(command, client) { return isAnswered }
-        let answer = dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: inputCount > 0, at: pool, for: client)
+        let count = command.argumentCount
+        let known = (second.isEmpty ? nil : row).map { Plan.Command(row: $0, second: second, argumentCount: count) }
+        let hasMore = pool.cluster != nil && inputCount > 0
+        let answer = dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: hasMore, known: known, at: pool, for: client)
         switch take(answer, client, for: command.presentation) {
         case .waits: return false
         case .done: return true

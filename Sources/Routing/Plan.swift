@@ -21,6 +21,16 @@ public struct Plan {
         }
     }
 
+    /// What a frontend has found out about a single command, so that it need not be read again.
+    public struct Command {
+        let row: Int
+        let second: Range<Int>
+        let argumentCount: Int
+
+        /// - Parameter second: where its second argument is in the request.
+        public init(row: Int, second: Range<Int>, argumentCount: Int) { (self.row, self.second, self.argumentCount) = (row, second, argumentCount) }
+    }
+
     /// How many of the commands a replica may answer.
     public enum ReplicaReads: Sendable { case none, some, all }
 
@@ -47,7 +57,11 @@ public struct Plan {
     }
 
     /// Plans whole requests. Returns nil if they need several masters, or if their keys are not at fixed positions.
-    public init?(_ requests: Span<UInt8>, _ unit: Unit, _ map: ClusterMap) {
+    public init?(_ requests: Span<UInt8>, _ unit: Unit, _ map: ClusterMap, known command: Command? = nil) {
+        if let command, map.commands.hasOneKey(at: command.row, argumentCount: command.argumentCount) {
+            self.init(key: requests.extracting(command.second), row: command.row, map)
+            return
+        }
         var plan: Plan?
         let isWhole = RequestKeys.forEach(in: requests, unit, map.commands) { key, row in
             guard plan == nil else { return plan?.add(key, row, map) == true }

@@ -26,7 +26,7 @@ public final class ClusterServer {
     /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
     private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
     /// What each client has read and written, by its slot in the loop's table.
-    private var reads: [UInt32: (generation: UInt32, history: ReadHistory)] = [:]
+    private var reads: [(generation: UInt32, history: ReadHistory)?] = []
     /// The scripts that this loop has seen in an EVAL.
     private var seenScripts = ScriptCache(bytesMax: 8 << 20)
     /// Those of all loops that the other masters may not have.
@@ -50,9 +50,11 @@ public final class ClusterServer {
     }
 
     func reads(of client: RequestLedger.Owner) -> ReadHistory {
-        if let known = reads[client.slot], known.generation == client.generation { return known.history }
+        let slot = Int(client.slot)
+        while reads.count <= slot { reads.append(nil) }
+        if let known = reads[slot], known.generation == client.generation { return known.history }
         let history = ReadHistory()
-        reads[client.slot] = (client.generation, history)
+        reads[slot] = (client.generation, history)
         return history
     }
 

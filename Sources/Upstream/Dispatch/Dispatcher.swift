@@ -79,11 +79,13 @@ public struct Dispatcher {
     /// - Parameters:
     ///   - reads: how many of them only read.
     ///   - hasMore: whether the client has sent further requests.
+    ///   - command: the only one, if it has been read.
     public mutating func link(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
+        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, known command: Plan.Command? = nil, at pool: UpstreamPool,
+        for client: Client
     ) -> Answer {
         guard let cluster = pool.cluster else { return sharedLink(at: pool, for: client) }
-        if let link = serverLink(for: requests, unit, reads: reads, hasMore: hasMore, cluster, client) { return .ready(link) }
+        if let link = serverLink(for: requests, unit, reads: reads, hasMore: hasMore, command, cluster, client) { return .ready(link) }
         guard case .commands = unit else { return .needsDedicatedLink }
         return sharedLink(at: pool, for: client)
     }
@@ -131,7 +133,7 @@ public struct Dispatcher {
 
     /// Returns the shared link of the one server that takes the requests verbatim; nil if there is none now.
     private mutating func serverLink(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ cluster: ClusterServer, _ client: Client
+        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ command: Plan.Command?, _ cluster: ClusterServer, _ client: Client
     ) -> SharedLink? {
         guard detourCount == 0 else {
             detourCount -= 1
@@ -142,7 +144,7 @@ public struct Dispatcher {
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
         let keepsOrder = map.isAcrossPools || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
-        guard keepsOrder, let plan = Plan(requests, unit, map), plan.isVerbatim,
+        guard keepsOrder, let plan = Plan(requests, unit, map, known: command), plan.isVerbatim,
             let server = cluster.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client.owner),
             client.inFlight == 0 || server === link?.pool
         else {

@@ -24,7 +24,7 @@ extension ClusterServer {
         let history = reads(of: client)
         let choice = servers.choose(
             &history[plan.master], turn: master.nextReadTurn(), now: context.loop.nowMilliseconds, isMasterServing: master.isServing
-        ) { server($0)?.isServing == true }
+        ) { [context] in context.pools.indices.contains($0) && context.pools[$0].isServing }
         return switch choice {
         case .replica(let node): server(node)
         // What a client that writes sees at the master, a replica must have before it is asked again. The session keeps track of that.
