@@ -4,8 +4,6 @@
 public struct ListedClient: Sendable {
     /// What CLIENT ID or HELLO has told the client, or would tell it.
     public var id: Int
-    /// The number of the connection behind its own link; nil if it has none.
-    public var linkID: Int?
     public var (address, localAddress, name, user) = ("", "", "", "default")
     public var (ageSeconds, idleSeconds, database, protocolVersion) = (0, 0, 0, 2)
     public var (channels, patterns, shardChannels) = (0, 0, 0)

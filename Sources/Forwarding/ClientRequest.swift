@@ -76,6 +76,9 @@ struct ClientRequest {
         }
     }
 
+    /// The database that a SELECT chooses; nil if Redis would refuse it.
+    var database: Int? { argumentCount == 2 ? Decimal.parseIndex(arguments[1]).flatMap { (0..<1 << 20).contains($0) ? $0 : nil } : nil }
+
     /// Whether it is a blank line.
     var isEmpty: Bool { argumentCount == 0 }
 }

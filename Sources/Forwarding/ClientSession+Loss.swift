@@ -47,7 +47,7 @@ extension ClientSession {
             if case .open = transaction {
                 aftermath.replyToSkipped = LostTransaction.queued
             } else {
-                aftermath.replyToSkipped = ReturnedRequest.notExecutedReply
+                aftermath.replyToSkipped = RequestFailure.cutShort.reply
             }
         }
         let restoration = LinkRestoration(
@@ -126,12 +126,7 @@ extension ClientSession {
         guard awaitedCount == 0 else { return .wait }
         let rest = bytes.extracting(start..<bytes.count)
         switch scan(rest) {
-        case .incomplete:
-            guard let partial else { return .needInput }
-            let count = partial.scanner.passableBytes(of: rest.count)
-            guard count > 0 else { return .needInput }
-            partial.scanner.passed(count)
-            return .skip(end: start + count)
+        case .incomplete: return passPiece(of: rest).map { .skip(end: start + $0) } ?? .needInput
         case .complete(let frame):
             let reply = aftermath?.replyToSkipped ?? []
             aftermath?.isSkipping = false

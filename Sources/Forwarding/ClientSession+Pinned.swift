@@ -246,10 +246,7 @@ extension ClientSession {
     }
 
     private mutating func passOn(_ rest: Span<UInt8>, from start: Int) -> Step {
-        guard let partial else { return .needInput }
-        let count = partial.scanner.passableBytes(of: rest.count)
-        guard count > 0 else { return .needInput }
-        partial.scanner.passed(count)
+        guard let count = passPiece(of: rest) else { return .needInput }
         if let pinBox, pinBox.countsPieces { pinBox.sent.pieceSent(count) }
         return .forward(end: start + count)
     }

@@ -21,6 +21,7 @@ extension ClientSession {
     /// Notes `count` complete replies on the shared link, of `bytes` bytes in total.
     public mutating func repliesArrived(_ count: Int, bytes: Int = 0) {
         inFlight = max(0, inFlight &- count)
+        if largeCountdown > 0, rules.run != nil { largeCountdown -= UInt8(min(count, Int(largeCountdown))) }
         window = min(rules.inFlightMax, window &+ count)
         guard count > 0, bytes > count &* Self.usualReplyBytes else { return }
         window = min(window, max(Self.windowMin, rules.newcomers.awaitedBytesMax / (bytes / count)))

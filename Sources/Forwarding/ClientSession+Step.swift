@@ -1,3 +1,5 @@
+import RESP
+
 extension ClientSession {
     /// What the connection must do next.
     public enum Step: Equatable {
@@ -18,6 +20,16 @@ extension ClientSession {
         /// Send the request up to `end` over a link for itself and translate its reply, then call ``shared(_:)``. If the request
         /// was inline, it is given in RESP.
         case translate(ReplyTranslation, [UInt8]?, end: Int)
+        /// Give the request up to `end` to the client's router, then call ``shared(_:)``. If it was inline, it is given in RESP. Behind routes
+        /// or a cluster, this takes the place of ``translate(_:_:end:)`` and of all that needs an own link.
+        case route([UInt8]?, end: Int)
+        /// Offer the router an incomplete request with this head, which has at least so many bytes. If it takes it in pieces, call
+        /// ``beganPassing()``; otherwise more input is needed.
+        case routeBeginning(RequestFrame, announcedBytes: Int)
+        /// Give the router the next piece of that request.
+        case routePiece(end: Int, isLast: Bool)
+        /// Let a master check this login, behind routes or a cluster. With a `version` it is a HELLO, which goes on as ``greet(version:name:end:)``.
+        case logIn(user: [UInt8]?, password: [UInt8], version: Int?, name: [UInt8]?, end: Int)
         /// Take a link for the client alone, then call ``pinned(now:)``. `end` is the end of the request that needs it; nil if
         /// that is incomplete.
         case needLink(end: Int?)

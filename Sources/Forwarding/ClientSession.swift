@@ -12,9 +12,14 @@ import RESP
 ///
 /// Replies stay in order: a change between the shared and the own link waits for all replies on the former one, and an answer of
 /// the proxy waits for the replies before it (``Step/wait``).
+///
+/// Behind routes or a cluster, nobody is pinned: the client's router keeps what an own link would (``Step/route(_:end:)``).
 public struct ClientSession: ~Copyable {
     /// Size from which on an incomplete request is forwarded in pieces instead of being collected, in bytes.
     static let streamedRequestBytes = 64 << 10
+    /// The same behind routes or a cluster, where only a whole request can be sent again; and the most that is collected there.
+    public static let routedInPiecesBytes = 8 << 20
+    private static let collectedBytesMax = 1 << 30
 
     let rules: SessionRules
     var detour = Detour.none
@@ -29,7 +34,7 @@ public struct ClientSession: ~Copyable {
     private var inFlightNumber: Int32 = 0
     private var windowNumber: Int32
 
-    /// Unanswered requests on the shared link.
+    /// Unanswered requests on the shared link, or at the router.
     public internal(set) var inFlight: Int {
         get { Int(inFlightNumber) }
         set { inFlightNumber = Int32(clamping: newValue) }
@@ -78,7 +83,9 @@ public struct ClientSession: ~Copyable {
     /// Whether the client awaits one reply on its own link, and has no state there.
     public var awaitsOneReplyAlone: Bool { pinBox.map { $0.session.awaited.count == 1 && $0.session.leavesNothing } ?? false }
     /// Whether a part of an incomplete request was sent to Redis.
-    public var isMidRequest: Bool { pinBox?.session.isStreaming ?? false }
+    public var isMidRequest: Bool { pinBox?.session.isStreaming ?? partial?.isPassing ?? false }
+    /// Whether a recent reply was so large that the next ones should not hold up other clients.
+    public var expectsLargeReplies: Bool { largeCountdown > 0 }
     /// Whether a transaction is open on the own link.
     public var isInTransaction: Bool { pinBox?.session.isInTransaction ?? false }
     /// Whether all that was sent on the own link has certainly run.
@@ -97,7 +104,8 @@ public struct ClientSession: ~Copyable {
 
     /// The smallest input buffer that every request can be processed with, in bytes.
     public var inputBytesMin: Int {
-        isAuthenticated ? max(2 * Self.streamedRequestBytes, rules.limits.inlineBytesMax) + 1024 : unauthenticatedBytesMax + 1024
+        if partial?.isCollected == true { return Self.collectedBytesMax }
+        return isAuthenticated ? max(2 * Self.streamedRequestBytes, rules.limits.inlineBytesMax) + 1024 : unauthenticatedBytesMax + 1024
     }
 
     /// Whether the command that needs a link begins a transaction, or watches keys for one.
@@ -107,6 +115,13 @@ public struct ClientSession: ~Copyable {
 
     /// Notes that `count` requests were sent over the shared link.
     public mutating func shared(_ count: Int) { inFlight += count }
+
+    /// Notes that the router takes the incomplete request in pieces.
+    public mutating func beganPassing() {
+        inFlight += 1
+        partial?.isCollected = false
+        partial?.isPassing = true
+    }
 
     /// Notes that the client now has its own link.
     ///
@@ -179,59 +194,58 @@ public struct ClientSession: ~Copyable {
 
     /// Returns what to do with the client's bytes from `start` on. Call it until it returns ``Step/needInput``, ``Step/wait`` or
     /// ``Step/close(_:)``, each time from the end of the last step.
-    public mutating func next(_ bytes: Span<UInt8>, from start: Int) -> Step {
+    public mutating func next(_ bytes: Span<UInt8>, from start: Int, _ routed: RoutedState = []) -> Step {
         // A link for a login has the proxy's own user, so no step but that of the login may take one.
         needsLinkForLogin = false
         if !detour.isNone {
             if aftermath?.isSkipping == true { return skipRequest(bytes, from: start) }
             if pinBox != nil { return nextPinned(bytes, from: start) }
+            if partial?.isPassing == true { return nextPiece(bytes, from: start) }
         }
-        var end = start
-        var count = 0
-        var unshareable: (frame: RequestFrame, kind: CommandKind)?
-        if isAuthenticated, detour.isNone, largeCountdown == 0 {
-            // Read outside the loop, because each access to the rules costs reference counting.
-            let kinds = rules.kinds
-            let limits = rules.limits
-            let allowed = min(windowNow &- inFlight, rules.allowance)
-            var reads = 0
-            while count < allowed {
-                let rest = bytes.extracting(end..<bytes.count)
-                guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
-                let kind = kinds.kind(of: rest.extracting(frame.name), second: rest.extracting(frame.second))
-                guard kind.isShareable(serverIsPaused: serverIsPaused) else {
-                    unshareable = (frame, kind)
-                    break
-                }
-                end &+= frame.byteCount
-                count &+= 1
-                if kind == .read { reads &+= 1 }
+        guard isAuthenticated, detour.isNone, largeCountdown == 0 else { return nextUnusual(bytes, from: start, nil, routed) }
+        // Read outside the loop, because each access to the rules costs reference counting.
+        let (kinds, limits, run) = (rules.kinds, rules.limits, rules.run)
+        let allowed = min(windowNow &- inFlight, rules.allowance)
+        var (end, count, reads) = (start, 0, 0)
+        run?.removeAll()
+        while count < allowed {
+            let rest = bytes.extracting(end..<bytes.count)
+            guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
+            let request = Request(frame, in: rest, kinds)
+            guard request.kind.isShareable(serverIsPaused: serverIsPaused) else {
+                if count > 0 { break }
+                return nextUnshareable(request, bytes, from: start, countMax: allowed, routed)
             }
-            if count > 0 { return .share(end: end, count: count, reads: reads) }
-            if let unshareable, unshareable.kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: allowed) {
-                return transaction
-            }
+            run?.append(request)
+            end &+= frame.byteCount
+            count &+= 1
+            if request.kind == .read { reads &+= 1 }
         }
-        if let unshareable, let translation = unshareable.kind.translation(of: bytes.extracting(end..<(end &+ unshareable.frame.byteCount))) {
-            return inFlight == 0 ? .translate(translation, nil, end: end &+ unshareable.frame.byteCount) : .wait
-        }
-        if let unshareable, unshareable.kind.needsOwnLinkAsItIs {
-            unsharedKind = unshareable.kind
-            if unshareable.kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue,
-                let name = ShortScripts.Name(bytes.extracting(end..<bytes.count).extracting(unshareable.frame.second))
-            {
-                return .callScript(name, unshareable.kind, end: end &+ unshareable.frame.byteCount)
-            }
-            guard inFlight == 0 else { return .wait }
-            return .needLink(end: end &+ unshareable.frame.byteCount)
-        }
-        return nextUnusual(bytes, from: start, unshareable?.frame)
+        return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, routed)
     }
 
-    /// Handles everything except complete plain requests.
+    /// Handles a whole request that is no plain read or write.
+    private mutating func nextUnshareable(_ request: Request, _ bytes: Span<UInt8>, from start: Int, countMax: Int, _ routed: RoutedState) -> Step {
+        let (kind, end) = (request.kind, start &+ request.frame.byteCount)
+        if kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: countMax) { return transaction }
+        if rules.run == nil, let translation = kind.translation(of: bytes.extracting(start..<end)) {
+            return inFlight == 0 ? .translate(translation, nil, end: end) : .wait
+        }
+        guard kind.needsOwnLinkAsItIs else { return nextUnusual(bytes, from: start, request.frame, routed) }
+        unsharedKind = kind
+        rules.run?.set(request)
+        if kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue, routed.isEmpty,
+            let name = ShortScripts.Name(bytes.extracting(start..<end).extracting(request.frame.second))
+        {
+            return .callScript(name, kind, end: end)
+        }
+        return rules.run != nil ? .route(nil, end: end) : inFlight == 0 ? .needLink(end: end) : .wait
+    }
+
+    /// Handles everything else.
     ///
     /// - Parameter known: the request at `start`, if it has already been parsed.
-    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?) -> Step {
+    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?, _ routed: RoutedState) -> Step {
         let rest = bytes.extracting(start..<bytes.count)
         switch known.map(RequestScanner.Outcome.complete) ?? scan(rest) {
         case .incomplete: return incomplete(rest, from: start)
@@ -251,12 +265,47 @@ public struct ClientSession: ~Copyable {
                 if inFlight > 0 { return .wait }
                 if let reply = replyAfterLoss(to: request) { return .answer(reply, end: end) }
             }
+            if let run = rules.run {
+                if let encoded = request.encoded { run.read(encoded.span, rules.kinds) } else { run.set(Request(frame, in: rest, rules.kinds)) }
+            }
             if request.isShareable(serverIsPaused: serverIsPaused), largeCountdown == 0 {
                 let reads = request.kind.commandClass == .read ? 1 : 0
                 return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
             }
+            if rules.run != nil, let step = route(request, rest.extracting(0..<frame.byteCount), end: end, routed) { return step }
             return inFlight > 0 ? .wait : unshared(request, end: end)
         }
+    }
+
+    /// Returns the step for a request behind routes or a cluster; nil if it is the same as before one master.
+    private mutating func route(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ routed: RoutedState) -> Step? {
+        let isServed = state.identity != SessionState.unauthenticated
+        guard !routed.leavesToSession(request, checksPasswords: !asksRedis, isServed: isServed),
+            RefusedRequest.refusal(request, rules.knownLinkIDs) == nil
+        else { return nil }
+        unsharedKind = request.kind
+        if request.kind == .scan, routed.contains(.transaction), request.encoded.map({ ScanCursor.isMarked($0.span) }) ?? ScanCursor.isMarked(bytes) {
+            return inFlight > 0 ? .wait : .answer(RefusedRequest.cursor.reply, end: end)
+        }
+        return .route(request.encoded, end: end)
+    }
+
+    /// Returns the next piece of a request that passes to the router.
+    private mutating func nextPiece(_ bytes: Span<UInt8>, from start: Int) -> Step {
+        let rest = bytes.extracting(start..<bytes.count)
+        switch scan(rest) {
+        case .incomplete: return passPiece(of: rest).map { .routePiece(end: start + $0, isLast: false) } ?? .needInput
+        case .complete(let frame): return .routePiece(end: start + frame.byteCount, isLast: true)
+        case .malformed(let error): return .close(error.reply)
+        case .nothing: return .close(RequestError(.invalidBulkLength, at: 0).reply)
+        }
+    }
+
+    /// Takes what can be passed on of the incomplete request that goes on in `rest`. Returns its length; nil if there is nothing.
+    func passPiece(of rest: Span<UInt8>) -> Int? {
+        guard let count = partial?.scanner.passableBytes(of: rest.count), count > 0 else { return nil }
+        partial?.scanner.passed(count)
+        return count
     }
 
     /// The longest request before authentication, in bytes: a HELLO with the longest password, a user and a name.
@@ -286,7 +335,13 @@ public struct ClientSession: ~Copyable {
             return .skip(end: start)
         }
         unsharedKind = request.kind
-        return inFlight > 0 ? .wait : .needLink(end: nil)
+        guard rules.run != nil, let partial, let head else { return inFlight > 0 ? .wait : .needLink(end: nil) }
+        let announcedBytes = partial.scanner.announcedBytes
+        partial.isCollected = announcedBytes < Self.routedInPiecesBytes || inFlight == 0
+        guard announcedBytes >= Self.routedInPiecesBytes else { return .needInput }
+        guard inFlight == 0 else { return .wait }
+        return rest.count < Self.collectedBytesMax
+            ? .routeBeginning(head, announcedBytes: announcedBytes) : .close(RequestError(.invalidBulkLength, at: 0).reply)
     }
 
     /// Handles a request that cannot use the shared link, with nothing in flight before it.
@@ -298,7 +353,8 @@ public struct ClientSession: ~Copyable {
         if let translation = request.translation { return .translate(translation, request.encoded, end: end) }
         if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs) { return .answer(refusal.reply, end: end) }
         // Redis decides what a client's own user may do.
-        let isRedisToSay = state.identity != 0 && request.kind != .quit && request.kind != .reset && request.kind != .clusterQuestion
+        let isRedisToSay =
+            state.identity != 0 && rules.run == nil && request.kind != .quit && request.kind != .reset && request.kind != .clusterQuestion
         if isRedisToSay, request.kind != .auth || rules.authentication == nil {
             return .needLink(end: end)
         }
@@ -306,15 +362,12 @@ public struct ClientSession: ~Copyable {
         case .clusterQuestion: return .describeCluster(request.arguments, end: end)
         case .quit: return .close(LocalReply.ok)
         case .reset: return request.argumentCount == 1 ? .reset(LocalReply.reset, end: end) : .answer(LocalReply.wrongCount("reset"), end: end)
-        case .select:
-            guard request.argumentCount == 2, let database = Decimal.parseIndex(request.arguments[1]), (0..<1 << 20).contains(database) else {
-                return .needLink(end: end)
-            }
-            return .select(database, end: end)
+        case .select: return request.database.map { .select($0, end: end) } ?? .needLink(end: end)
         case .hello: return hello(request, end: end)
         case .auth:
-            guard let authentication = rules.authentication else { return .needLink(end: end) }
-            return verdict(authentication.auth(request.arguments), end: end)
+            if let authentication = rules.authentication { return verdict(authentication.auth(request.arguments), end: end) }
+            guard rules.run != nil, let password = request.arguments.last else { return .needLink(end: end) }
+            return .logIn(user: request.argumentCount == 3 ? request.arguments[1] : nil, password: password, version: nil, name: nil, end: end)
         case .clientSetName where request.argumentCount == 3:
             guard LocalReply.isName(request.arguments[2]) else { return .answer(LocalReply.invalidName, end: end) }
             state.name = request.arguments[2]
@@ -350,7 +403,7 @@ public struct ClientSession: ~Copyable {
     }
 
     /// Answers HELLO with what the server replied on a shared link. Redis itself answers if there are credentials for it, or if
-    /// it would refuse the request.
+    /// it would refuse the request; behind routes or a cluster, no link of the client's own is there for that.
     private mutating func hello(_ request: ClientRequest, end: Int) -> Step {
         var arguments = request.arguments
         if let authentication = rules.authentication {
@@ -362,13 +415,15 @@ public struct ClientSession: ~Copyable {
             isAuthenticated = true
         }
         guard arguments.count > 1 else { return .greet(version: state.protocolVersion, name: nil, end: end) }
-        // Redis checks passwords, and refuses invalid arguments.
         let hello = HelloRequest(arguments)
-        guard let version = hello.version, version == 2 || version == 3, hello.password == nil,
-            arguments.count == (hello.name == nil ? 2 : 4)
-        else { return .needLink(end: end) }
+        guard let version = hello.version, version == 2 || version == 3, hello.isWellFormed else {
+            guard rules.run != nil else { return .needLink(end: end) }
+            return .answer(hello.version == 2 || hello.version == 3 ? LocalReply.invalidHello : LocalReply.unsupportedProtocol, end: end)
+        }
+        guard rules.run != nil || arguments.count == (hello.name == nil ? 2 : 4) else { return .needLink(end: end) }
         if let name = hello.name, !LocalReply.isName(name) { return .answer(LocalReply.invalidName, end: end) }
-        return .greet(version: version, name: hello.name, end: end)
+        return hello.password.map { .logIn(user: hello.user, password: $0, version: version, name: hello.name, end: end) }
+            ?? .greet(version: version, name: hello.name, end: end)
     }
 
     /// Notes that the client was told its own link's id.

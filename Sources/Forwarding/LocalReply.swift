@@ -3,10 +3,16 @@ import RESP
 
 /// The proxy's own replies to commands about state that it keeps itself.
 public enum LocalReply {
-    static let ok = Array("+OK\r\n".utf8)
+    public static let ok = Array("+OK\r\n".utf8)
     static let scanTooLong = Array("-ERR a request of SCAN, HSCAN, SSCAN or ZSCAN may not be this long\r\n".utf8)
+    public static let tooManyCommands = Array("-ERR rate limit: too many commands a second from this client; the command was not executed\r\n".utf8)
     static let reset = Array("+RESET\r\n".utf8)
-    public static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
+    static let unsupportedProtocol = Array("-NOPROTO unsupported protocol version\r\n".utf8)
+    static let invalidHello = Array("-ERR Syntax error in HELLO\r\n".utf8)
+    public static let helloWithoutLogin = Array(
+        ("-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used "
+            + "to authenticate the client and select the RESP protocol version at the same time\r\n").utf8)
+    static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
 
     /// Returns the null of the protocol version.
     static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }

@@ -4,6 +4,9 @@ import RESP
 /// The scan of an incomplete request. Kept apart from the session, because few clients have one at a time.
 final class PartialRequest {
     var scanner: RequestScanner
+    /// Behind routes or a cluster: whether it is held until it is whole, or passes to the router in pieces.
+    var isCollected = false
+    var isPassing = false
 
     init(_ scanner: RequestScanner) { self.scanner = scanner }
 }

@@ -85,6 +85,8 @@ struct HelloRequest: Equatable {
 
     /// The version, and every word in the place of an option.
     private(set) var options: [[UInt8]] = []
+    /// Whether every option is known and complete.
+    private(set) var isWellFormed = true
 
     /// Reads the arguments as far as they are valid. Redis refuses the others.
     init(_ arguments: [[UInt8]]) {
@@ -100,7 +102,8 @@ struct HelloRequest: Equatable {
                 password = arguments[index + 2]
                 index += 3
             } else {
-                if ASCII.equalsIgnoringCase(option, "SETNAME"), index + 1 < arguments.count { name = arguments[index + 1] }
+                let isName = ASCII.equalsIgnoringCase(option, "SETNAME") && index + 1 < arguments.count
+                if isName { name = arguments[index + 1] } else { isWellFormed = false }
                 index += 2
             }
         }

@@ -45,6 +45,10 @@ public enum ReturnedRequest: Sendable, Equatable {
         }
     }
 
+    /// Size above which a request goes over a link for itself, and is sent twice at most: a server closes the link for one that is above
+    /// its limits. In bytes.
+    public static let largeBytes = 512 << 10
+
     /// The verdict if it must not be sent again after all. A transaction has one for each command.
     var afterGivingUp: [ReturnedRequest] {
         guard case .resend(let request) = self else { return [self] }
@@ -64,13 +68,6 @@ public enum ReturnedRequest: Sendable, Equatable {
         case .unknown, .notExecuted, .reply: false
         }
     }
-
-    /// The error for an unknown outcome. Its first word is meant for programs.
-    public static let unknownReply = Array(
-        "-UNKNOWN the link to the master was lost before the reply came; the command may have been executed\r\n".utf8)
-    /// The error for a command that did not run and cannot be sent again.
-    public static let notExecutedReply = Array(
-        "-NOMASTER the link to the master was lost while the command was being sent; the command was not executed\r\n".utf8)
 }
 
 /// Reads consecutive requests in a buffer, all arrays of bulk strings.
@@ -85,9 +82,7 @@ public enum KeptRequest {
             guard start < bytes.count, let passed = frame(in: bytes.extracting(start..<bytes.count)) else { return .unknown }
             start += passed.byteCount
         }
-        guard start < bytes.count else { return .unknown }
-        let rest = bytes.extracting(start..<bytes.count)
-        return frame(in: rest).map { kinds.kind(of: rest.extracting($0.name), second: rest.extracting($0.second)) } ?? .unknown
+        return kind(of: bytes.extracting(start..<bytes.count), kinds)
     }
 
     /// Returns a copy of each request.
@@ -105,10 +100,10 @@ public enum KeptRequest {
 
     /// Returns the kind of `request`.
     public static func kind(of request: Span<UInt8>, _ kinds: CommandKinds) -> CommandKind {
-        frame(in: request).map { kinds.kind(of: request.extracting($0.name), second: request.extracting($0.second)) } ?? .unknown
+        Request(in: request, kinds)?.kind ?? .unknown
     }
 
-    private static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
+    static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
         if let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return frame }
         var scanner = RequestScanner()
         guard case .complete(let frame) = scanner.scan(bytes, limits: .checkedBefore) else { return nil }

@@ -23,6 +23,8 @@ public final class SessionRules {
     /// The link ids that clients know.
     let knownLinkIDs: KnownLinkIDs
     let newcomers: NewcomerWindow
+    /// Gets the requests of each step behind routes or a cluster, where later stages need them. Nil before one master.
+    let run: RequestRun?
     /// The most requests that the next step may take. Lowered for a client whose rate is limited.
     public var allowance = Int.max
 
@@ -31,8 +33,9 @@ public final class SessionRules {
         kinds: CommandKinds = .standard, tally: CommandTally = CommandTally(), knownLinkIDs: KnownLinkIDs = KnownLinkIDs(),
         newcomers: NewcomerWindow = NewcomerWindow(), limits: RESPLimits, authentication: ClientAuthentication?, inFlightMax: Int = 1024,
         keepsClients: Bool = true, clientMemoryBytes: Int = 1 << 20, rerunAgeMax: Int = .max,
-        transactions: TransactionTrust = TransactionTrust(isPossible: false), scripts: ShortScripts = ShortScripts()
+        transactions: TransactionTrust = TransactionTrust(isPossible: false), scripts: ShortScripts = ShortScripts(), run: RequestRun? = nil
     ) {
+        self.run = run
         self.kinds = kinds
         self.tally = tally
         self.knownLinkIDs = knownLinkIDs

@@ -14,14 +14,19 @@ public struct WholeTransaction {
 
     /// Reads the transaction that `bytes` begins with; nil if it is not such a one.
     ///
-    /// - Parameter countMax: the most commands that its client may send now.
-    public init?(_ bytes: Span<UInt8>, _ kinds: CommandKinds, limits: RESPLimits = RESPLimits(), countMax: Int = .max) {
+    /// - Parameters:
+    ///   - countMax: the most commands that its client may send now.
+    ///   - run: gets its requests.
+    public init?(_ bytes: Span<UInt8>, _ kinds: CommandKinds, limits: RESPLimits = RESPLimits(), countMax: Int = .max, run: RequestRun? = nil) {
+        run?.removeAll()
         while commandCount < min(countMax, Self.commandsMax) {
             let rest = bytes.extracting(byteCount..<min(bytes.count, Self.bytesMax))
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { return nil }
             byteCount += frame.byteCount
             commandCount += 1
-            switch (kinds.kind(of: rest.extracting(frame.name), second: rest.extracting(frame.second)), isFirst: commandCount == 1) {
+            let request = Request(frame, in: rest, kinds)
+            run?.append(request)
+            switch (request.kind, isFirst: commandCount == 1) {
             case (.multi, isFirst: true) where frame.argumentCount == 1: break
             case (.exec, isFirst: false) where frame.argumentCount == 1: return
             case (.read, isFirst: false): readCount += 1
@@ -40,7 +45,7 @@ extension ClientSession {
     /// Returns the step for the transaction at `start`; nil if it needs the client's own link.
     mutating func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int) -> Step? {
         guard !isOverdue, !isRerunning, !serverIsPaused, rules.transactions.includes(state.identity),
-            let whole = WholeTransaction(bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax)
+            let whole = WholeTransaction(bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax, run: rules.run)
         else { return nil }
         // It may get a link of its own after all.
         unsharedKind = .multi

@@ -146,11 +146,8 @@ public final class BatchAnswer: Equatable {
 
     // MARK: Sending
 
-    /// HTTP/1.0 has no chunks; the response ends with the connection there.
-    private var isChunked: Bool { presentation.framing.minorVersion > 0 }
-
     /// Whether the connection stays open after a response sent in parts.
-    public var keepsConnection: Bool { presentation.framing.keepAlive && isChunked }
+    public var keepsConnection: Bool { presentation.framing.keepAlive && presentation.framing.isChunked }
 
     /// Whether enough of the body has been collected to send a part.
     public var hasPart: Bool { !isTransaction && remaining > 0 && body.count >= Self.partBytes }
@@ -160,9 +157,7 @@ public final class BatchAnswer: Equatable {
         let begins = !hasBegun
         if begins {
             appendHead(rules, to: &output)
-            if isChunked { ResponseHead.appendField("Transfer-Encoding", "chunked", to: &output) }
-            (keepsConnection ? presentation.framing : presentation.framing.closing).appendConnection(isWebdis: rules.isWebdis, to: &output)
-            output.append("\r\n" as StaticString)
+            presentation.framing.appendEndOfOpenHead(isWebdis: rules.isWebdis, to: &output)
             hasBegun = true
         }
         appendChunk(to: &output)
@@ -170,13 +165,7 @@ public final class BatchAnswer: Equatable {
     }
 
     private func appendChunk(to output: inout [UInt8]) {
-        guard !body.isEmpty else { return }
-        if isChunked {
-            output.append(contentsOf: String(body.count, radix: 16).utf8)
-            output.append("\r\n" as StaticString)
-        }
-        output.append(contentsOf: body)
-        if isChunked { output.append("\r\n" as StaticString) }
+        presentation.framing.append(part: body, to: &output)
         sentBytes += body.count
         body.removeAll(keepingCapacity: body.capacity <= 2 * Self.partBytes)
     }
@@ -191,7 +180,7 @@ public final class BatchAnswer: Equatable {
     public func append(_ rules: GatewayRules, to output: inout [UInt8]) -> Int {
         if hasBegun {
             appendChunk(to: &output)
-            if isChunked { output.append("0\r\n\r\n" as StaticString) }
+            presentation.framing.appendEndOfParts(to: &output)
             return status
         }
         let framing = presentation.framing

@@ -7,8 +7,7 @@ import Rendering
 ///
 /// As in Webdis, each event is a chunk that looks like the response to a command with that reply. For a client that accepts
 /// `text/event-stream`, it is a Server-Sent Event with the same JSON as its data
-/// (https://html.spec.whatwg.org/multipage/server-sent-events.html). HTTP/1.0 has no chunks, so events simply follow each other
-/// there.
+/// (https://html.spec.whatwg.org/multipage/server-sent-events.html). Without chunks, events simply follow each other.
 public struct EventStream: Equatable {
     private let shown: ReplyPresentation
     /// The presentation of an ordinary response, if there is no stream after all.
@@ -37,9 +36,7 @@ public struct EventStream: Equatable {
         }
         // Events would be useless if a proxy buffered them.
         if !rules.isWebdis { output.append("X-Accel-Buffering: no\r\n" as StaticString) }
-        if isChunked { output.append("Transfer-Encoding: chunked\r\n" as StaticString) }
-        (isChunked ? shown.framing : shown.framing.closing).appendConnection(isWebdis: rules.isWebdis, to: &output)
-        output.append("\r\n" as StaticString)
+        shown.framing.appendEndOfOpenHead(isWebdis: rules.isWebdis, to: &output)
     }
 
     /// Appends an event with `reply`, a complete reply.
@@ -54,20 +51,20 @@ public struct EventStream: Equatable {
                 // A line from MONITOR is a simple string.
                 event.append(reply.extracting(1..<(reply.count - 2)))
                 event.append("\n\n" as StaticString)
-                return append(chunk: event, to: &output)
+                return shown.framing.append(part: event, to: &output)
             }
             let comma = [UInt8(ascii: ",")]
             guard TextRenderer.append(reply, separator: comma.span, to: &event) == .rendered else { return }
             // A line break would end the event, so mark each following line as data too.
             event = Self.joinedLines(event)
             event.append("\n\n" as StaticString)
-            return append(chunk: event, to: &output)
+            return shown.framing.append(part: event, to: &output)
         }
         if isServerSent { appendEventName(of: reply, to: &event) }
         let outcome = shown.withName { GatewayResponse.render(shown, name: $0, reply: reply, rules, to: &event) }
         guard outcome == .rendered || outcome == .renderedWithReplacements else { return }
         if isServerSent { event.append("\n\n" as StaticString) }
-        append(chunk: event, to: &output)
+        shown.framing.append(part: event, to: &output)
     }
 
     private static func joinedLines(_ event: [UInt8]) -> [UInt8] {
@@ -81,20 +78,16 @@ public struct EventStream: Equatable {
     }
 
     /// Appends events that are already encoded.
-    public func append(events: [UInt8], to output: inout [UInt8]) { append(chunk: events, to: &output) }
+    public func append(events: [UInt8], to output: inout [UInt8]) { shown.framing.append(part: events, to: &output) }
 
     /// Appends a heartbeat, for streams that have one, with the id from which the client resumes, if any.
     public func appendHeartbeat(id: [UInt8]?, to output: inout [UInt8]) {
         guard isServerSent else { return }
-        append(chunk: Array(":\n".utf8) + (id.map { Array("id: ".utf8) + $0 + [ASCII.lineFeed] } ?? []) + [ASCII.lineFeed], to: &output)
+        shown.framing.append(part: Array(":\n".utf8) + (id.map { Array("id: ".utf8) + $0 + [ASCII.lineFeed] } ?? []) + [ASCII.lineFeed], to: &output)
     }
 
     /// Appends the end of the stream, after which the next response may follow.
-    public func appendEnd(to output: inout [UInt8]) {
-        if isChunked { output.append("0\r\n\r\n" as StaticString) }
-    }
-
-    private var isChunked: Bool { shown.framing.minorVersion > 0 }
+    public func appendEnd(to output: inout [UInt8]) { shown.framing.appendEndOfParts(to: &output) }
 
     /// Appends the event's name, which is the first element of the array: `subscribe`, `message` or `pmessage`.
     private func appendEventName(of reply: Span<UInt8>, to event: inout [UInt8]) {
@@ -109,17 +102,5 @@ public struct EventStream: Equatable {
             event.append(ASCII.lineFeed)
         }
         event.append("data: " as StaticString)
-    }
-
-    /// Appends a chunk unless it is empty, because an empty chunk would end the stream.
-    private func append(chunk: [UInt8], to output: inout [UInt8]) {
-        guard !chunk.isEmpty else { return }
-        if isChunked {
-            let digits = String(chunk.count, radix: 16)
-            output.append(utf8: digits)
-            output.append("\r\n" as StaticString)
-        }
-        output.append(contentsOf: chunk)
-        if isChunked { output.append("\r\n" as StaticString) }
     }
 }

@@ -25,6 +25,8 @@ public struct HTTPIntake {
     /// A request that was read in part.
     private final class Partial {
         var parser: RequestHeadParser
+        /// A head that needs no parsing, until it is read.
+        var given: AssembledHead?
         /// Set once the head is complete.
         var reading: Reading?
         var body = GrowingBytes()
@@ -56,15 +58,30 @@ public struct HTTPIntake {
     }
 
     private var partial: Partial?
-    private var isOver = false
+    private var state = State.reading
+
+    private enum State {
+        case reading
+        /// All of a body that ends with its stream has been given.
+        case bodyEnded
+        case over
+    }
 
     public init() {}
 
     /// Whether part of a request was read.
     public var isMidRequest: Bool { partial != nil }
 
-    /// Whether the next byte begins a request, so that a new intake would read it the same way.
-    public var isBetweenRequests: Bool { partial == nil && !isOver }
+    /// Whether there is a step even without further bytes.
+    public var hasStep: Bool { partial != nil && (partial?.given != nil || state == .bodyEnded) }
+
+    /// Takes the head of the only request, as HTTP/2 delivers it. The bytes that follow are its body, up to ``endBody()``.
+    public mutating func take(_ head: AssembledHead) {
+        partial = Partial(RequestHeadParser())
+        partial?.given = head
+    }
+
+    public mutating func endBody() { if state == .reading { state = .bodyEnded } }
 
     /// Whether a head was read and its body is awaited.
     public var isInBody: Bool { partial?.reading != nil }
@@ -80,12 +97,13 @@ public struct HTTPIntake {
     public mutating func next(
         _ bytes: Span<UInt8>, _ rules: GatewayRules, peer: IPAddress?, _ memo: inout FieldMemo, into command: inout GatewayCommand
     ) -> (Step, used: Int) {
-        if isOver { return (.needInput, bytes.count) }
+        if state == .over { return (.needInput, bytes.count) }
         if let partial {
             if let reading = partial.reading {
                 memo.sender = reading.sender
                 return readBody(partial, bytes, rules, peer, &command)
             }
+            if let given = partial.given { return (begin(given, rules, peer, &memo, &command), 0) }
             switch partial.parser.read(bytes, &memo) {
             case .incomplete: return (.needInput, 0)
             case .malformed(let problem): return (end(GatewayAnswer(problem), .ofBrokenHead(partial.parser.head, in: bytes, rules)), bytes.count)
@@ -103,6 +121,18 @@ public struct HTTPIntake {
         case .malformed(let problem): return (end(GatewayAnswer(problem), .ofBrokenHead(parser.head, in: bytes, rules)), bytes.count)
         case .complete(let headBytes): return begin(parser.head, bytes, headBytes, rules, peer, &memo, &command)
         }
+    }
+
+    private mutating func begin(
+        _ given: AssembledHead, _ rules: GatewayRules, _ peer: IPAddress?, _ memo: inout FieldMemo, _ command: inout GatewayCommand
+    ) -> Step {
+        let bytes = given.bytes
+        if let problem = given.problem { return end(GatewayAnswer(problem), .ofBrokenHead(given.head, in: bytes.span, rules)) }
+        let waiting = partial.take()
+        memo.forget()
+        let step = begin(given.head, bytes.span, bytes.count, rules, peer, &memo, &command).0
+        if case .elsewhere = step { partial = waiting }
+        return step
     }
 
     private mutating func begin(
@@ -145,7 +175,7 @@ public struct HTTPIntake {
         }
         let router = GatewayRouter(rules, peer: peer)
         guard head.declaresBody else { return (planned(router.plan(head, in: headSpan, body: Span(), into: &command), command), headBytes) }
-        if let length = head.contentLength, !head.expectsContinue, length <= min(rules.limits.bodyBytesMax, LargeRequest.bytesMin),
+        if let length = head.contentLength, !head.expectsContinue, !head.isBodyOpen, length <= min(rules.limits.bodyBytesMax, LargeRequest.bytesMin),
             length <= bytes.count - headBytes
         {
             let body = bytes.extracting(headBytes..<(headBytes + length))
@@ -168,8 +198,8 @@ public struct HTTPIntake {
     ) -> (Step, used: Int) {
         guard let reading = partial.reading, let progress = partial.decode(bytes) else { return (.needInput, 0) }
         switch progress {
-        case .incomplete(let consumed): return (.needInput, consumed)
-        case .complete(let consumed):
+        case .incomplete(let consumed) where state != .bodyEnded: return (.needInput, consumed)
+        case .complete(let consumed), .incomplete(let consumed):
             self.partial = nil
             if partial.body.count > LargeRequest.bytesMin {
                 return (.large(LargeRequest(reading.head, reading.headBytes, partial.takeBody(), peer: peer)), consumed)
@@ -204,7 +234,7 @@ public struct HTTPIntake {
 
     /// Stops reading after the last request.
     public mutating func end() {
-        isOver = true
+        state = .over
         partial = nil
     }
 

@@ -9,7 +9,7 @@ enum PlainResponse {
 
     /// Appends the complete response with `reply`. Returns false and appends nothing if this path does not apply.
     ///
-    /// - Parameter shown: must have no options, HTTP/1.1, keep-alive, and neither HEAD nor gzip.
+    /// - Parameter shown: must have no options, and the usual framing.
     static func append(_ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, to output: inout [UInt8]) -> Bool {
         write(shown, reply: reply, rules) { room, write in
             output.append(addingCapacity: room) { target in

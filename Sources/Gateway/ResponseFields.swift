@@ -55,7 +55,7 @@ struct ResponseFields: Sendable {
     ///
     /// - Parameter varies: whether the body might be compressed for other clients.
     func appendStart(_ status: Int, _ framing: ResponseFraming, _ caching: Caching = .nothing, varies: Bool = false, to output: inout [UInt8]) {
-        ResponseHead.appendStatusLine(status, minorVersion: Int(framing.minorVersion), to: &output)
+        ResponseHead.appendStatusLine(status, framing.version, to: &output)
         guard !isWebdis else { return output.append(Self.webdisFields) }
         output.append(Self.ownFields)
         if origins.allowsAll {

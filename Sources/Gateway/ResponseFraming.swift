@@ -3,8 +3,8 @@ import HTTP1
 
 /// The properties of a response that follow from the connection and the client, not from the content.
 public struct ResponseFraming: Equatable, Sendable {
-    /// The y of HTTP/1.y. A response has the version of its request, as in Webdis.
-    public var minorVersion: UInt8 = 1
+    /// A response has the version of its request, as in Webdis.
+    public var version = HTTPVersion.http11
     /// Whether the connection stays open after the response.
     public var keepAlive = false
     /// Whether to send only the length of the body, as for HEAD.
@@ -27,7 +27,7 @@ public struct ResponseFraming: Equatable, Sendable {
 
     /// The framing for the request with this head.
     init(_ head: borrowing RequestHead, in bytes: Span<UInt8>, _ rules: borrowing GatewayRules) {
-        minorVersion = UInt8(truncatingIfNeeded: head.minorVersion)
+        version = head.version
         keepAlive = head.keepAlive
         omitsBody = head.method == .head
         isConditional =
@@ -52,8 +52,8 @@ public struct ResponseFraming: Equatable, Sendable {
         return framing
     }
 
-    /// Whether this is what nearly all clients request: HTTP/1.1 and keep-alive, with an uncompressed body.
-    var isUsual: Bool { minorVersion == 1 && keepAlive && !omitsBody && !takesGzip && originNumber == 0 }
+    /// Whether this is what nearly all clients request: HTTP/1.1 and keep-alive, or HTTP/2, with an uncompressed body.
+    var isUsual: Bool { (keepAlive ? version == .http11 : version == .http2) && !omitsBody && !takesGzip && originNumber == 0 }
 
     /// This framing with the connection closing after the response.
     public var closing: ResponseFraming {
@@ -65,7 +65,30 @@ public struct ResponseFraming: Equatable, Sendable {
     /// Appends the `Connection` field. HTTP/1.1 does not need it to keep the connection (RFC 9112, section 9.3), but Webdis sends
     /// it.
     func appendConnection(isWebdis: Bool, to output: inout [UInt8]) {
+        guard version != .http2 else { return }
         if !keepAlive { return output.append("Connection: Close\r\n" as StaticString) }
-        if isWebdis || minorVersion == 0 { output.append("Connection: Keep-Alive\r\n" as StaticString) }
+        if isWebdis || version == .http10 { output.append("Connection: Keep-Alive\r\n" as StaticString) }
     }
+
+    // MARK: Bodies of unknown length
+
+    /// Only HTTP/1.1 has chunks (RFC 9112, section 7.1). Otherwise such a body ends with the connection or stream.
+    var isChunked: Bool { version == .http11 }
+
+    /// Appends the last fields of the head, and its end.
+    func appendEndOfOpenHead(isWebdis: Bool, to output: inout [UInt8]) {
+        if isChunked { output.append("Transfer-Encoding: chunked\r\n" as StaticString) }
+        (isChunked ? self : closing).appendConnection(isWebdis: isWebdis, to: &output)
+        output.append("\r\n" as StaticString)
+    }
+
+    /// Appends a part of the body. An empty chunk would end it.
+    func append(part: [UInt8], to output: inout [UInt8]) {
+        guard isChunked, !part.isEmpty else { return output.append(contentsOf: part) }
+        output.append(utf8: String(part.count, radix: 16) + "\r\n")
+        output.append(contentsOf: part)
+        output.append("\r\n" as StaticString)
+    }
+
+    func appendEndOfParts(to output: inout [UInt8]) { if isChunked { output.append("0\r\n\r\n" as StaticString) } }
 }

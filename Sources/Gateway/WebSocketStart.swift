@@ -27,7 +27,7 @@ public struct WebSocketStart: Sendable {
         let version = bytes.extracting(head.field("sec-websocket-version", in: bytes) ?? 0..<0)
         let key = bytes.extracting(head.field("sec-websocket-key", in: bytes) ?? 0..<0)
         if let refusal = WebSocketHandshake.refusal(
-            isGet: head.method == .get, minorVersion: head.minorVersion, version: version, key: key, isLenient: rules.isWebdis)
+            isGet: head.method == .get, minorVersion: head.version == .http10 ? 0 : 1, version: version, key: key, isLenient: rules.isWebdis)
         {
             return .respond(refusal.status == 426 ? .webSocketVersion : GatewayAnswer(status: refusal.status, message: refusal.message), framing)
         }

@@ -15,6 +15,8 @@ public struct BodyDecoder: Sendable {
     private enum Framing: Sendable {
         case length(remaining: Int)
         case chunked(ChunkedDecoder)
+        /// It ends with its stream, and may have so many more bytes.
+        case open(room: Int)
         case failed(HTTPProblem)
     }
 
@@ -27,7 +29,7 @@ public struct BodyDecoder: Sendable {
         } else if let length = head.contentLength, length > limits.bodyBytesMax {
             framing = .failed(.bodyTooLarge)
         } else {
-            framing = .length(remaining: head.contentLength ?? 0)
+            framing = head.isBodyOpen ? .open(room: limits.bodyBytesMax) : .length(remaining: head.contentLength ?? 0)
         }
     }
 
@@ -44,6 +46,11 @@ public struct BodyDecoder: Sendable {
             let progress = decoder.decode(bytes, into: &body)
             framing = if case .malformed(let problem) = progress { .failed(problem) } else { .chunked(decoder) }
             return progress
+        case .open(let room):
+            framing = bytes.count <= room ? .open(room: room - bytes.count) : .failed(.bodyTooLarge)
+            guard bytes.count <= room else { return .malformed(.bodyTooLarge) }
+            body.append(bytes, in: 0..<bytes.count)
+            return .incomplete(consumed: bytes.count)
         case .failed(let problem):
             return .malformed(problem)
         }

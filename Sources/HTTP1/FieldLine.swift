@@ -24,19 +24,19 @@ extension RequestHead {
 
     /// Checks that the fields agree with each other, once all are read. Returns the problem, or nil.
     mutating func finish(_ leniency: HTTPLeniency) -> HTTPProblem? {
-        if host == nil, minorVersion >= 1, !leniency.contains(.missingHost) { return .badRequest("an HTTP/1.1 request needs a Host header") }
+        if host == nil, version != .http10, !leniency.contains(.missingHost) { return .badRequest("an HTTP/1.1 request needs a Host header") }
         if hasTransferEncoding {
             // Two framings, or one that the sender's version does not have, are typical of request smuggling (RFC 9112, section
             // 6.1).
             if contentLength != nil { return .badRequest("Content-Length and Transfer-Encoding exclude each other") }
-            if minorVersion == 0 { return .badRequest("HTTP/1.0 has no Transfer-Encoding") }
+            if version == .http10 { return .badRequest("HTTP/1.0 has no Transfer-Encoding") }
             if hasUnknownCoding { return HTTPProblem(status: 501, message: "the only transfer coding understood is chunked") }
         }
-        expectsContinue = expects100 && minorVersion >= 1
+        expectsContinue = expects100 && version != .http10
         return nil
     }
 
-    private mutating func takeField(_ name: Span<UInt8>, value: Range<Int>, in bytes: Span<UInt8>) -> HTTPProblem? {
+    mutating func takeField(_ name: Span<UInt8>, value: Range<Int>, in bytes: Span<UInt8>) -> HTTPProblem? {
         switch name.count {
         case 4 where ASCII.equalsIgnoringCase(name, "host"):
             return takeHost(value, in: bytes)
@@ -76,7 +76,7 @@ extension RequestHead {
         return nil
     }
 
-    private mutating func takeHost(_ value: Range<Int>, in bytes: Span<UInt8>) -> HTTPProblem? {
+    mutating func takeHost(_ value: Range<Int>, in bytes: Span<UInt8>) -> HTTPProblem? {
         if host != nil { return .badRequest("there is more than one Host header") }
         for index in value where !FieldSyntax.isHost(bytes[index]) {
             return .badRequest("the Host header holds a byte that no host name has")

@@ -46,17 +46,22 @@ public struct FieldMemo: Sendable {
     /// returns false.
     mutating func recall(at start: Int, in bytes: Span<UInt8>, into head: inout RequestHead, _ limits: HTTPLimits) -> Bool {
         guard lines.count > 0, bytes.count &- start >= lines.count, start &+ lines.count <= limits.headBytesMax,
-            head.minorVersion == self.head.minorVersion, lines.span.isEqual(to: bytes.extracting(start..<(start &+ lines.count)))
+            head.version == self.head.version, lines.span.isEqual(to: bytes.extracting(start..<(start &+ lines.count)))
         else { return false }
         head.takeFields(of: self.head, movedBy: start &- self.head.fieldLines.lowerBound)
         return true
     }
 
+    /// Notes a head that was not parsed from lines.
+    public mutating func forget() {
+        lines.removeAll(keepingCapacity: true)
+        findings = []
+    }
+
     /// Keeps the fields of `head`, which ends at `end`.
     mutating func remember(_ head: RequestHead, upTo end: Int, in bytes: Span<UInt8>) {
         let start = head.fieldLines.lowerBound
-        lines.removeAll(keepingCapacity: true)
-        findings = []
+        forget()
         guard head.authorization == nil, !head.hasOtherVersion, end &- start <= Self.bytesMax else { return }
         lines.append(bytes.extracting(start..<end))
         self.head = head

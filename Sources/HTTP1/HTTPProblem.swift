@@ -21,6 +21,10 @@ public struct HTTPProblem: Error, Equatable, Sendable, CustomStringConvertible {
         left.status == right.status && left.message.description == right.message.description
     }
 
+    static let targetTooLong = HTTPProblem(status: 414, message: "the request line is too long")
+    static let headTooLarge = HTTPProblem(status: 431, message: "the request's headers are too large")
+    static let tooManyFields = HTTPProblem(status: 431, message: "the request has too many headers")
+
     static func badRequest(_ message: StaticString) -> HTTPProblem { HTTPProblem(status: 400, message: message) }
 }
 

@@ -1,5 +1,7 @@
 import Bytes
 
+public enum HTTPVersion: UInt8, Sendable { case http10, http11, http2 }
+
 /// The parts of a request head that a proxy needs: framing, connection options, and the few fields that the gateway reads.
 ///
 /// Ranges are offsets into the bytes given to the ``RequestHeadParser``, so nothing is copied. They are valid as long as the
@@ -10,13 +12,15 @@ public struct RequestHead: Equatable, Sendable {
     public internal(set) var methodName = 0..<0
     /// The request target as written: visible ASCII in any of its forms, not empty.
     public internal(set) var target = 0..<0
-    /// The y of HTTP/1.y: 0 or 1. A higher version is served as 1 (RFC 9110, section 2.5).
-    public internal(set) var minorVersion = 1
+    /// A higher version of HTTP/1 is served as 1.1 (RFC 9110, section 2.5).
+    public internal(set) var version = HTTPVersion.http11
 
     /// The value of `Content-Length`; nil without one.
     public internal(set) var contentLength: Int?
     /// Whether the body is chunked. Never together with ``contentLength``.
     public internal(set) var isChunked = false
+    /// Whether a body follows that ends with its stream, as in HTTP/2.
+    public internal(set) var isBodyOpen = false
     /// Whether the client waits for `100 Continue`; never for HTTP/1.0 (RFC 9110, section 10.1.1).
     public internal(set) var expectsContinue = false
 
@@ -104,9 +108,9 @@ public struct RequestHead: Equatable, Sendable {
     /// Removes the first `count` bytes of the target.
     public mutating func dropTargetPrefix(_ count: Int) { target = (target.lowerBound + min(count, target.count))..<target.upperBound }
 
-    /// Whether the client wants to keep the connection after the response (RFC 9112, section 9.3).
-    public var keepAlive: Bool { !connectionClose && (minorVersion >= 1 || connectionKeepAlive) }
+    /// Whether the client wants to keep the connection after the response (RFC 9112, section 9.3). A stream of HTTP/2 has one request.
+    public var keepAlive: Bool { !connectionClose && (version == .http11 || connectionKeepAlive) }
 
     /// Whether the request declares a body, even an empty one.
-    public var declaresBody: Bool { isChunked || contentLength != nil }
+    public var declaresBody: Bool { isChunked || isBodyOpen || contentLength != nil }
 }

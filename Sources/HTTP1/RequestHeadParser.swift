@@ -100,20 +100,12 @@ public struct RequestHeadParser: Sendable {
             return head.finish(limits.leniency).map { .malformed($0) } ?? .complete(headBytes: lineStart)
         }
         fieldLines &+= 1
-        if fieldLines > limits.headerCountMax {
-            return .malformed(HTTPProblem(status: 431, message: "the request has too many headers"))
-        }
+        if fieldLines > limits.headerCountMax { return .malformed(.tooManyFields) }
         return head.readFieldLine(line, limits.leniency, in: bytes).map { .malformed($0) } ?? .incomplete
     }
 
     private func checkLimits(upTo end: Int, line: Range<Int>) -> HTTPProblem? {
-        if !hasRequestLine, line.count > limits.requestLineBytesMax {
-            return HTTPProblem(status: 414, message: "the request line is too long")
-        }
-        if end > limits.headBytesMax {
-            return HTTPProblem(status: 431, message: "the request's headers are too large")
-        }
-        return nil
+        !hasRequestLine && line.count > limits.requestLineBytesMax ? .targetTooLong : end > limits.headBytesMax ? .headTooLarge : nil
     }
 
     private mutating func malformed(_ problem: HTTPProblem) -> Outcome {

@@ -27,7 +27,7 @@ extension RequestHead {
         guard !target.isEmpty else { return .badRequest("the request target is missing or starts with an invalid byte") }
         guard index < line.upperBound else {
             guard leniency.contains(.otherVersions) else { return .badRequest("the request line has no HTTP version") }
-            minorVersion = 0
+            version = .http10
             return nil
         }
         guard bytes[index] == ASCII.space else {
@@ -47,7 +47,7 @@ extension RequestHead {
         guard version[5] == UInt8(ascii: "1") || leniency.contains(.otherVersions) else {
             return HTTPProblem(status: 505, message: "only HTTP/1.0 and HTTP/1.1 are spoken here")
         }
-        minorVersion = version[7] == ASCII.zero ? 0 : 1
+        self.version = version[7] == ASCII.zero ? .http10 : .http11
         return nil
     }
 }

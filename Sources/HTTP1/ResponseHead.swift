@@ -2,12 +2,14 @@ import Bytes
 
 /// Writes the head of a response line by line into an output buffer.
 public enum ResponseHead {
-    /// Appends `HTTP/1.y status reason`.
-    public static func appendStatusLine(_ status: Int, minorVersion: Int, to output: inout [UInt8]) {
-        output.append(minorVersion == 0 ? "HTTP/1.0 " : "HTTP/1.1 " as StaticString)
+    /// Appends `HTTP/1.y status reason`; for HTTP/2, the field that takes its place.
+    public static func appendStatusLine(_ status: Int, _ version: HTTPVersion, to output: inout [UInt8]) {
+        output.append(version == .http2 ? ":status: " : version == .http10 ? "HTTP/1.0 " : "HTTP/1.1 " as StaticString)
         Decimal.append(status, to: &output)
-        output.append(ASCII.space)
-        output.append(HTTPStatus.reason(status))
+        if version != .http2 {
+            output.append(ASCII.space)
+            output.append(HTTPStatus.reason(status))
+        }
         appendLineEnd(to: &output)
     }
 
@@ -32,8 +34,13 @@ public enum ResponseHead {
         output.append(ASCII.lineFeed)
     }
 
-    /// The response that asks a client with `Expect: 100-continue` to send its body.
-    public static let continuing: StaticString = "HTTP/1.1 100 Continue\r\n\r\n"
+    /// Returns the response that asks a client with `Expect: 100-continue` to send its body.
+    public static func continuing(_ version: HTTPVersion) -> [UInt8] {
+        var output: [UInt8] = []
+        appendStatusLine(100, version, to: &output)
+        appendLineEnd(to: &output)
+        return output
+    }
 }
 
 /// The end of a response head and its body, for a body whose length is known only once it is written.

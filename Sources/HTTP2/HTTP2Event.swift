@@ -1,11 +1,12 @@
-/// An action of the client, or an opportunity to send to it. Byte ranges refer to ``HTTP2Session/text``.
-public enum HTTP2Event: Equatable, Sendable {
-    /// A request begins. Its bytes follow as ``input(stream:bytes:windowBytes:)``.
-    case opened(stream: Int32)
-    /// Bytes of the request in HTTP/1.1 format: its head, then its body.
-    ///
-    /// - windowBytes: how much of the flow-control windows they occupy until ``HTTP2Session/consumed(_:of:)``.
-    case input(stream: Int32, bytes: Range<Int>, windowBytes: Int)
+import HTTP1
+
+/// An action of the client, or an opportunity to send to it.
+public enum HTTP2Event {
+    case opened(stream: Int32, AssembledHead)
+    /// Bytes of the request's body, among those that came with the event. They occupy the flow-control windows until ``HTTP2Session/consumed(_:of:)``.
+    case body(stream: Int32, bytes: Range<Int>)
+    /// The body is complete, and as long as it was declared. A request that never gets here must not run (RFC 9113, section 8.1.1).
+    case bodyEnded(stream: Int32)
     /// There is room for more of the response.
     case hasRoom(stream: Int32)
     /// The stream was closed by either side. No more events follow, and no more output is accepted.

@@ -1,9 +1,11 @@
+import HTTP1
+
 /// Limits on one connection, applied before any of its content is trusted.
-public struct HTTP2Limits: Equatable, Sendable {
+public struct HTTP2Limits: Sendable {
     /// Most streams open at a time (SETTINGS_MAX_CONCURRENT_STREAMS; RFC 9113, section 5.1.2).
     public var streamsMax = 100
-    /// Largest request head, in HTTP/1.1 format.
-    public var headBytesMax = 80 * 1024
+    /// Those of a request's head.
+    public var head = HTTPLimits()
     /// Most bytes of a stream's body that may be in transit or buffered here.
     public var streamWindowBytes = 256 << 10
     /// The same limit for all streams together, whatever each one may have.
@@ -15,7 +17,7 @@ public struct HTTP2Limits: Equatable, Sendable {
 
     /// Most streams reset per second by either side. A client that cancels all the streams it may have open stays below this.
     var resetsMax: Int { min(max(200, 2 * streamsMax), 2000) }
-    /// The connection ends if a request's fields exceed `headBytesMax` by this factor. Up to then the request is only refused.
+    /// The connection ends if a request's fields exceed their limit by this factor. Up to then the request is only refused.
     static let excessiveHeads = 8
     /// Frames that a client may send in answer to one with body bytes: for the stream's window and for the connection's.
     static let answersPerFrame = 3

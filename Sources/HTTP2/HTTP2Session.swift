@@ -2,10 +2,10 @@ import Bytes
 import CNghttp2
 
 /// The server side of one HTTP/2 connection (RFC 9113), independent of any socket: bytes from the client go in, bytes for the
-/// client come out, and each stream carries an HTTP/1.1 request and response.
+/// client come out.
 ///
-///     bytes ──receive──▶ events: a stream opens, bytes of its request, it is closed
-///     bytes of its response ──respond──▶ accepted as far as there is room ──nextOutput──▶ bytes for the client
+///     bytes ──receive──▶ events: a stream opens with the head of a request, bytes of its body, it is closed
+///     fields and body of its response ──respond──▶ accepted as far as there is room ──nextOutput──▶ bytes for the client
 ///
 /// A client that causes useless work receives ENHANCE_YOUR_CALM and is ignored from then on.
 public final class HTTP2Session {
@@ -24,7 +24,7 @@ public final class HTTP2Session {
         }
         self.session = session
         mg_h2_announce(
-            session, UInt32(clamping: limits.streamsMax), UInt32(clamping: limits.streamWindowBytes), UInt32(clamping: limits.headBytesMax))
+            session, UInt32(clamping: limits.streamsMax), UInt32(clamping: limits.streamWindowBytes), UInt32(clamping: limits.head.headBytesMax))
         nghttp2_session_set_local_window_size(session, 0, 0, Int32(clamping: limits.connectionWindowBytes))
     }
 
@@ -47,27 +47,10 @@ public final class HTTP2Session {
         if used < 0 { condemn(used == Int(NGHTTP2_ERR_FLOODED.rawValue) ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR) }
     }
 
-    /// Returns the events since the last call. The bytes that they refer to stay in ``text`` until ``clearText()``.
-    public func takeEvents() -> [HTTP2Event] {
-        guard !state.pointee.events.isEmpty else { return [] }
-        var events: [HTTP2Event] = []
-        swap(&events, &state.pointee.events)
-        return events
+    /// Returns the events since the last call, and the bytes of bodies that they refer to.
+    public func takeEvents() -> (events: [HTTP2Event], bodies: [UInt8]) {
+        (exchange(&state.pointee.events, with: []), exchange(&state.pointee.bodies, with: []))
     }
-
-    /// Bytes of requests, as referred to by ``HTTP2Event/input(stream:bytes:windowBytes:)``.
-    public var text: [UInt8] { state.pointee.text }
-
-    /// Clears ``text`` once its bytes are processed.
-    public func clearText() {
-        if state.pointee.text.capacity > Self.retainedTextBytes {
-            state.pointee.text = []
-        } else {
-            state.pointee.text.removeAll(keepingCapacity: true)
-        }
-    }
-
-    private static let retainedTextBytes = 4096
 
     /// Reports that `count` bytes of a request are processed, so that the client may send as many more.
     public func consumed(_ count: Int, of stream: Int32) {
@@ -86,48 +69,34 @@ public final class HTTP2Session {
         return UnsafeRawBufferPointer(start: start, count: count)
     }
 
-    /// Accepts bytes of the response on `stream`, in HTTP/1.1 format.
+    /// Accepts bytes of the response on `stream`: its fields, each on a line and `:status` first, then an empty line and the body. All fields
+    /// must come in one call.
     ///
+    /// - Parameter isLast: whether the response is complete with these bytes.
     /// - Returns: the number of bytes accepted. Offer the others again after ``HTTP2Event/hasRoom(stream:)``.
-    public func respond(_ bytes: UnsafeRawBufferPointer, on stream: Int32) -> Int {
+    public func respond(_ bytes: UnsafeRawBufferPointer, isLast: Bool, on stream: Int32) -> Int {
         guard let record = state.pointee.streams[stream] else { return bytes.count }
-        var index = 0
-        defer { resume(stream, record) }
-        while true {
-            let room = state.pointee.limits.outputBytesMax - record.output.count
-            // With everything accepted, the reader still has to tell whether that was the end.
-            guard room > 0 || index == bytes.count else {
-                record.wantsRoom = true
-                return index
-            }
-            switch record.reader.next(bytes, from: &index, bodyBytesMax: room) {
-            case .needInput: return index
-            case .head(let status):
-                guard submitHead(status, stream, record) else {
-                    reset(stream, .internalError)
-                    return bytes.count
-                }
-            case .body(let range): record.output.append(UnsafeRawBufferPointer(rebasing: bytes[range]))
-            case .done:
-                record.isOutputWhole = true
-                return bytes.count
-            case .broken:
+        var start = 0
+        while !record.hasHead, start < bytes.count {
+            guard submitHead(bytes, from: &start, isLast: isLast, stream, record) else {
                 reset(stream, .internalError)
                 return bytes.count
             }
         }
+        let end = min(bytes.count, start + state.pointee.limits.outputBytesMax - record.output.count)
+        record.output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<end]))
+        if end < bytes.count { record.wantsRoom = true } else if isLast { record.isOutputWhole = true }
+        resume(stream, record)
+        return end
     }
 
-    /// Reports the end of the response on `stream`. If it is incomplete, the client is told so.
-    public func responseEnded(on stream: Int32) {
+    /// Reports that no more of the response on `stream` follows. If it is incomplete, the client is told so.
+    public func responseEnded(on stream: Int32, isWhole: Bool) {
         guard let record = state.pointee.streams[stream], !record.isOutputWhole else { return }
         guard record.hasHead else { return reset(stream, .internalError) }
-        if record.reader.mayEndNow { record.isOutputWhole = true } else { record.isCutShort = true }
+        (record.isOutputWhole, record.isCutShort) = (isWhole, !isWhole)
         resume(stream, record)
     }
-
-    /// Returns whether the complete response on `stream` has been accepted.
-    public func isResponseWhole(on stream: Int32) -> Bool { state.pointee.streams[stream]?.isOutputWhole ?? true }
 
     private func resume(_ stream: Int32, _ record: StreamRecord) {
         guard record.isDeferred, !record.output.isEmpty || record.isOutputWhole || record.isCutShort else { return }
@@ -135,51 +104,25 @@ public final class HTTP2Session {
         nghttp2_session_resume_data(session, stream)
     }
 
-    /// Submits the head that was read. Returns false if it cannot be sent.
-    private func submitHead(_ status: Int, _ stream: Int32, _ record: StreamRecord) -> Bool {
-        // Of the interim responses, only 100 has a meaning in HTTP/2: the body is awaited.
-        if status < 200 { return status == 100 ? submit(record.reader.head, isFinal: false, stream, hasBody: true) : status != 101 }
-        record.hasHead = true
-        let hasBody = record.reader.hasBody
-        if !hasBody { record.isOutputWhole = true }
-        return submit(record.reader.head, isFinal: true, stream, hasBody: hasBody)
-    }
-
-    private static let statusName: StaticString = ":status"
-
-    private func submit(_ head: [UInt8], isFinal: Bool, _ stream: Int32, hasBody: Bool) -> Bool {
-        var head = head
-        Self.lowercaseNames(in: &head)
+    /// Submits the fields from `start` on, and moves it past them. nghttp2 copies them, with their names in lower case. Returns false if they
+    /// cannot be sent.
+    private func submitHead(_ bytes: UnsafeRawBufferPointer, from start: inout Int, isLast: Bool, _ stream: Int32, _ record: StreamRecord) -> Bool {
+        let text = bytes.bindMemory(to: UInt8.self)
+        let isInterim = text.span.extracting(start..<text.count).begins(with: ":status: 1")
         fields.removeAll(keepingCapacity: true)
-        // The arrays must stay in place while nghttp2 copies their contents.
-        return head.withUnsafeBufferPointer { bytes in
-            guard let start = bytes.baseAddress else { return false }
-            fields.append(mg_h2_field(Self.statusName.utf8Start, Self.statusName.utf8CodeUnitCount, start + 9, 3))
-            ResponseFields.forEach(in: bytes.span) { name, value in
-                guard !ResponseFields.isOfConnection(name) else { return }
-                name.withUnsafeBufferPointer { name in
-                    value.withUnsafeBufferPointer { fields.append(mg_h2_field(name.baseAddress, name.count, $0.baseAddress, $0.count)) }
+        while let base = text.baseAddress, let feed = ByteSearch.firstIndex(of: ASCII.lineFeed, in: text.span, from: start) {
+            let line = exchange(&start, with: feed + 1)..<feed
+            guard let colon = text[line].dropFirst().firstIndex(of: UInt8(ascii: ":")) else {
+                if isInterim {
+                    return nghttp2_submit_headers(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, nil, fields, fields.count, nil) == 0
                 }
+                record.hasHead = true
+                return mg_h2_respond(session, stream, fields, fields.count, isLast && start == text.count ? nil : SessionCallbacks.readOutput) == 0
             }
-            guard isFinal else {
-                return nghttp2_submit_headers(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, nil, fields, fields.count, nil) == 0
-            }
-            return mg_h2_respond(session, stream, fields, fields.count, hasBody ? SessionCallbacks.readOutput : nil) == 0
+            let value = text[(colon + 1)..<(feed - 1)].drop { $0 == ASCII.space }
+            fields.append(mg_h2_field(base + line.lowerBound, colon - line.lowerBound, base + value.startIndex, value.count))
         }
-    }
-
-    /// Converts field names to lower case, as HTTP/2 requires (RFC 9113, section 8.2.1).
-    private static func lowercaseNames(in head: inout [UInt8]) {
-        head.withUnsafeMutableBufferPointer { bytes in
-            var index = 0
-            while let feed = ByteSearch.firstIndex(of: ASCII.lineFeed, in: UnsafeBufferPointer(bytes).span, from: index) {
-                index = feed + 1
-                while index < bytes.count, bytes[index] != UInt8(ascii: ":"), bytes[index] != ASCII.carriageReturn {
-                    bytes[index] = ASCII.lowercased(bytes[index])
-                    index += 1
-                }
-            }
-        }
+        return false
     }
 
     // MARK: Closing

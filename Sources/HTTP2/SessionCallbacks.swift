@@ -1,5 +1,6 @@
 import Bytes
 import CNghttp2
+import HTTP1
 
 /// The functions that nghttp2 calls while it reads and writes. They must not read or write through the session themselves.
 enum SessionCallbacks {
@@ -59,30 +60,27 @@ enum SessionCallbacks {
         nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks) { _, frame, context in
             guard let frame, let state = SessionCallbacks.state(context) else { return 0 }
             // Trailers are ignored.
-            state.pointee.assembling = mg_h2_is_request(frame) != 0 ? frame.pointee.hd.stream_id : 0
-            if state.pointee.assembling != 0 { state.pointee.assembly.begin() }
+            state.pointee.assembling =
+                mg_h2_is_request(frame) != 0 ? (frame.pointee.hd.stream_id, AssembledHead(limits: state.pointee.limits.head)) : nil
             return 0
         }
         nghttp2_session_callbacks_set_on_header_callback(callbacks) { session, frame, name, nameCount, value, valueCount, _, context in
-            guard let frame, let state = SessionCallbacks.state(context), state.pointee.assembling == frame.pointee.hd.stream_id else { return 0 }
-            state.pointee.assembly.add(
+            guard let frame, let state = SessionCallbacks.state(context), state.pointee.assembling?.stream == frame.pointee.hd.stream_id else {
+                return 0
+            }
+            state.pointee.assembling?.head.add(
                 UnsafeBufferPointer(start: name, count: nameCount).span, UnsafeBufferPointer(start: value, count: valueCount).span)
             SessionCallbacks.judge(session, state)
             return 0
         }
         // Fail on an invalid field; without this callback nghttp2 would ignore it.
         nghttp2_session_callbacks_set_on_invalid_header_callback(callbacks) { _, _, _, _, _, _, _, _ in SessionCallbacks.failed }
-        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks) { session, flags, stream, bytes, count, context in
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks) { session, _, stream, bytes, count, context in
             guard let state = SessionCallbacks.state(context) else { return 0 }
             state.pointee.frameBodyBytes += count
-            let endsStream = flags & UInt8(NGHTTP2_FLAG_END_STREAM.rawValue) != 0 && state.pointee.frameBodyBytes == state.pointee.frameBytes
-            guard !state.pointee.isCondemned,
-                state.pointee.bodyCame(stream, UnsafeRawBufferPointer(start: bytes, count: count), endsStream: endsStream)
-            else {
-                // Nobody will report these bytes as processed.
-                nghttp2_session_consume(session, stream, count)
-                return 0
-            }
+            let isTaken = !state.pointee.isCondemned && state.pointee.bodyCame(stream, UnsafeRawBufferPointer(start: bytes, count: count))
+            // Nobody will report these bytes as processed.
+            if !isTaken { nghttp2_session_consume(session, stream, count) }
             return 0
         }
     }
@@ -107,7 +105,7 @@ enum SessionCallbacks {
 
     /// Closes the connection of a client that exceeds its budget.
     private static func judge(_ session: OpaquePointer?, _ state: UnsafeMutablePointer<SessionState>) {
-        guard !state.pointee.isCondemned, state.pointee.budget.isExceeded || state.pointee.assembly.isExcessive else { return }
+        guard !state.pointee.isCondemned, state.pointee.budget.isExceeded || state.pointee.isHeadExcessive else { return }
         state.pointee.isCondemned = true
         nghttp2_session_terminate_session(session, NGHTTP2_ENHANCE_YOUR_CALM.rawValue)
     }
@@ -115,7 +113,6 @@ enum SessionCallbacks {
     /// Handles the start of a received frame.
     private static func began(_ head: nghttp2_frame_hd, _ state: UnsafeMutablePointer<SessionState>) {
         state.pointee.frameBodyBytes = 0
-        state.pointee.frameBytes = head.length
         let kind = nghttp2_frame_type(rawValue: UInt32(head.type))
         // No other frame may interrupt a head.
         if kind != NGHTTP2_CONTINUATION { state.pointee.headUnderWay = kind == NGHTTP2_HEADERS ? head.stream_id : 0 }
@@ -135,8 +132,8 @@ enum SessionCallbacks {
         state.pointee.headUnderWay = 0
         switch nghttp2_frame_type(rawValue: UInt32(frame.pointee.hd.type)) {
         case NGHTTP2_SETTINGS: state.pointee.hasClientSettings = true
-        case NGHTTP2_HEADERS where state.pointee.assembling == stream && mg_h2_is_request(frame) != 0:
-            if !state.pointee.headEnded(stream, endsStream: endsStream) {
+        case NGHTTP2_HEADERS where state.pointee.assembling?.stream == stream && mg_h2_is_request(frame) != 0:
+            if !state.pointee.headEnded(endsStream: endsStream) {
                 nghttp2_submit_rst_stream(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, NGHTTP2_PROTOCOL_ERROR.rawValue)
             }
         case NGHTTP2_HEADERS: if endsStream { state.pointee.requestEnded(stream) }

@@ -1,23 +1,22 @@
 import Bytes
 import CNghttp2
+import HTTP1
 
 /// The state that nghttp2's callbacks read and change. It is allocated manually because C keeps its address.
 struct SessionState {
     let limits: HTTP2Limits
     var budget: FrameBudget
-    var assembly: RequestAssembly
-    /// The stream whose request fields are being received; 0 for none.
-    var assembling: Int32 = 0
+    /// The request whose fields are being received.
+    var assembling: (stream: Int32, head: AssembledHead)?
     /// The stream whose head has begun but not ended; 0 for none.
     var headUnderWay: Int32 = 0
     /// Whether the client has sent its SETTINGS, which must come first.
     var hasClientSettings = false
-    /// Body bytes received in the current frame, and the length of that frame.
+    /// Body bytes received in the current frame.
     var frameBodyBytes = 0
-    var frameBytes = 0
     var streams: [Int32: StreamRecord] = [:]
     var events: [HTTP2Event] = []
-    var text: [UInt8] = []
+    var bodies: [UInt8] = []
     /// Whether the connection is being closed because of an error or the client's behaviour.
     var isCondemned = false
     /// Whether response bytes were sent or a request was received since the last check.
@@ -26,53 +25,31 @@ struct SessionState {
     init(_ limits: HTTP2Limits) {
         self.limits = limits
         budget = FrameBudget(limits)
-        assembly = RequestAssembly(headBytesMax: limits.headBytesMax)
     }
+
+    /// Whether a request's fields are larger than any honest client would send.
+    var isHeadExcessive: Bool { assembling?.head.listBytes ?? 0 > HTTP2Limits.excessiveHeads * limits.head.headBytesMax }
 
     /// Handles the end of a stream's request.
     mutating func requestEnded(_ stream: Int32) {
         guard let record = streams[stream], !record.hasRequestEnded else { return }
         record.hasRequestEnded = true
-        let start = text.count
-        if record.isChunked { text.append("0\r\n\r\n" as StaticString) } else if let last = record.lastByte { text.append(last) } else { return }
-        events.append(.input(stream: stream, bytes: start..<text.count, windowBytes: 0))
+        events.append(.bodyEnded(stream: stream))
     }
 
-    /// Adds bytes of a stream's body; returns false if nobody takes them. The last byte is held back until it is certain that
-    /// none follows: a request whose body is longer than declared is malformed (RFC 9113, section 8.1.1) and must not have run by
-    /// then.
-    mutating func bodyCame(_ stream: Int32, _ bytes: UnsafeRawBufferPointer, endsStream: Bool) -> Bool {
-        guard let record = streams[stream], !record.hasRequestEnded else { return false }
-        let start = text.count
-        if record.isChunked {
-            text.append(contentsOf: String(bytes.count, radix: 16).utf8)
-            text.append("\r\n" as StaticString)
-            text.append(contentsOf: bytes)
-            text.append("\r\n" as StaticString)
-        } else {
-            // Never pass on more bytes than declared: the rest would be parsed as another request.
-            guard let left = record.bodyLeft, bytes.count <= left else { return false }
-            record.bodyLeft = left - bytes.count
-            let keepsLast = left == bytes.count && left > 0 && !endsStream
-            if keepsLast { record.lastByte = bytes.last }
-            text.append(contentsOf: bytes.dropLast(keepsLast ? 1 : 0))
-        }
-        events.append(.input(stream: stream, bytes: start..<text.count, windowBytes: bytes.count))
+    /// Adds bytes of a stream's body; returns false if nobody takes them.
+    mutating func bodyCame(_ stream: Int32, _ bytes: UnsafeRawBufferPointer) -> Bool {
+        guard streams[stream]?.hasRequestEnded == false else { return false }
+        bodies.append(contentsOf: bytes)
+        events.append(.body(stream: stream, bytes: (bodies.count - bytes.count)..<bodies.count))
         return true
     }
 
-    /// Handles the end of the head on `stream`. Returns false if the fields are not a valid request.
-    mutating func headEnded(_ stream: Int32, endsStream: Bool) -> Bool {
-        assembling = 0
-        assembly.end()
-        guard !assembly.isMalformed else { return false }
-        let isChunked = !endsStream && assembly.contentLength == nil
-        streams[stream] = StreamRecord(
-            reader: ResponseReader(omitsBody: assembly.isHead), bodyLeft: assembly.contentLength, isChunked: isChunked, hasRequestEnded: endsStream)
-        let start = text.count
-        assembly.write(isChunked: isChunked, to: &text)
-        events.append(.opened(stream: stream))
-        events.append(.input(stream: stream, bytes: start..<text.count, windowBytes: 0))
+    /// Handles the end of the head that is being received. Returns false if the fields are not a valid request.
+    mutating func headEnded(endsStream: Bool) -> Bool {
+        guard let (stream, head) = assembling.take(), head.finish(hasBody: !endsStream) else { return false }
+        streams[stream] = StreamRecord(hasRequestEnded: endsStream)
+        events.append(.opened(stream: stream, head))
         hasProgress = true
         return true
     }

@@ -23,7 +23,7 @@ package final class GatewayTrial: StreamCarrier {
         self.done = done
         let context = http.context
         let owner = context.clients.reserve()
-        let served = HTTPConnection(http, 0, .stream(self, peer: peer), owner)
+        let served = HTTPConnection(http, 0, .carried(self, peer: peer), owner)
         context.clients.fill(owner, served)
         socket = served.socket
         deadline = LoopTimer(context.loop, milliseconds: Self.milliseconds) { [self] in

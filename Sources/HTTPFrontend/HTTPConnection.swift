@@ -3,75 +3,108 @@ import EventLoop
 import Forwarding
 import Gateway
 import HTTP1
+import HTTP2
+import Observability
 import Upstream
 import WebSocket
 
-/// One HTTP client: requests are read, run and answered in the order sent.
+/// One HTTP client's socket, or one stream of HTTP/2: requests are read, begun and answered in the order sent.
 ///
-///     head ──▶ body ──▶ plan ──▶ backlog ──link of the same kind and room──▶ in flight ──reply──▶ response
-///                                   │ no master: held; hold time over: 503        └─link lost: sent again, or 504
+///     input ──HTTPIntake──▶ backlog ──CommandSender──▶ in flight ──ReplyAssembly──▶ Responder ──▶ socket
 ///
 /// Pipelined commands are sent together if they are for the same database on a shared link. A command that needs its own link or
 /// another database, or that the gateway answers itself, waits until everything before it is answered.
-final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection {
+final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection, RouterClient {
+    /// How the client is connected.
+    enum Transport {
+        case accepted(AcceptedSocket)
+        /// One stream of an HTTP/2 connection, which is the client then; or a request without a socket.
+        case carried(any StreamCarrier, peer: SocketAddress?)
+    }
+
+    private enum Flag: UInt8 {
+        /// The client has a socket, but its version of HTTP is not known yet.
+        case mayBeHTTP2
+        case isCarried, hasEnded, hasLeft, isDraining, isPumping
+    }
+
     let http: HTTPLoopState
-    var pool: UpstreamPool
+    private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     /// The socket, until it is closed.
-    var connection: StreamSocket?
+    private var connection: StreamSocket?
     var dispatcher = Dispatcher()
-    var unfinished: UnfinishedWork?
+    private(set) var unfinished: UnfinishedWork?
     // The rest is ordered by size, so that an idle client takes no memory for gaps.
-    /// How to present the awaited replies on `link`, oldest first.
+    /// How to present the awaited replies, oldest first.
     var inFlight = FirstInFirstOut<ReplyPresentation>()
-    private(set) var intake = HTTPIntake()
-    /// How requests arrive.
-    var wire: Wire
-    /// Whether what is in flight, if anything, is a transaction on a shared link. Its replies arrive as one.
-    var awaitsSharedTransaction = false
-    /// Whether Redis is known to serve this client without a password. Matters if the proxy has none of its own.
-    var isServedWithoutPassword = false
-    /// Whether the command in flight on the exclusive link may block.
-    var linkMayBlock = false
-    /// Whether the client's service has ended. Pending output may still be sent.
-    var hasLeft = false
-    public var hasEnded = false
+    private var intake = HTTPIntake()
+    private var flags = Flags<Flag>()
+    var sending = CommandSender.State()
     /// Replies of usual size since the last large one, as far as they are counted.
     var usualReplies: UInt8 = 0
-    private(set) var isDraining = false
-    private var isPumping = false
-    var serviceNumber: UInt16
+    private var serviceNumber: UInt16
     /// When something was last sent or received.
-    var lastActivity: ShortStamp
+    private var lastActivity: ShortStamp
 
-    /// The client's socket; nil once its service has ended.
-    var socket: StreamSocket? { hasLeft ? nil : connection }
-
-    var link: SharedLink? { dispatcher.link }
-    var isLinkExclusive: Bool { dispatcher.link?.isDedicated == true }
-    /// Whether the client waits for a master.
-    var isHeld: Bool { dispatcher.wait == .link }
+    /// - Parameter service: index into the loop's services.
+    init(_ http: HTTPLoopState, _ service: Int, _ transport: Transport, _ owner: RequestLedger.Owner) {
+        (self.http, self.owner, serviceNumber) = (http, owner, UInt16(clamping: service))
+        pool = http.context.services[service].pool
+        lastActivity = ShortStamp(http.context.loop.nowMilliseconds)
+        switch transport {
+        case .accepted(let accepted):
+            flags[.mayBeHTTP2] = context.settings.http.speaksHTTP2
+            connection = accepted.socket(on: context.loop, delegate: self)
+        case .carried(let carrier, let peer):
+            flags[.isCarried] = true
+            connection = StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self)
+        }
+        // Low enough to report the end of every wait, even while memory is short.
+        connection?.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
+        connection?.gatherInput()
+    }
 
     var context: LoopContext { http.context }
     var service: Int { Int(serviceNumber) }
     /// The gateway's current rules.
     var rules: GatewayRules { context.services[service].gatewayRules }
-
-    private var isBacklogEmpty: Bool { unfinished.map { $0.backlog.isEmpty && $0.planning == nil } ?? true }
-
-    /// Whether a command is in flight that may block.
-    var isBlocked: Bool { isLinkExclusive && linkMayBlock && !inFlight.isEmpty }
-
-    func idleMilliseconds(now: Int) -> Int { lastActivity.milliseconds(until: now) }
-    func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
+    /// The client's socket; nil once its service has ended.
+    var socket: StreamSocket? { flags[.hasLeft] ? nil : connection }
+    /// Nil unless it serves a stream of HTTP/2.
+    var http2: HTTP2Stream? { flags[.isCarried] ? socket?.carrier as? HTTP2Stream : nil }
+    /// Whether the client has closed its side.
+    var hasEnded: Bool { flags[.hasEnded] }
+    var stream: HTTPStream? { unfinished?.stream }
+    var webSocket: WebSocketSession? { unfinished?.webSocket }
+    var sender: CommandSender { CommandSender(client: self) }
+    var responder: Responder { Responder(client: self) }
 
     /// The unfinished work, created if there is none.
     var begunWork: UnfinishedWork {
-        if let unfinished { return unfinished }
-        let begun = UnfinishedWork()
+        let begun = unfinished ?? UnfinishedWork()
         unfinished = begun
         return begun
     }
+
+    /// Whether a command is in flight that may block.
+    var isBlocked: Bool { dispatcher.isDedicated && sending.mayBlock && !inFlight.isEmpty }
+    /// Whether the client waits for a master.
+    private var isHeld: Bool { dispatcher.wait == .link }
+    private var isBacklogEmpty: Bool { unfinished?.hasBacklog != true }
+    /// Whether everything is answered.
+    private var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }
+    /// Whether another request may be read.
+    var hasRoom: Bool { isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies }
+    /// Whether the client has read enough to be sent more.
+    var hasRoomForReplies: Bool { bufferedBytes <= context.comfortableOutputBytes }
+
+    /// The most commands that may be in flight.
+    var pipelineMax: Int { hasRepliesOfUsualSize ? http.pipelineMax : min(http.pipelineMax, context.newcomers.size) }
+
+    func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
+
+    // MARK: Input
 
     /// Input that has just arrived, if nothing waits before it. Valid only during the call that delivered it.
     private var arriving: UnsafeRawBufferPointer? {
@@ -79,46 +112,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         set { http.arriving = (owner, newValue) }
     }
 
-    /// How the client is connected.
-    enum Transport {
-        case accepted(AcceptedSocket)
-        case stream(any StreamCarrier, peer: SocketAddress?)
-    }
+    /// Unprocessed bytes from the client.
+    var inputCount: Int { arriving?.count ?? unfinished?.input.count ?? 0 }
 
-    /// - Parameter service: index into the loop's services.
-    init(_ http: HTTPLoopState, _ service: Int, _ transport: Transport, _ owner: RequestLedger.Owner) {
-        self.http = http
-        let context = http.context
-        serviceNumber = UInt16(clamping: service)
-        pool = context.services[service].pool
-        self.owner = owner
-        lastActivity = ShortStamp(context.loop.nowMilliseconds)
-        switch transport {
-        case .accepted(let accepted):
-            wire = context.settings.http.speaksHTTP2 ? .unknown : .http1
-            attach(accepted.socket(on: context.loop, delegate: self))
-        case .stream(let carrier, let peer):
-            wire = .stream
-            attach(StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self))
-        }
-    }
-
-    func attach(_ socket: StreamSocket) {
-        // Low enough to report the end of every wait, even while memory is short.
-        socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
-        socket.gatherInput()
-        connection = socket
-    }
-
-    // MARK: Requests
-
-    func streamOpened(_ socket: StreamSocket) {
-        if wire == .unknown, socket.hasAgreedOnHTTP2 { speakHTTP2(socket) }
-    }
+    func streamOpened(_ socket: StreamSocket) { if flags[.mayBeHTTP2], socket.hasAgreedOnHTTP2 { speakHTTP2(socket) } }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
-        if wire == .unknown, beginsHTTP2(bytes, socket) { return }
         noteActivity()
+        if flags[.mayBeHTTP2], beginsHTTP2(bytes, socket) { return }
         context.counters.bytesFromClients += bytes.count
         if let unfinished, !unfinished.input.isEmpty {
             unfinished.input.append(bytes)
@@ -131,18 +132,59 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         arriving = nil
     }
 
+    /// Takes the head of the request of a stream of HTTP/2. Its body is the socket's input, up to ``bodyEnded()``.
+    func take(_ head: AssembledHead) {
+        context.counters.bytesFromClients += head.listBytes
+        intake.take(head)
+        pump()
+    }
+
+    func bodyEnded() {
+        intake.endBody()
+        pump()
+    }
+
+    /// Returns whether the connection's first bytes were handled: as the beginning of HTTP/2, or of what may become it.
+    private func beginsHTTP2(_ bytes: UnsafeRawBufferPointer, _ socket: StreamSocket) -> Bool {
+        func take(_ whole: UnsafeRawBufferPointer) -> Bool {
+            switch HTTP2Preface.match(whole) {
+            case .other:
+                flags[.mayBeHTTP2] = false
+                return false
+            case .partial:
+                begunWork.input.append(bytes)
+                begunWork.headStartedAt = begunWork.headStartedAt ?? context.loop.nowMilliseconds
+            case .whole: speakHTTP2(socket)?.stream(socket, received: whole)
+            }
+            return true
+        }
+        return unfinished.map { ([UInt8]($0.input.readable) + bytes).withUnsafeBytes(take) } ?? take(bytes)
+    }
+
+    /// Hands the socket over to an ``HTTP2Connection``. Returns nil if there is no memory for one.
+    @discardableResult private func speakHTTP2(_ socket: StreamSocket) -> HTTP2Connection? {
+        guard let successor = HTTP2Connection(http, service, socket, owner, isDraining: flags[.isDraining]) else {
+            leave()
+            return nil
+        }
+        socket.handOver(to: successor)
+        context.clients.fill(owner, successor)
+        (connection, flags[.hasLeft]) = (nil, true)
+        // The caller still uses this object.
+        context.loop.atTurnEnd { withExtendedLifetime(self) {} }
+        return successor
+    }
+
     func streamReachedEnd(_ socket: StreamSocket) {
-        hasEnded = true
+        flags[.hasEnded] = true
         // A blocking command would take an element for nobody, and requests are not kept for a later master.
         if stream != nil || isBlocked || (isHeld && !pool.isServing) { leave() } else { pump() }
     }
 
     func streamDrained(_ socket: StreamSocket) {
         noteActivity()
-        if unfinished?.long != nil {
-            if context.isTurnLong { context.postpone { [weak self] in self?.sendSlice() } } else { sendSlice() }
-        }
-        if owedBytes <= context.comfortableOutputBytes { link?.clientDrained(owner) }
+        unfinished?.replies?.clientDrained()
+        if owedBytes <= context.comfortableOutputBytes { dispatcher.clientDrained(owner, at: pool) }
         stream?.clientDrained()
         pump()
     }
@@ -154,48 +196,86 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         context.remove(self, owner)
     }
 
+    /// Lets `read` use the beginning of the client's input.
+    @inline(__always) func readInput<Result>(_ read: (Span<UInt8>) -> (Result, used: Int)) -> Result {
+        guard let bytes = arriving else {
+            let (result, used) = read((unfinished?.input.readable ?? UnsafeRawBufferPointer(start: nil, count: 0)).bindMemory(to: UInt8.self).span)
+            unfinished?.input.consume(used, retainedBytesMax: 0)
+            return result
+        }
+        let (result, used) = read(bytes.bindMemory(to: UInt8.self).span)
+        arriving = UnsafeRawBufferPointer(rebasing: bytes[used...])
+        return result
+    }
+
+    /// Returns whether more input may be added to an incomplete request that holds `held` bytes. If not, reading pauses until there is memory.
+    func mayTakeIn(_ held: Int, isUnfinished: Bool) -> Bool {
+        guard isUnfinished, !context.memory.mayGrow(held, by: inputCount) else {
+            unfinished?.memorySince = nil
+            return true
+        }
+        begunWork.memorySince = begunWork.memorySince ?? context.loop.nowMilliseconds
+        return false
+    }
+
+    /// Returns whether a large request must wait for the loop's next turn.
+    private func isPostponed(_ inputCount: Int) -> Bool {
+        guard inputCount > PostponedWork.largeBytes, unfinished?.isPostponed == true || context.isTurnLong else { return false }
+        guard !exchange(&begunWork.isPostponed, with: true) else { return true }
+        context.postpone { [weak self] in
+            self?.unfinished?.isPostponed = false
+            self?.pump()
+        }
+        return true
+    }
+
+    // MARK: Requests
+
     /// Calls ``pump()`` after a reply, but only if there is something to do, which is rare.
     func pumpAfterReply() {
-        if isBacklogEmpty, inputCount == 0, !hasEnded, !isDraining, socket?.isReadingWanted == true { return }
-        pump()
+        if !isBacklogEmpty || inputCount > 0 || hasEnded || flags[.isDraining] || socket?.isReadingWanted != true { pump() }
     }
 
     /// Starts what can start, reads more while there is room, and closes once everything is done.
     func pump() {
-        guard !isPumping else { return }
-        isPumping = true
-        defer { isPumping = false }
-        while socket != nil, stream == nil, webSocket?.isChangingSubscriptions != true {
-            if let step = unfinished?.backlog.first {
-                guard begin(step) else { break }
-                // A response may have been the connection's last.
-                if let unfinished, !unfinished.backlog.isEmpty { _ = unfinished.backlog.removeFirst() }
-            } else if !readRequest() {
-                break
-            }
-        }
+        guard !flags[.isPumping] else { return }
+        flags[.isPumping] = true
+        defer { flags[.isPumping] = false }
+        while socket != nil, unfinished == nil || beginBacklog(), readRequest() {}
         guard let socket else { return }
-        if let stream, isDraining { return stream.finish() }
-        if let webSocket, isDraining, inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
-        let isSettled = inFlight.isEmpty && isBacklogEmpty && stream == nil
+        if let stream, flags[.isDraining] { return stream.finish() }
+        if let webSocket, flags[.isDraining], inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
         // Requests that were sent before the client closed its side wait for room like all others.
-        if isSettled, hasEnded && (hasRoom || inputCount == 0) || (isDraining && !intake.isMidRequest && inputCount == 0) { return leave() }
+        if isQuiet, stream == nil, hasEnded && (hasRoom || inputCount == 0) || (flags[.isDraining] && !intake.isMidRequest && inputCount == 0) {
+            return leave()
+        }
         // While something is waiting, some more input is read, so that the client's end is noticed.
         let readsOn = (stream != nil || isBlocked || isHeld ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 
-    var hasRoom: Bool {
-        isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies
+    /// Starts the steps that are planned. Returns false if nothing more may be read now.
+    private func beginBacklog() -> Bool {
+        while let work = unfinished, socket != nil, work.stream == nil, work.webSocket?.isChangingSubscriptions != true {
+            guard work.returned?.run() != false, socket != nil else { return false }
+            guard let step = work.backlog.first else { return true }
+            guard begin(step) else { return false }
+            work.backlog.dropFirst()
+        }
+        return false
     }
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
     private func readRequest() -> Bool {
         if let webSocket { return webSocket.readFrame() }
         let count = inputCount
-        guard count > 0, hasRoom, !isPostponed(count), mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) else { return false }
-        let step = context.rates == nil && context.accessLog == nil ? nextStep().0 : watched(nextStep().0)
-        switch step {
+        guard count > 0 || intake.hasStep, hasRoom, !isPostponed(count), mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) else {
+            return false
+        }
+        let (http, rules) = (http, rules)
+        let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
+        let read = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
+        switch context.rates == nil && context.accessLog == nil ? read : http.meter.watched(read, slot.command, of: self, by: http.fieldMemo.sender) {
         case .needInput:
             if !intake.isMidRequest, inputCount == 0 {
                 unfinished?.headStartedAt = nil
@@ -203,70 +283,46 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
                 begunWork.headStartedAt = context.loop.nowMilliseconds
             }
             return false
-        case .bodyBegins(let expectsContinue):
-            unfinished?.headStartedAt = nil
-            // Earlier responses must be sent first.
-            if expectsContinue { begunWork.backlog.append(.proceed) }
-            return true
         case .elsewhere(let number): return moveToService(number)
-        case .large(let request):
-            unfinished?.headStartedAt = nil
-            planElsewhere(request)
-            return true
-        case .plan(.run):
-            unfinished?.headStartedAt = nil
-            if isLastRequest() { http.commandSlot.command.endConnection() }
-            if http.timedRequest.owner == 0, inFlight.isEmpty, isBacklogEmpty, case .single = http.commandSlot.command.kind {
-                http.timedRequest = (owner.key, context.loop.turnStamp)
-            }
+        // Earlier responses must be sent first.
+        case .bodyBegins(let expectsContinue): if expectsContinue { begunWork.backlog.append(.proceed) }
+        case .large(let request): SidePlanning(client: self).plan(request)
+        case .plan(.run) where !slot.command.hasPreface:
+            if isLastRequest() { slot.command.endConnection() }
+            if inFlight.isEmpty, case .single = slot.command.kind { http.meter.beginTiming(owner) }
             // A command that can start at once is not stored.
-            withCommand { if $0.hasPreface { add($0) } else if !run($0) { begunWork.backlog.append(.run($0)) } }
-            return true
-        case .plan(let plan):
-            unfinished?.headStartedAt = nil
-            add(plan)
-            return true
+            http.use(slot) { if !sender.run($0) { begunWork.backlog.append(.run($0)) } }
+        case .plan(let plan): add(plan, slot.command)
         }
+        unfinished?.headStartedAt = nil
+        return true
     }
 
-    /// Calls `body` with the command that was read last. Reading other requests meanwhile does not change it.
-    private func withCommand(_ body: (inout GatewayCommand) -> Void) {
-        let slot = http.commandSlot
-        slot.isInUse = true
-        body(&slot.command)
-        slot.isInUse = false
-        guard http.commandSlot !== slot else { return }
-        slot.keepNext(http.commandSlot)
-        http.commandSlot = slot
+    /// Adds the plan for a large request, which was made elsewhere.
+    func planned(_ plan: GatewayPlan, _ command: GatewayCommand) {
+        intake.took(plan, command)
+        add(plan, command)
     }
 
-    /// Adds the plan for the request that was read last, whose command is in the loop's slot.
-    func add(_ plan: GatewayPlan) {
-        let isLast = isLastRequest()
-        let work = begunWork
+    /// Adds the plan for the request that was read last.
+    private func add(_ plan: GatewayPlan, _ command: GatewayCommand) {
+        let (isLast, work) = (isLastRequest(), begunWork)
+        var command = command
+        if isLast { command.endConnection() }
         switch plan {
         case .respond(let answer, let framing): work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .health(let asksForMaster, let framing):
             let answer: GatewayAnswer = !asksForMaster ? .alive : context.awaitsDocuments ? .documentsUnknown : pool.isServing ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))
-        case .reply(let reply):
-            if isLast { http.commandSlot.command.endConnection() }
-            work.backlog.append(.reply(http.commandSlot.command.presentation, reply))
+        case .reply(let reply): work.backlog.append(.reply(command.presentation, reply))
         case .batch(let batch):
             if isLast { batch.answer.endConnection() }
-            work.backlog.append(batch.answer.isTransaction ? .transaction(batch) : .batch(batch))
+            work.backlog.append(.batch(batch))
         case .run:
-            if isLast { http.commandSlot.command.endConnection() }
-            add(http.commandSlot.command)
+            if let preface = command.preface { work.backlog.append(.run(preface)) }
+            work.backlog.append(.run(command))
         }
-    }
-
-    /// Adds a command, and its preface before it.
-    private func add(_ command: GatewayCommand) {
-        let work = begunWork
-        if let preface = command.preface { work.backlog.append(.run(preface)) }
-        work.backlog.append(.run(command))
     }
 
     /// Returns whether the request that was just read is the connection's last, because the client should reconnect. Requests
@@ -277,97 +333,231 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection 
         return true
     }
 
-    /// The client's address, if a rule needs it; nil over a Unix socket.
-    private var peer: IPAddress? { rules.asksForPeer ? socket?.peer?.ip : nil }
-
-    /// Unprocessed bytes from the client.
-    var inputCount: Int { arriving?.count ?? unfinished?.input.count ?? 0 }
-
-    /// The framing of the response to a request whose body is awaited.
-    var awaitedFraming: ResponseFraming { intake.awaitedFraming(rules) }
-    /// Notes the plan for the request that was read last.
-    func noteTaken(_ plan: GatewayPlan) { intake.took(plan, http.commandSlot.command) }
-    /// Reads no further requests.
-    func endReading() { intake.end() }
-    /// Bytes received of the awaited body.
-    var bodyBytes: Int { intake.bodyBytes }
-    /// Whether everything is answered.
-    var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }
-
-    /// Reads one step of the client's input.
-    private func nextStep() -> (HTTPIntake.Step, used: Int) {
-        let http = http
-        var slot = http.commandSlot
-        if slot.isInUse {
-            slot = slot.takeNext()
-            http.commandSlot = slot
+    /// Starts `step`. Returns false if it must wait.
+    private func begin(_ step: UnfinishedWork.Step) -> Bool {
+        switch step {
+        case .run(let command): return sender.run(command)
+        case .batch(let batch): return sender.run(batch)
+        case .endWebSocket(let payload): return webSocket?.answerClose(payload) ?? true
+        case _ where !inFlight.isEmpty: return false
+        case .subscription(let subscription, let command): return webSocket?.change(subscription, command) ?? true
+        case .respond(let answer, let framing): responder.respond(answer, framing)
+        case .proceed: socket?.send(ResponseHead.continuing(http2 == nil ? .http11 : .http2))
+        case .reply(let shown, let reply): responder.respond(shown, reply: reply.span)
+        case .upgrade(let start):
+            begunWork.webSocket = WebSocketSession(start, on: self)
+            context.counters.countResponse(status: 101, .own)
+            socket?.send(start.response)
+        case .refuseAfterSubscription: webSocket?.send { WebSocketAnswer.append(text: "Command not allowed after subscribe", to: &$0) }
         }
-        let rules = rules
-        guard let bytes = arriving else {
-            let work = begunWork
-            let result = intake.next(work.input.readable.bindMemory(to: UInt8.self).span, rules, peer: peer, &http.fieldMemo, into: &slot.command)
-            work.input.consume(result.used, retainedBytesMax: 0)
-            return result
-        }
-        let result = intake.next(bytes.bindMemory(to: UInt8.self).span, rules, peer: peer, &http.fieldMemo, into: &slot.command)
-        arriving = UnsafeRawBufferPointer(rebasing: bytes[result.used...])
-        return result
+        return true
     }
 
-    /// Lets `read` use the beginning of the client's input.
-    func readInput<Event>(_ read: (Span<UInt8>) -> (event: Event?, used: Int)) -> Event? {
-        guard let bytes = arriving else {
-            let work = begunWork
-            let result = read(work.input.readable.bindMemory(to: UInt8.self).span)
-            work.input.consume(result.used, retainedBytesMax: 0)
-            return result.event
+    /// Serves the next request by the service that it names. Returns false while earlier ones are unanswered.
+    private func moveToService(_ number: Int?) -> Bool {
+        guard isQuiet else { return false }
+        guard let index = context.service(chosen: number) else {
+            intake.end()
+            begunWork.backlog.append(.respond(.closedService, ResponseFraming().closing))
+            return true
         }
-        let result = read(bytes.bindMemory(to: UInt8.self).span)
-        arriving = UnsafeRawBufferPointer(rebasing: bytes[result.used...])
-        return result.event
+        sender.dropLink(closingRouter: true)
+        let former = pool
+        (serviceNumber, pool, sending) = (UInt16(clamping: index), context.services[index].pool, CommandSender.State())
+        if front != nil { context.moveClient(from: former, to: pool) }
+        return true
     }
 
-    /// Sends frames or events, which the client cannot slow down by asking for less.
+    // MARK: Replies
+
+    var replyTaking: ReplyTaking { .singly }
+    var hasRepliesOfUsualSize: Bool { usualReplies >= NewcomerWindow.usualMax }
+
+    func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
+        guard link === dispatcher.link else { return }
+        dispatcher.repliesArrived(at: pool, for: owner)
+        receivedRouted(bytes, completing: count)
+    }
+
+    /// Receives the reply to the oldest command in flight, or a part of it.
+    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
+        guard !inFlight.isEmpty else { return }
+        unfinished?.returned?.replyArrived()
+        pool.timeScripts(bytes, completing: count, for: owner)
+        if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
+        if count > 0, unfinished?.replies?.isEmpty != false { responder.respondToOldest(bytes) } else { replies.take(bytes, isWhole: count > 0) }
+    }
+
+    private var replies: ReplyAssembly {
+        let begun = unfinished?.replies ?? ReplyAssembly(self)
+        begunWork.replies = begun
+        return begun
+    }
+
+    func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) {
+        guard link === dispatcher.link, hasRepliesOfUsualSize, unfinished?.replies?.isEmpty != false, webSocket == nil, !pool.shortScripts.isTiming
+        else { return (0, 0) }
+        return responder.respondToLeading(bytes, countMax: min(countMax, inFlight.count - 1))
+    }
+
+    func receivesLargeReply(from link: SharedLink) { receivesLargeReply() }
+
+    /// A reply is needed whole to render the response, so a large one stays on its link.
+    func receivesLargeReply() {
+        usualReplies = 0
+        http2?.receivesLargeReply()
+    }
+
+    func requestFailed(_ failure: RequestFailure) { if !inFlight.isEmpty { replies.fail(failure) } }
+    func receivedMessages(_ bytes: UnsafeRawBufferPointer) {}
+    func writesWereOverlooked() { dispatcher.link?.writesWereOverlooked() }
+
+    func forgetsBegunReply() -> Bool {
+        unfinished?.replies?.forgetPart()
+        return true
+    }
+
+    func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+        guard link === dispatcher.link else { return }
+        // Nothing runs again for a client that has left.
+        if hasEnded { return leave() }
+        dispatcher.linkWasLost(at: pool, for: owner)
+        ReturnedCommands.takeBack(requests, of: self, database: link.state.database, isRedirection: false)
+    }
+
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
+
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard link === dispatcher.link else { return }
+        let verdicts = dispatcher.recover(
+            refused: request, inFlight: inFlight.count - (unfinished?.replies?.answeredCount ?? 0), at: pool, for: owner)
+        ReturnedCommands.takeBack(verdicts, of: self, database: link.state.database, isRedirection: true)
+    }
+
+    // MARK: Output
+
+    /// Bytes that the client has not read, rendered or not.
+    var owedBytes: Int { bufferedBytes + (unfinished?.replies?.owedBytes ?? 0) }
+
+    /// Makes the servers wait for a client that does not read: replies in flight would arrive nevertheless.
+    func noteUnsent() {
+        let owed = owedBytes
+        guard socket != nil, !dispatcher.isDedicated || unfinished?.replies?.takesResults == true, !inFlight.isEmpty,
+            owed > context.comfortableOutputBytes
+        else { return }
+        dispatcher.clientIsSlow(owner, at: pool, isOverLimit: owed > context.outputLimitBytes)
+    }
+
+    /// Sends frames or events, which the client cannot slow down by asking for less. One that does not read them is disconnected, at no cost to
+    /// the others.
     func sendUnrequested(_ bytes: [UInt8]) {
         guard let socket else { return }
-        noteActivity()
-        context.counters.bytesToClients += bytes.count
-        bytes.withUnsafeBytes(socket.sendSoon)
-        cutIfOverLimit()
+        let heldCount = unfinished?.replies?.holdWhileSending(bytes)
+        if heldCount == nil {
+            noteActivity()
+            context.counters.bytesToClients += bytes.count
+            bytes.withUnsafeBytes(socket.sendSoon)
+        }
+        if socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { cutForOutput() }
     }
 
-    /// Disconnects a client that does not read its messages, at no cost to the others.
-    func cutIfOverLimit() {
-        guard let socket, socket.unsentBytes + (unfinished?.long?.laterFrames.count ?? 0) > context.outputLimitBytes, let cut = end() else { return }
-        context.cutsForOutput(cut)
-        cut.abort()
+    // MARK: Waiting, and time
+
+    func masterMayBeReachable() { pump() }
+
+    /// Refuses everything that is waiting if the hold time is over.
+    func giveUpWaiting(now: Int) {
+        guard dispatcher.isOverdue(at: pool, now: now), !flags[.isPumping] else { return }
+        sender.stopWaiting()
+        (begunWork.isOverdue, flags[.isPumping]) = (true, true)
+        _ = beginBacklog()
+        (begunWork.isOverdue, flags[.isPumping]) = (false, false)
+        pump()
+    }
+
+    /// Ends heads, bodies and connections that take too long.
+    func sweep(now: Int) {
+        guard let socket else { return }
+        if let since = unfinished?.memorySince {
+            pump()
+            if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isQuiet { return refuseForMemory() }
+        }
+        if inFlight.isEmpty { inFlight.releaseMemory() }
+        if let webSocket { return webSocket.sweep(now: now) }
+        // A blocking command would take an element for nobody.
+        if stream != nil || isBlocked, socket.hasPeerLeftUnread { return leave() }
+        if let stream { return stream.sweep(now: now) }
+        let (commandTimeout, settings) = (pool.settings.commandTimeoutMilliseconds, context.settings.http)
+        if dispatcher.isDedicated, !sending.mayBlock, commandTimeout > 0 { dispatcher.link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
+        if unfinished?.isEmpty == true, !dispatcher.isDedicated, inFlight.isEmpty || !sending.isSharedTransaction { unfinished = nil }
+        // Responses are sent in order, so the timeout is reported once all earlier requests are answered.
+        guard isQuiet else { return }
+        if let headStartedAt = unfinished?.headStartedAt, now - headStartedAt > settings.headerTimeoutMilliseconds {
+            return responder.respond(.requestTimeout, ResponseFraming())
+        }
+        guard settings.idleTimeoutMilliseconds > 0, lastActivity.milliseconds(until: now) > settings.idleTimeoutMilliseconds else { return }
+        if intake.isInBody { responder.respond(.requestTimeout, intake.awaitedFraming(rules).closing) } else { leave() }
+    }
+
+    private func refuseForMemory() {
+        context.counters.memoryRefusals += 1
+        if let webSocket { return webSocket.close(1013, "The proxy is short of memory.") }
+        responder.respond(.outOfMemory, intake.awaitedFraming(rules).closing)
+    }
+
+    // MARK: Facts for the loop
+
+    var front: Front? { flags[.isCarried] ? nil : .http }
+    var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
+    var heldBytes: Int { owedBytes + intake.bodyBytes + (unfinished?.heldBytes ?? 0) }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(inFlight.count, of: pool) }
+    /// A router counts for itself.
+    var inFlightWhileHeld: Int { dispatcher.link == nil || isBlocked && unfinished?.blocked != nil ? 0 : inFlight.count }
+    func gatewayRulesChanged() { LastingRights(client: self).check() }
+
+    func facts(now: Int) -> ClientFacts? {
+        guard let socket else { return nil }
+        let address = socket.peer.map { "\($0)" } ?? ""
+        return ClientFacts(front: "HTTP", address: address, idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
     }
 
     // MARK: The end
 
     func drain() {
-        isDraining = true
+        flags[.isDraining] = true
         pump()
     }
 
     /// Ends the service. Pending output is still sent. The loop counts the connection until its socket has closed.
-    func leave(lingering: Bool = false) {
-        guard let socket = end() else { return }
-        socket.finish(lingering: lingering)
+    func leave(lingering: Bool = false) { end()?.finish(lingering: lingering) }
+
+    /// Does the same after the last response, which is complete.
+    func leaveAfterResponse(lingering: Bool) {
+        http2?.responseIsComplete()
+        leave(lingering: lingering)
     }
 
-    func end() -> StreamSocket? {
-        http.forget(owner)
-        dropLink()
-        unfinished?.webSocket.take()?.end()
-        stream?.end()
+    func evict() {
+        if isQuiet, intake.bodyBytes > MemoryBounds.smallBytes, bufferedBytes == 0 { return refuseForMemory() }
+        end()?.abort()
+    }
+
+    func routerDisconnects() { end()?.abort() }
+    func linkGaveUpWaiting(_ link: SharedLink) { cutForOutput() }
+
+    private func cutForOutput() {
+        guard let socket = end() else { return }
+        context.cutsForOutput(socket)
+        socket.abort()
+    }
+
+    private func end() -> StreamSocket? {
+        http.meter.forget(owner)
+        sender.dropLink(closingRouter: true)
+        sender.stopWaiting()
+        unfinished?.end()
         inFlight.releaseMemory()
-        unfinished?.backlog.releaseMemory()
-        unfinished?.headStartedAt = nil
-        unfinished?.long = nil
-        unfinished?.planning = nil
-        stopWaiting()
-        defer { hasLeft = true }
+        defer { flags[.hasLeft] = true }
         return socket
     }
 }

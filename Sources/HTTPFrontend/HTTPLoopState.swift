@@ -6,20 +6,26 @@ import HTTP1
 import Observability
 import Upstream
 
+/// Holds the command of an HTTP request. A class, so that the command, a large value, need not be copied to set it aside.
+final class CommandSlot {
+    /// Empty between two uses, except for its memory.
+    var command = GatewayCommand()
+}
+
 /// What all HTTP clients of one loop share, besides ``LoopContext``.
 package final class HTTPLoopState {
     let context: LoopContext
-    /// One request at a time is timed: the key of its client, 0 for none, and when it was read.
-    var timedRequest: (owner: UInt64, since: Int) = (0, 0)
-    package let latencies = DurationHistogram()
-    /// The requests that are unanswered, if requests are logged, by the key of their client: the words to log, and when each was read.
-    var logged: [UInt64: [(words: [String], since: Int)]] = [:]
+    package let meter: RequestMeter
+    /// The most commands of one client in flight.
+    private(set) var pipelineMax: Int
     /// The unprocessed input of the client that is being read.
     var arriving: (owner: RequestLedger.Owner, bytes: UnsafeRawBufferPointer?) = (RequestLedger.Owner(slot: 0, generation: 0), nil)
     /// The header fields of a client's last request.
     var fieldMemo = FieldMemo()
-    /// The command of the request that is being read.
-    var commandSlot = CommandSlot()
+    /// For the command of the request that is being read.
+    private(set) var freeCommandSlot = CommandSlot()
+    /// For the next one while that is being started.
+    private var spareCommandSlot: CommandSlot? = CommandSlot()
     /// Memory for clients' queues of commands in flight.
     var presentationReserve = FirstInFirstOut<ReplyPresentation>.Reserve()
     /// The buffer in which the loop builds responses; empty between two uses.
@@ -30,7 +36,7 @@ package final class HTTPLoopState {
 
     package init(_ context: LoopContext) {
         self.context = context
-        archives = ChannelArchives(context)
+        (archives, meter, pipelineMax) = (ChannelArchives(context), RequestMeter(context), context.settings.http.maxPipeline)
     }
 
     /// Creates the connection of an accepted client.
@@ -40,14 +46,15 @@ package final class HTTPLoopState {
         HTTPConnection(self, service, .accepted(accepted), owner)
     }
 
-    /// Forgets what is noted of a client's requests.
-    func forget(_ owner: RequestLedger.Owner) {
-        if timedRequest.owner == owner.key { timedRequest.owner = 0 }
-        if !logged.isEmpty { logged[owner.key] = nil }
+    /// Calls `body` with the command in `slot`. Reading other requests meanwhile does not change it.
+    @inline(__always) func use(_ slot: CommandSlot, _ body: (inout GatewayCommand) -> Void) {
+        freeCommandSlot = spareCommandSlot.take() ?? CommandSlot()
+        body(&slot.command)
+        spareCommandSlot = exchange(&freeCommandSlot, with: slot)
     }
 
     /// Forgets the remembered header fields, because the limits for requests may have changed.
-    package func settingsChanged() { fieldMemo = FieldMemo() }
+    package func settingsChanged() { (fieldMemo, pipelineMax) = (FieldMemo(), context.settings.http.maxPipeline) }
 
     /// Handles a request that nobody has sent, so that the code for the first client is in memory before it connects: the end of
     /// the startup has released those pages as well (``StartupPages``).

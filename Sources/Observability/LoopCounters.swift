@@ -100,9 +100,9 @@ package struct LoopCounters: Sendable, Equatable {
     package mutating func countHTTPCommands(_ count: Int) { (commands, httpCommands) = (commands &+ count, httpCommands &+ count) }
 
     /// Counts an HTTP response. The gateway's own refusals with 403 and 421 are also counted separately.
-    package mutating func countResponse(status: Int, _ format: HTTPFormat) {
+    package mutating func countResponse(status: Int, _ format: HTTPFormat, times: Int = 1) {
         let index = status / 100 * HTTPFormat.allCases.count + format.rawValue
-        if responses.indices.contains(index) { responses[index] &+= 1 }
+        if responses.indices.contains(index) { responses[index] &+= times }
         guard format == .own else { return }
         if status == 403 { httpForbidden += 1 }
         if status == 421 { httpMisdirected += 1 }

@@ -12,6 +12,10 @@ public struct RequestFrame: Sendable, Equatable {
     public var second: Range<Int>
     /// Whether the request is a line of words (`PING\r\n`) instead of an array.
     public var isInline: Bool
+
+    public init(byteCount: Int, argumentCount: Int, name: Range<Int>, second: Range<Int>, isInline: Bool) {
+        (self.byteCount, self.argumentCount, self.name, self.second, self.isInline) = (byteCount, argumentCount, name, second, isInline)
+    }
 }
 
 /// Finds the end of one request in a client's bytes, and resumes where it stopped when more bytes arrive.
@@ -85,18 +89,6 @@ public struct RequestScanner: Sendable {
             position = end &+ 2
         }
         return RequestFrame(byteCount: position, argumentCount: count, name: name, second: second, isInline: false)
-    }
-
-    /// Does the same for `bytes` that are known to be exactly one request, with at least two arguments. It reads no further ones.
-    public static func onlyRequest(_ bytes: Span<UInt8>) -> RequestFrame? {
-        var position = 1
-        guard let count = shortLength(bytes, &position), count > 1 else { return nil }
-        position &+= 1
-        guard let nameBytes = shortLength(bytes, &position) else { return nil }
-        let name = position..<(position &+ nameBytes)
-        position = name.upperBound &+ 3
-        guard let secondBytes = shortLength(bytes, &position), position &+ secondBytes < bytes.count else { return nil }
-        return RequestFrame(byteCount: bytes.count, argumentCount: count, name: name, second: position..<(position &+ secondBytes), isInline: false)
     }
 
     /// Reads a length of up to six digits with its line end, and moves `position` past both.

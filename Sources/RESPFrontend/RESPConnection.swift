@@ -1,53 +1,56 @@
 import Bytes
+import Cluster
 import EventLoop
 import Forwarding
+import Observability
 import RESP
 import Upstream
 
-/// One RESP client: its socket and its protocol state. Its commands go over a shared link, or over one of its own.
+/// One RESP client's socket: it reads requests, lets the ``ClientSession`` decide about each, and passes the replies on.
 ///
-///     input ──session──▶ shared link ──▶ replies, straight to the socket
-///                 │ └──▶ own link    ──▶ replies, counted, with back-pressure
-///                 └────▶ the proxy's own answers
+///     input ──session──┬─▶ RequestSender ──▶ shared link, or router ──┐
+///                      ├─▶ OwnLink ───────────────────────────────────┼──▶ socket
+///                      └─▶ ConnectionCommands ────────────────────────┘
 ///
 /// Without a link, input is buffered, and reading stops once the buffer is full. After the hold time, each waiting command is
 /// answered with an error: it was not executed.
-final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaiter, FrontConnection {
-    var context: LoopContext { pool.context }
+final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection, RouterClient, RetryingClient {
+    /// The result of a step.
+    enum StepResult {
+        case done
+        /// The client's link or user has changed: ask the session again.
+        case again
+        /// The step must wait, and will be tried again.
+        case waits
+    }
+
+    private enum Flag: UInt8 { case knowsNumber, hasEnded, hasLeft }
+
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     /// The socket, until it is closed.
-    var connection: StreamSocket?
-    /// The session counts the requests in flight on its link.
+    private var connection: StreamSocket?
     var dispatcher = Dispatcher()
-    /// Nil while all is well.
-    var setbacks: Setbacks?
+    private var slowPath: SlowPathState?
     // From here on the order is such that an idle client takes no memory for gaps.
     var session: ClientSession
     private var serviceNumber: UInt16
-    var flags = Flags<Flag>()
-    var isAbandoned: Bool { hasEnded }
-    var client: RequestLedger.Owner? { owner }
+    private var flags = Flags<Flag>()
+    private var access: ClientAccess
     /// When something was last received from the client, or sent to it.
-    var lastActivity: ShortStamp
+    private var lastActivity: ShortStamp
     private let connectedAt: ShortStamp
 
-    /// The identity that the client has logged in with, as the pool counts it; 0 for none.
-    var heldIdentity: Int { hasLeft ? 0 : max(0, session.state.identity) }
-
     /// - Parameter service: index into the loop's services.
-    init(_ context: LoopContext, _ service: Int, _ owner: RequestLedger.Owner) {
+    fileprivate init(_ context: LoopContext, _ accepted: AcceptedSocket, _ service: Int, _ owner: RequestLedger.Owner) {
         serviceNumber = UInt16(clamping: service)
         pool = context.services[service].pool
         self.owner = owner
         session = Self.newSession(context.services[service])
         connectedAt = ShortStamp(context.loop.nowMilliseconds)
         lastActivity = connectedAt
-        cameWhileServed = pool.access.servesWithoutPassword
-    }
-
-    /// Begins to serve the client on `socket`.
-    func attach(_ socket: StreamSocket) {
+        access = ClientAccess(pool)
+        let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
         socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
         socket.gatherInput()
@@ -59,18 +62,44 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         ClientSession(service.sessionRules, isProven: service.pool.cluster?.hasFaults == true)
     }
 
-    /// The client's socket; nil once its service has ended.
-    var socket: StreamSocket? { hasLeft ? nil : connection }
-
-    func idleMilliseconds(now: Int) -> Int { lastActivity.milliseconds(until: now) }
-    func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
-
+    var context: LoopContext { pool.context }
     var service: Int { Int(serviceNumber) }
+    /// The client's socket; nil once its service has ended.
+    var socket: StreamSocket? { flags[.hasLeft] ? nil : connection }
+    /// Whether the client has closed its side.
+    var hasEnded: Bool { flags[.hasEnded] }
+    var number: ClientNumber { ClientNumber(loop: context.index, owner) }
+    /// Nil before one master, and while a client behind several needs none.
+    var router: Router? { pool.cluster?.router(of: owner) }
 
-    /// Returns how long the client has been connected.
-    func connectedMilliseconds(now: Int) -> Int { connectedAt.milliseconds(until: now) }
+    var own: OwnLink? {
+        get { slowPath?.own }
+        set { if newValue !== own { begunSlowPath.own = newValue } }
+    }
 
-    var replyTaking: ReplyTaking { .together }
+    /// Whether the client was told its number, which is its id from then on.
+    var knowsNumber: Bool {
+        get { flags[.knowsNumber] }
+        set { flags[.knowsNumber] = newValue }
+    }
+
+    var begunSlowPath: SlowPathState {
+        let begun = slowPath ?? SlowPathState()
+        slowPath = begun
+        return begun
+    }
+
+    private var sender: RequestSender { RequestSender(client: self) }
+    private var commands: ConnectionCommands { ConnectionCommands(client: self) }
+    /// Bytes of input that have not been handled yet.
+    private var pendingBytes: Int { slowPath?.input.count ?? 0 }
+    var hasReturnedRequests: Bool { slowPath?.retries?.isEmpty == false }
+    var hasPendingRequests: Bool { pendingBytes > 0 || hasReturnedRequests }
+    private var isBlocking: Bool { session.isBlocking || router?.isBlocking == true }
+    /// Whether every reply answers a request, and every request gets a reply.
+    private var isMatched: Bool { session.isMatched && router?.isListening != true }
+    /// The identity that the client has logged in with, as the pool counts it; 0 for none.
+    private var heldIdentity: Int { flags[.hasLeft] ? 0 : max(0, session.state.identity) }
 
     // MARK: The client's side
 
@@ -85,30 +114,29 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         (serviceNumber, pool) = (UInt16(clamping: index), context.services[index].pool)
         context.moveClient(from: former, to: pool)
         session = Self.newSession(context.services[index])
-        cameWhileServed = pool.access.servesWithoutPassword
+        access = ClientAccess(pool)
     }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.counters.bytesFromClients &+= bytes.count
-        if pendingBytes == 0, !hasReturnedRequests {
-            let used = process(bytes)
-            if used < bytes.count { begunSetbacks.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
-        } else {
-            begunSetbacks.input.append(bytes)
+        guard !hasPendingRequests else {
+            begunSlowPath.input.append(bytes)
             return processPending()
         }
+        let used = process(bytes)
+        if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         balanceReading()
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
-        hasEnded = true
+        flags[.hasEnded] = true
         closeWhenSettled()
     }
 
     func streamDrained(_ socket: StreamSocket) {
-        own?.link.resumeReading()
-        dispatcher.link?.clientDrained(owner)
+        own?.clientDrained()
+        dispatcher.clientDrained(owner, at: pool)
         balanceReading()
     }
 
@@ -119,98 +147,10 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         context.remove(self, owner)
     }
 
-    /// Continues with what is waiting, and reads more from the client if that has made room.
-    func processPending() {
-        // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
-        defer { balanceReading() }
-        if session.needsRestoration, !isRefusing, !restoreOwnLink() { return }
-        defer { if isWaiting, !isAwaitingLink { stopWaiting() } }
-        guard !hasReturnedRequests || processReturned(), let setbacks, !setbacks.input.isEmpty else { return }
-        let used = process(setbacks.input.readable)
-        setbacks.input.consume(min(used, setbacks.input.count))
-    }
+    func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
 
-    /// Whether anything still needs a link.
-    private var isAwaitingLink: Bool {
-        pendingBytes > 0 || hasReturnedRequests || session.needsRestoration || (session.isPinned && own?.link.isReady != true)
-    }
-
-    /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
-    func process(_ bytes: UnsafeRawBufferPointer) -> Int {
-        let span = bytes.bindMemory(to: UInt8.self).span
-        var offset = 0
-        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, refusalInProgress != nil)
-        session.isMessageBegun = own?.replies.isClean == false
-        session.timePassed(now: context.loop.nowMilliseconds)
-        let ownBefore = session.ownAwaitedCount
-        defer { processed(ownBefore: ownBefore) }
-        while socket != nil, !isKilled, offset < bytes.count {
-            if !isAccessKnown, !checkAccess() { return offset }
-            // The session may already rely on a link that is not settled, but nothing can be sent there yet.
-            if session.isPinned, own?.link.isReady != true || own?.replies.restoration != nil { return offset }
-            var next = offset
-            let progress: StepResult
-            switch nextStep(span, from: offset) {
-            case .needInput, .wait: return offset
-            case .skip(let end): (next, progress) = (end, .done)
-            case .share(let end, let count, let reads):
-                (next, progress) = share(bytes, offset..<end, count: count, reads: reads)
-            case .shareTransaction(let end, let count, let reads):
-                next = end
-                progress = share(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), .transaction(count), reads: reads)
-            case .callScript(let name, let kind, let end): (next, progress) = (end, call(name, kind, .init(rebasing: bytes[offset..<end])))
-            case .shareRewritten(let request, let end, let reads):
-                (next, progress) = (end, request.withUnsafeBytes { share($0, .commands(1), reads: reads) })
-            case .translate(let translation, let rewritten, let end):
-                next = end
-                progress = translate(translation, rewritten ?? Array(bytes[offset..<end]))
-            case .forward(let end):
-                next = end
-                progress = forward(UnsafeRawBufferPointer(rebasing: bytes[offset..<end]), atOnce: true)
-            case .forwardRewritten(let request, let end):
-                next = end
-                progress = request.withUnsafeBytes { forward($0, atOnce: false) }
-            case .needLink(let end):
-                next = end ?? offset
-                progress = useOwnLink(endsHere: end != nil)
-            case .waitForReplicas(let request, let isQueued, let end): (next, progress) = (end, waitForReplicas(request, isQueued: isQueued))
-            case .select(let database, let end): (next, progress) = (end, answerSelect(database))
-            case .greet(let version, let name, let end): (next, progress) = (end, answerHello(version, name))
-            case .answer(let reply, let end):
-                next = end
-                progress = answer(reply, to: span.extracting(offset..<end))
-            case .describeCluster(let arguments, let end):
-                answer(presentedCluster.reply(to: arguments, protocolVersion: session.state.protocolVersion))
-                (next, progress) = (end, .done)
-            case .name(let reply, let end):
-                guard nameChanged() else { return offset }
-                stopWaiting()
-                answer(reply)
-                (next, progress) = (end, .done)
-            case .reset(let reply, let end):
-                reset(reply)
-                (next, progress) = (end, .done)
-            case .close(let reply):
-                close(reply)
-                return bytes.count
-            case .closeCrossProtocol:
-                closeCrossProtocol()
-                return bytes.count
-            }
-            switch progress {
-            case .done: offset = next
-            case .again: continue
-            case .waits: return offset
-            }
-        }
-        return bytes.count
-    }
-
-    @inline(__always) private func nextStep(_ bytes: Span<UInt8>, from start: Int) -> ClientSession.Step {
-        context.rates == nil ? session.next(bytes, from: start) : nextLimited(bytes, from: start)
-    }
-
-    func answer(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
+    /// Gives the proxy's own reply to the next request.
+    func answer(_ reply: [UInt8]) { if router?.passes(ownReply: reply) != false { reply.withUnsafeBytes(send) } }
 
     func send(_ bytes: UnsafeRawBufferPointer) {
         context.counters.bytesToClients &+= bytes.count
@@ -222,127 +162,423 @@ final class RESPConnection: StreamSocketDelegate, UpstreamLinkOwner, MasterWaite
         guard let socket, !hasEnded else { return }
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
         let waiting = pendingBytes
-        let isFull = waiting > pool.bufferBytes && waiting > session.inputBytesMin || (own?.link.unsentBytes ?? 0) > pool.bufferBytes
-        waitsForMemory = context.memory.isShort && waiting > MemoryBounds.smallBytes
+        let isFull = waiting > pool.bufferBytes && waiting > session.inputBytesMin || (own?.unsentBytes ?? 0) > pool.bufferBytes
+        let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
+        slowPath?.waitsForMemory = waitsForMemory
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
         if isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes { socket.pauseReading() } else { socket.resumeReading() }
     }
 
+    // MARK: Requests
+
+    /// Continues with what is waiting, and reads more from the client if that has made room.
+    func processPending() {
+        // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
+        defer { balanceReading() }
+        if session.needsRestoration, !isRefusing, !OwnLink.restore(for: self) { return }
+        defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
+        guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
+        let used = process(slowPath.input.readable)
+        slowPath.input.consume(min(used, slowPath.input.count))
+    }
+
+    /// Does the same, and closes if that was the last thing to do.
+    func proceed() {
+        processPending()
+        closeWhenSettled()
+    }
+
+    /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
+    private func process(_ bytes: UnsafeRawBufferPointer) -> Int {
+        let span = bytes.bindMemory(to: UInt8.self).span
+        var offset = 0
+        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, slowPath?.refusal != nil)
+        session.isMessageBegun = own?.isBetweenReplies == false
+        session.timePassed(now: context.loop.nowMilliseconds)
+        let ownBefore = session.ownAwaitedCount
+        defer {
+            context.rates?.chargeSent(to: owner, upTo: context.counters.commands &+ session.ownAwaitedCount, now: context.loop.nowMilliseconds)
+            context.counters.commands &+= max(0, session.ownAwaitedCount &- ownBefore)
+        }
+        while socket != nil, slowPath?.isKilled != true, offset < bytes.count {
+            if !access.isKnown, !checkAccess() { return offset }
+            // The session may already rely on a link that is not settled, but nothing can be sent there yet.
+            if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false { return offset }
+            let routed = router?.state ?? []
+            let (next, result): (Int, StepResult) =
+                switch context.rates == nil ? session.next(span, from: offset, routed) : nextLimited(span, from: offset, routed) {
+                case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads)
+                case let step: carryOut(step, bytes, from: offset)
+                }
+            switch result {
+            case .done: offset = next
+            case .again: continue
+            case .waits: return offset
+            }
+        }
+        return bytes.count
+    }
+
+    /// Returns where the next request begins if the step is done.
+    private func carryOut(_ step: ClientSession.Step, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
+        func upTo(_ end: Int) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[start..<end]) }
+        switch step {
+        case .needInput, .wait: return (start, .waits)
+        case .skip(let end): return (end, .done)
+        case .share(let end, let count, let reads): return sender.share(bytes, start..<end, count: count, reads: reads)
+        case .shareTransaction(let end, let count, let reads): return (end, sender.share(upTo(end), .transaction(count), reads: reads))
+        case .callScript(let name, let kind, let end): return (end, sender.call(name, kind, upTo(end)))
+        case .shareRewritten(let request, let end, let reads): return (end, request.withUnsafeBytes { sender.share($0, .commands(1), reads: reads) })
+        case .translate(let translation, let rewritten, let end): return (end, sender.translate(translation, rewritten ?? Array(upTo(end))))
+        case .route(let request, let end):
+            return (
+                end, request?.withUnsafeBytes { sender.route($0, hasMore: end < bytes.count) } ?? sender.route(upTo(end), hasMore: end < bytes.count)
+            )
+        case .routeBeginning(let head, let byteCount): return (start, sender.routeBeginning(upTo(bytes.count), head, byteCount: byteCount))
+        case .routePiece(let end, let isLast):
+            router?.pass(piece: upTo(end), isLast: isLast)
+            return (end, .done)
+        case .needLink(let end): return (end ?? start, sender.useOwnLink(endsHere: end != nil))
+        case .forward(let end): return (end, own?.forward(upTo(end), atOnce: true) ?? .done)
+        case .forwardRewritten(let request, let end): return (end, request.withUnsafeBytes { own?.forward($0, atOnce: false) } ?? .done)
+        case .waitForReplicas(let request, let isQueued, let end): return (end, own?.waitForReplicas(request, isQueued: isQueued) ?? .done)
+        case .select(let database, let end): return (end, commands.select(database))
+        case .greet(let version, let name, let end): return (end, commands.greet(version, name))
+        case .logIn(let user, let password, let version, let name, let end):
+            return (end, commands.logIn(user, password, version: version, name: name))
+        case .answer(let reply, let end): return (end, commands.answer(reply, to: upTo(end).bindMemory(to: UInt8.self).span))
+        case .describeCluster(let arguments, let end): return (end, commands.describeCluster(arguments))
+        case .name(let reply, let end): return (end, commands.showName(thenAnswer: reply))
+        case .reset(let reply, let end):
+            let isSilent = router?.skipsNextReply == true
+            forgetAll()
+            if !isSilent { answer(reply) }
+            return (end, .done)
+        case .close(let reply): close(with: reply)
+        case .closeCrossProtocol:
+            context.counters.protocolErrors += 1
+            context.spokeHTTP(socket)
+            evict()
+        }
+        return (bytes.count, .done)
+    }
+
+    /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
+    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ routed: RoutedState) -> ClientSession.Step {
+        // Requests that are sent again were charged the first time.
+        guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start, routed) }
+        let (now, identity, sentCount) = (context.loop.nowMilliseconds, heldIdentity, context.counters.commands &+ session.ownAwaitedCount)
+        rates.chargeSent(to: owner, upTo: sentCount, now: now)
+        rates.sentBefore = sentCount
+        let allowance = rates.allowance(
+            of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.userHash(of: identity) }, now: now)
+        if allowance == 0, let refusal = session.refuseNext(bytes, from: start, with: LocalReply.tooManyCommands, routed) {
+            if case .answer = refusal { context.refusedForRate() }
+            return refusal
+        }
+        session.allow(max(1, allowance))
+        defer { session.allow(.max) }
+        return session.next(bytes, from: start, routed)
+    }
+
+    // MARK: The client's user
+
+    /// Returns false if the client must wait to learn whether Redis serves it without a password.
+    private func checkAccess() -> Bool {
+        if access.check(&session, at: pool, connectedMilliseconds: connectedAt.milliseconds(until: context.loop.nowMilliseconds)) { return true }
+        if !isRefusing { waitForLink() }
+        return isRefusing
+    }
+
+    /// Whether it has waited too long to learn that, so that nothing may be sent for it, even if there is a link.
+    var isAccessOverdue: Bool { !access.isKnown && isRefusing }
+
+    /// Notes a login that Redis has accepted.
+    func loggedIn(as identity: Int) {
+        pool.shown(identity, by: session.state.identity)
+        pool.identityChanged(from: heldIdentity, to: max(0, identity))
+        session.state.identity = identity
+    }
+
+    /// Discards the client's links and state, as if it had just connected.
+    func forgetAll() {
+        dropLinks()
+        pool.identityChanged(from: heldIdentity, to: 0)
+        session.forgotAll()
+        access = ClientAccess()
+    }
+
+    // MARK: Replies
+
+    var replyTaking: ReplyTaking { .together }
+    var hasRepliesOfUsualSize: Bool { session.isProven }
+
+    func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
+        guard link === dispatcher.link else { return }
+        dispatcher.repliesArrived(at: pool, for: owner)
+        pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty)
+    }
+
+    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) { pass(bytes, completing: count, atOnce: false) }
+    func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes { pass($0, completing: 1, atOnce: false) } }
+
+    @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool) {
+        guard let socket else { return }
+        context.counters.bytesToClients &+= bytes.count
+        noteActivity()
+        session.repliesArrived(count, bytes: bytes.count)
+        pool.timeScripts(bytes, completing: count, for: owner)
+        if atOnce { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
+        if socket.unsentBytes > context.comfortableOutputBytes {
+            session.sawLargeReply()
+            balanceReading()
+            dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)
+        }
+        if let slowPath, count > 0 {
+            slowPath.retries?.replyArrived()
+            if hasPendingRequests { processPending() }
+        }
+        if hasEnded || slowPath != nil { closeWhenSettled() }
+    }
+
+    /// No server can be made to wait with messages, so a client that does not read them is disconnected, as by Redis.
+    func receivedMessages(_ bytes: UnsafeRawBufferPointer) {
+        noteActivity()
+        send(bytes)
+        if bufferedBytes > context.outputLimitBytes { cutForOutput() }
+    }
+
+    func receivesLargeReply(from link: SharedLink) { if link === dispatcher.link { session.sawLargeReply() } }
+    func receivesLargeReply() { session.sawLargeReply() }
+    func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === dispatcher.link ? socket : nil }
+
+    func noteSpliced(_ count: Int) {
+        context.counters.bytesToClients &+= count
+        noteActivity()
+    }
+
+    func writesWereOverlooked() {
+        dispatcher.link?.writesWereOverlooked()
+        own?.writesWereOverlooked()
+    }
+
+    // MARK: Requests that return
+
+    func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+        guard link === dispatcher.link, socket != nil else { return }
+        guard !pool.keepsClients || replyHasBegun else { return readsHandedOver(requests, from: link) }
+        session.sharedLinkLost(requests.count)
+        pool.counters.unknownOutcomes += requests.count
+        leave()
+    }
+
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
+        guard link === dispatcher.link, socket != nil else { return }
+        session.sharedLinkLost(reads.count)
+        dispatcher.linkWasLost(at: pool, for: owner)
+        requeue(reads)
+    }
+
+    /// Sends all requests in flight to where a server has redirected them, even for a client that has closed its side.
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard link === dispatcher.link, socket != nil else { return }
+        let requests = dispatcher.recover(refused: request, inFlight: session.inFlight, at: pool, for: owner)
+        session.sharedLinkLost(requests.count)
+        begunSlowPath.begunRetries.add(requests, countingAt: nil)
+        proceed()
+    }
+
+    /// Puts `requests` before everything that the client has sent since, and continues with them.
+    func requeue(_ requests: [ReturnedRequest]) {
+        // Nothing runs again for a client that has left.
+        if hasEnded { return leave() }
+        begunSlowPath.begunRetries.add(requests, countingAt: pool)
+        // A lost master is not tried again at once: the pool notifies the client. A router sees to that itself.
+        if pool.hasRoute, pool.cluster == nil, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { processPending() }
+    }
+
+    /// Returns false while some of the returned requests must wait.
+    private func processReturned() -> Bool {
+        let beginning = session.setBeginningAside()
+        defer { session.restoreBeginning(beginning) }
+        return slowPath?.retries?.run(for: self, at: pool, isOverdue: isRefusing) ?? true
+    }
+
+    var awaitsReplies: Bool { session.awaitedCount > 0 }
+    func answerReturned(with reply: [UInt8]) { answer(reply) }
+    func answerReturned(with failure: RequestFailure) { answer(failure.reply) }
+
+    func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int {
+        session.isRerunning = isRerun
+        defer { session.isRerunning = false }
+        return requests.withUnsafeBytes(process)
+    }
+
+    func forgetsBegunReply() -> Bool { false }
+    func routerTakesPiece() { proceed() }
+    func routerDisconnects() { leave(lingering: true) }
+
     // MARK: Waiting
 
-    /// Makes the client wait for a link, or refuses `count` commands that have waited too long.
-    func refuseIfOverdue(_ count: Int) -> StepResult {
-        guard isRefusing else {
-            waitForLink()
-            return .waits
-        }
-        pool.counters.refusedNoMaster += count
-        for _ in 0..<count { answer(refusal) }
-        return .done
-    }
-
     /// Whether the pool must notify the client once there is a link, or room on it.
-    var isWaiting: Bool { dispatcher.wait != .none }
+    private var isWaiting: Bool { dispatcher.wait != .none }
+    /// Why requests are refused during the current call; nil if they are not.
+    var refusal: SlowPathState.Refusal? { slowPath?.refusal }
+    /// Whether that is because they have waited too long.
+    var isRefusing: Bool { refusal == .overdue }
 
     func waitForLink() { dispatcher.wait(for: .link, at: pool, self) }
-
     func stopWaiting() { if isWaiting { dispatcher.stopWaiting(at: pool, self) } }
-
-    func masterMayBeReachable() {
-        processPending()
-        if hasEnded { closeWhenSettled() }
-    }
+    func masterMayBeReachable() { proceed() }
+    func searchEnded() { proceed() }
 
     func giveUpWaiting(now: Int) {
         guard dispatcher.isOverdue(at: pool, now: now) else { return }
-        stopWaiting()
-        dropOwnLink()
-        let isCut = session.isMidRequest
-        session.unpinned()
+        own?.drop()
         // The rest of an incomplete request cannot be told from a new one.
-        if isCut { return leave() }
-        refusing { processPending() }
+        if session.isMidRequest { return leave() }
+        refusePending(.overdue)
         // Restoring state has no time limit, because nobody is waiting for it.
         if session.needsRestoration { waitForLink() }
-        if hasEnded { closeWhenSettled() }
+    }
+
+    /// Goes on without the link that the client has waited for.
+    func refusePending(_ refusal: SlowPathState.Refusal) {
+        stopWaiting()
+        session.unpinned()
+        let state = begunSlowPath
+        let former = exchange(&state.refusal, with: refusal)
+        processPending()
+        state.refusal = former
+        closeWhenSettled()
     }
 
     // MARK: Time
 
     /// Disconnects silent clients, and drained ones.
     func sweep(now: Int) {
-        if !session.isAuthenticated, connectedMilliseconds(now: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
-        let idleLimit = context.settings.listen.idleTimeoutMilliseconds
-        if idleLimit > 0, session.awaitedCount == 0, !hasReturnedRequests, session.isMatched, idleMilliseconds(now: now) > idleLimit { leave() }
-        if session.isBlocking, socket?.hasPeerLeftUnread == true { leave() }
-        if isDraining { closeWhenSettled() }
-        if waitsForMemory { sweepWaitForMemory(now: now) }
-        if setbacks?.areOver == true { setbacks = nil }
+        if !session.isAuthenticated, connectedAt.milliseconds(until: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
+        let (idle, idleLimit) = (lastActivity.milliseconds(until: now), context.settings.listen.idleTimeoutMilliseconds)
+        let isQuiet = session.awaitedCount == 0 && !hasReturnedRequests
+        if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
+        if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
+        guard let slowPath else { return }
+        if slowPath.isDraining { closeWhenSettled() }
+        if slowPath.waitsForMemory { balanceReading() }
+        // The beginning of a request has waited too long for memory.
+        if slowPath.waitsForMemory, socket != nil, isQuiet, !isWaiting, idle > context.memory.waitMilliseconds {
+            context.counters.memoryRefusals += 1
+            answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
+            leave(lingering: true)
+        }
+        if slowPath.isOver { self.slowPath = nil }
     }
 
-    /// Reads on once there is memory again. Refuses the beginning of a request that has waited for it too long.
-    private func sweepWaitForMemory(now: Int) {
-        balanceReading()
-        guard waitsForMemory, session.awaitedCount == 0, !hasReturnedRequests, !isWaiting,
-            idleMilliseconds(now: now) > context.memory.waitMilliseconds
-        else { return }
-        context.counters.memoryRefusals += 1
-        answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
-        leave(lingering: true)
+    // MARK: Facts for the loop
+
+    var front: Front? { .resp }
+    var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
+    var heldBytes: Int { bufferedBytes + (slowPath?.input.capacity ?? 0) + session.keptBytes }
+    /// A router counts for itself.
+    var inFlightWhileHeld: Int {
+        session.isBlocking || !session.isMatched || pool.cluster != nil && dispatcher.link == nil ? 0 : session.awaitedCount
     }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(session.inFlight, of: pool) }
+    func disclosedLinkID() -> Int? { session.isPinned ? own?.discloseID() : nil }
+
+    func facts(now: Int) -> ClientFacts? {
+        guard let socket else { return nil }
+        var facts = ClientFacts(
+            front: "RESP", address: socket.peer.map { "\($0)" } ?? "", idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
+        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), pool.userName(session.state.identity))
+        (facts.database, facts.isWaiting) = (session.state.database, isWaiting)
+        return facts
+    }
+
+    func listing(now: Int) -> ListedClient? {
+        guard slowPath?.isKilled != true, let facts = facts(now: now) else { return nil }
+        var client = ListedClient(id: number.value)
+        (client.address, client.localAddress, client.name) = (facts.address, socket?.localAddress.map { "\($0)" } ?? "", facts.name)
+        client.user = facts.user.isEmpty ? pool.ownUserName : facts.user
+        (client.ageSeconds, client.idleSeconds) = (connectedAt.milliseconds(until: now) / 1000, facts.idleMilliseconds / 1000)
+        (client.database, client.protocolVersion, client.isBlocked) = (session.state.database, session.state.protocolVersion, isBlocking)
+        (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingBytes, bufferedBytes, heldBytes)
+        return client
+    }
+
+    // MARK: The end
 
     /// Closes once nothing is in flight.
     func drain() {
-        isDraining = true
+        begunSlowPath.isDraining = true
         closeWhenSettled()
     }
 
     func closeWhenSettled() {
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
-            if session.isBlocking || !session.isMatched || (isWaiting && !pool.isServing) { return leave() }
+            if isBlocking || !isMatched || (isWaiting && !pool.isServing) { return leave() }
             if isWaiting || context.searches[owner] != nil { return }
             // An incomplete request is never answered.
-            if session.awaitedCount <= (session.isMidRequest ? 1 : 0), !hasReturnedRequests { leave() }
-        } else if isDraining, session.awaitedCount == 0 || !session.isMatched, pendingBytes == 0, !hasReturnedRequests {
+            let isCut = session.isMidRequest && router?.takesPiece != false
+            if session.awaitedCount <= (isCut ? 1 : 0), !hasReturnedRequests { leave() }
+        } else if slowPath?.isDraining == true, session.awaitedCount == 0 || !isMatched, !hasPendingRequests {
             leave()
         }
     }
 
-    // MARK: The end
+    func close(with reply: [UInt8]) {
+        if reply.first == UInt8(ascii: "-") { context.counters.protocolErrors += 1 }
+        answer(reply)
+        leave(lingering: true)
+    }
 
-    func dropOwnLink() {
-        guard let own else { return }
-        self.own = nil
-        if session.isLinkSpent { own.link.isSpent = true }
-        if session.linkMayOweReplies { own.link.mayOweReplies = true }
-        let isGood = session.isOwnLinkClean && own.link.isReady && own.replies.isClean
-        if own.showsName, isGood { pool.recycle(own.link) } else { own.link.release() }
-        if own.showsName { pool.dedicatedLinks.namedLinkEnded() }
+    /// Disconnects the client after sending its pending output.
+    func kill() {
+        begunSlowPath.isKilled = true
+        context.loop.atTurnEnd { [self] in leave(lingering: true) }
+    }
+
+    func linkGaveUpWaiting(_ link: SharedLink) { cutForOutput() }
+
+    private func cutForOutput() {
+        if let socket { context.cutsForOutput(socket) }
+        evict()
     }
 
     /// Ends the service. Pending output is still sent, and accepted requests still reach the master. The loop counts the
     /// connection until its socket has closed.
-    func leave(lingering: Bool = false) {
-        guard let socket = end() else { return }
-        socket.finish(lingering: lingering)
-    }
+    func leave(lingering: Bool = false) { end()?.finish(lingering: lingering) }
 
     /// Ends the service at once, without sending pending output.
-    func cutOff() {
-        guard let socket = end() else { return }
-        socket.abort()
-    }
+    func evict() { end()?.abort() }
 
-    func end() -> StreamSocket? {
-        dropOwnLink()
-        setbacks?.input.removeAll()
-        setbacks?.returnedRequests = []
+    private func end() -> StreamSocket? {
+        dropLinks()
+        slowPath?.input.removeAll()
+        slowPath?.retries?.removeAll()
+        slowPath?.login = nil
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
-        dropSharedLink()
         pool.identityChanged(from: heldIdentity, to: 0)
-        defer { hasLeft = true }
+        defer { flags[.hasLeft] = true }
         return socket
+    }
+
+    func dropSharedLink() { dispatcher.detach()?.clientLeft(owner, awaiting: session.inFlight) }
+
+    private func dropLinks() {
+        own?.drop()
+        dropSharedLink()
+        router?.close()
+    }
+}
+
+extension LoopContext {
+    /// Creates the connection of an accepted RESP client.
+    ///
+    /// - Parameter service: index into the loop's services.
+    package func respConnection(_ accepted: AcceptedSocket, service: Int, _ owner: RequestLedger.Owner) -> any FrontConnection {
+        RESPConnection(self, accepted, service, owner)
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 
 /// Where requests go whose keys all belong to one master, and what is done with them on the way. It follows from the requests and the map
@@ -19,16 +20,6 @@ public struct Plan {
             case .script: 1
             }
         }
-    }
-
-    /// What a frontend has found out about a single command, so that it need not be read again.
-    public struct Command {
-        let row: Int
-        let second: Range<Int>
-        let argumentCount: Int
-
-        /// - Parameter second: where its second argument is in the request.
-        public init(row: Int, second: Range<Int>, argumentCount: Int) { (self.row, self.second, self.argumentCount) = (row, second, argumentCount) }
     }
 
     /// How many of the commands a replica may answer.
@@ -57,13 +48,9 @@ public struct Plan {
     }
 
     /// Plans whole requests. Returns nil if they need several masters, or if their keys are not at fixed positions.
-    public init?(_ requests: Span<UInt8>, _ unit: Unit, _ map: ClusterMap, known command: Command? = nil) {
-        if let command, map.commands.hasOneKey(at: command.row, argumentCount: command.argumentCount) {
-            self.init(key: requests.extracting(command.second), row: command.row, map)
-            return
-        }
+    public init?(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: Unit, _ map: ClusterMap) {
         var plan: Plan?
-        let isWhole = RequestKeys.forEach(in: requests, unit, map.commands) { key, row in
+        let isWhole = RequestKeys.forEach(in: bytes, run, unit, map.commands) { key, row in
             guard plan == nil else { return plan?.add(key, row, map) == true }
             plan = Plan(key: key, row: row, map)
             return plan != nil

@@ -1,27 +1,22 @@
 import Bytes
+import Forwarding
 import RESP
 
 /// Finds the keys of whole requests without allocating, where the table alone tells their positions.
 enum RequestKeys {
     /// Calls `body` with each key and the row of its command. Returns false as soon as `body` does, or a command has no such keys.
-    static func forEach(in requests: Span<UInt8>, _ unit: Plan.Unit, _ commands: CommandRoutes, _ body: (Span<UInt8>, Int) -> Bool) -> Bool {
-        let (table, count) = (commands.table, unit.count)
+    @inline(__always) static func forEach(
+        in bytes: Span<UInt8>, _ run: RequestRun, _ unit: Plan.Unit, _ commands: CommandRoutes, _ body: (Span<UInt8>, Int) -> Bool
+    ) -> Bool {
+        let isTransaction = if case .transaction = unit { true } else { false }
         var offset = 0
-        for index in 0..<count {
-            let rest = requests.extracting(offset..<requests.count)
-            let isLast = index == count - 1
-            // Its first and last command are MULTI and EXEC.
-            let isFrame = (index == 0 || isLast) && unit == .transaction(count)
-            if isFrame, isLast { break }
-            guard let frame = isLast ? RequestScanner.onlyRequest(rest) : RequestScanner.wholeRequest(rest, limits: .checkedBefore) else {
-                return false
-            }
+        for request in run.requests {
+            let (rest, frame) = (bytes.extracting(offset..<bytes.count), request.frame)
             offset &+= frame.byteCount
-            if isFrame { continue }
-            let second = rest.extracting(frame.second)
-            guard let row = table.place(of: rest.extracting(frame.name), second: second) else { return false }
+            if isTransaction, request.kind == .multi || request.kind == .exec { continue }
+            guard let row = request.row else { return false }
             if commands.hasOneKey(at: row, argumentCount: frame.argumentCount) {
-                guard body(second, row) else { return false }
+                guard body(rest.extracting(frame.second), row) else { return false }
                 continue
             }
             let positions = unit == .script ? declaredPositions(rest, frame) : fixedPositions(commands.route(at: row), frame)

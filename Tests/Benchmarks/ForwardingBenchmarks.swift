@@ -19,7 +19,6 @@ enum ForwardingBenchmarks {
             transaction,
             plan,
             script,
-            splitRead,
             hotKeys("cache/GET from memory", count: 1),
             hotKeys("cache/GET of one of 20,000 keys", count: 20_000),
             writeToHotKeys,
@@ -101,27 +100,6 @@ enum ForwardingBenchmarks {
         }
     }
 
-    private static var splitRead: Benchmark {
-        var bytes: [UInt8] = []
-        CommandWriter.append((["MGET"] + (0..<20).map { "key:\($0)" }).map { Array($0.utf8) }, to: &bytes)
-        let (request, value) = (Input(bytes), Input("*1\r\n$5\r\nvalue\r\n"))
-        let map = ClusterMap(owners: (0..<HashSlot.count).map { $0 * 3 / HashSlot.count })
-        return Benchmark("cluster/MGET of 20 keys", isAllocationFree: true) { stopwatch in
-            var read = SplitRead()
-            var reply = ByteBuffer()
-            stopwatch.measure {
-                guard read.divide(request.hidden.span, map) else { preconditionFailure("Cannot split the request") }
-                for part in 0..<read.partCount {
-                    var (count, node) = (0, read.node(of: part))
-                    read.takeRequests(of: part) { count = $1 }
-                    for _ in 0..<count { _ = value.hidden.span.withUnsafeBytes { read.received($0, completing: 1, from: node) } }
-                }
-                keep(read.appendReply(to: &reply) ? 1 : 0)
-                reply.consume(reply.count)
-            }
-        }
-    }
-
     private static let cachedKeys = CachedKeys(patterns: ["hot*"], commands: [], bytesMax: 64 << 20, valueBytesMax: 99, ageMax: 1000, isStrict: false)
 
     private static func hotKeys(_ name: String, count: Int) -> Benchmark {
@@ -163,7 +141,9 @@ enum ForwardingBenchmarks {
         let request = Input(CommandWriter.encode("GET", "p20:000000000001"))
         let map = ClusterMap(KeyRoutes((0..<40).map { KeyRoutes.Route(prefix: Array("p\($0):".utf8), pool: $0, removesPrefix: false) }))
         return Benchmark("routes/GET among 40 prefixes", isAllocationFree: true) { stopwatch in
-            stopwatch.measure { keep(Plan(request.hidden.span, .commands(1), map)?.master ?? 0) }
+            let run = RequestRun()
+            run.read(request.hidden.span, .standard)
+            stopwatch.measure { keep(Plan(request.hidden.span, run, .commands(1), map)?.master ?? 0) }
         }
     }
 

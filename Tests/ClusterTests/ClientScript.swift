@@ -83,7 +83,14 @@ struct ClientScript {
                 return wrong("a client must not see this")
             }
             let isOfRival = words.count > 1 && words[1].hasSuffix("w")
-            if reply.hasPrefix("-UNKNOWN") {
+            if reply.hasPrefix("-UNKNOWN"), words[0] == "EXEC" {
+                let queue = connection.queue ?? []
+                connection = ModelConnection()
+                let numbers = queue.map(ModelCluster.request)
+                if cluster.marks.contains(where: { numbers.contains($0.request) }) {
+                    for command in queue where !command[1].hasSuffix("w") { _ = server.run(command) }
+                }
+            } else if reply.hasPrefix("-UNKNOWN") {
                 applyWhatRan(number, words, server, cluster)
             } else if reply.hasPrefix("-NOMASTER") || (words[0] == "EXEC" && reply == "*-1\r\n") {
                 let numbers = words[0] == "EXEC" ? (connection.queue ?? []).map(ModelCluster.request) : [number]
@@ -115,7 +122,8 @@ struct ClientScript {
     private func doubts(_ replies: [String]) -> [String: Int] {
         var doubts: [String: Int] = [:]
         for (number, request) in requests.enumerated() where number >= replies.count || replies[number].hasPrefix("-UNKNOWN") {
-            for key in ModelCluster.keys(of: request.words) { doubts[key] = number }
+            let first = request.words[0] == "EXEC" ? requests[..<number].lastIndex { $0.words[0] == "MULTI" } ?? number : number
+            for command in requests[first...number] { for key in ModelCluster.keys(of: command.words) { doubts[key] = number } }
         }
         return doubts
     }

@@ -39,7 +39,7 @@ import Testing
         let counts = counts(stride(from: part, to: Self.fixedSeeds, by: Int(Self.parts)))
         for what in [
             "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "READONLY", "links lost", "partial replies", "planned failovers", "masters killed",
-            "migrations", "UNKNOWN", "null EXEC", "clients lost",
+            "migrations", "UNKNOWN", "null EXEC",
         ] { #expect(counts[what, default: 0] > 10, "\(what): \(counts)") }
         #expect(counts["replies together", default: 0] > 3, "\(counts)")
     }

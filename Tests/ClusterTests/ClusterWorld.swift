@@ -32,14 +32,14 @@ final class ModelLink {
 /// One client with a ``ClusterSession``, the links between, and all that can happen to them. Everything follows from the seed.
 ///
 /// The links do what `ClusterConnection` does: a link that is lost or retired is replaced, but not while replies are awaited on it.
-final class ClusterWorld: ClusterLinks {
+final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     private static let owner = RequestLedger.Owner(slot: 0, generation: 1)
     private static let holdMilliseconds = 3000
 
     let seed: UInt64
     var random: SeededGenerator
     let cluster: ModelCluster
-    private(set) lazy var session = ClusterSession(self, map, holdMilliseconds: Self.holdMilliseconds)
+    private(set) lazy var session = ClusterSession(self, self, map, holdMilliseconds: Self.holdMilliseconds)
     private var links: [ModelLink] = []
     private var usesOwnLinks = false
     private var lastNumber = 0
@@ -105,9 +105,10 @@ final class ClusterWorld: ClusterLinks {
 
     func answer(_ bytes: UnsafeRawBufferPointer) { if !isOver { answers += bytes } }
 
-    func answerIsLost() {
+    func retractAnswer() -> Bool {
         isOver = true
         count("clients lost")
+        return false
     }
 
     func mapIsDoubted() { if mapIsDue == 0 { mapIsDue = now + random.number(1...60) } }
@@ -118,7 +119,7 @@ final class ClusterWorld: ClusterLinks {
         guard !isOver, let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()) else { return }
         let kind = CommandKinds.standard.kind(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
         if !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
-        session.submit(request.span, frame, kind, now: now)
+        session.submit(request, now: now)
     }
 
     func flush() { session.flush() }

@@ -8,10 +8,9 @@ import Testing
     @Test("a large one is sent twice at most, a small one until it runs", arguments: [(2 << 20, 2), (100, 4)])
     func attempts(size: Int, count: Int) throws {
         let links = RecordedLinks()
-        let session = ClusterSession(links, ClusterMap(owners: Array(repeating: 0, count: HashSlot.count)), holdMilliseconds: 1000)
+        let session = ClusterSession(links, links, ClusterMap(owners: Array(repeating: 0, count: HashSlot.count)), holdMilliseconds: 1000)
         let request = CommandWriter.encode("SET", "k", String(repeating: "x", count: size))
-        let frame = RequestScanner.onlyRequest(request.span)
-        session.submit(request.span, try #require(frame), .plain, now: 1)
+        session.submit(request, now: 1)
         session.flush()
         for _ in 0..<3 where links.answers.isEmpty { session.returned([.resend(request)], replyHasBegun: false, from: 0, now: 2) }
         #expect(links.sent[0]?.utf8.count == count * request.count)

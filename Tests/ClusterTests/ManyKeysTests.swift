@@ -10,11 +10,9 @@ import Testing
         let owner = { (slot: Int) in slot % 200 * 64 }
         let keys = (0..<keyCount).map { Array("{\($0 % tagCount)}".utf8) + Array(repeating: UInt8(ascii: "k"), count: $0 * 20) }
         let links = RecordedLinks()
-        let session = ClusterSession(links, ClusterMap(owners: (0..<HashSlot.count).map(owner)), holdMilliseconds: 1000)
+        let session = ClusterSession(links, links, ClusterMap(owners: (0..<HashSlot.count).map(owner)), holdMilliseconds: 1000)
         let request = encoded([Array("MGET".utf8)] + keys)
-        let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits())
-        let whole = try #require(frame)
-        session.submit(request.span, whole, .read, now: 1)
+        session.submit(request, now: 1)
         session.flush()
         var slots: [Int] = []
         for (node, text) in links.sent {

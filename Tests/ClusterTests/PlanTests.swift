@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 import Routing
 import Testing
@@ -17,7 +18,9 @@ import Testing
 
     private func plan(_ lines: [String], _ map: ClusterMap, as unit: Plan.Unit? = nil) -> Plan? {
         let requests = encoded(lines)
-        return Plan(requests.span, unit ?? .commands(lines.count), map)
+        let run = RequestRun()
+        run.read(requests.span, .standard)
+        return Plan(requests.span, run, unit ?? .commands(lines.count), map)
     }
 
     @Test(
@@ -78,7 +81,9 @@ import Testing
         for lines in [["MGET a:1 a:2"], ["GET a:1", "DEL a-long-prefix:1 a:2"]] {
             let requests = encoded(lines)
             let planned = try #require(plan(lines, ClusterMap(routes)))
-            tally.count(requests.span, .commands(lines.count), planned)
+            let run = RequestRun()
+        run.read(requests.span, .standard)
+        tally.count(requests.span, run, .commands(lines.count), planned)
         }
         #expect(tally.byPrefix[Array("a:".utf8)] == 4)
         #expect(tally.byPrefix[Array("a-long-prefix:".utf8)] == 1)

@@ -1,7 +1,26 @@
 import Cluster
+import Forwarding
+
+/// Takes the answers of a session as a Redis client gets them.
+protocol AnswersAsBytes: ClusterAnswers {}
+
+extension AnswersAsBytes {
+    func answerEnded(_ failure: RequestFailure?) { failure?.reply.withUnsafeBytes { answer($0) } }
+    func push(_ message: UnsafeRawBufferPointer) { answer(message) }
+
+    func answer(_ bytes: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>) {
+        answer(UnsafeRawBufferPointer(rebasing: bytes[start..<(ends.last ?? start)]))
+    }
+}
+
+extension ClusterSession {
+    func submit(_ request: [UInt8], now: Int) {
+        if let known = Request(in: request.span, .standard) { submit(request.span, known, now: now) }
+    }
+}
 
 /// Links to nodes that are always there and answer when the test says so.
-final class RecordedLinks: ClusterLinks {
+final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     var sent: [Int: String] = [:]
     var answers = ""
     /// Nodes whose links take nothing.
@@ -12,6 +31,6 @@ final class RecordedLinks: ClusterLinks {
     func linkNumber(of node: Int) -> Int { 1 }
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: Int) { sent[node, default: ""] += String(decoding: requests, as: UTF8.self) }
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
-    func answerIsLost() { answers += "(lost)" }
+    func retractAnswer() -> Bool { true }
     func mapIsDoubted() {}
 }

@@ -13,14 +13,13 @@ private struct Unreadable: Error {}
 
     init() {
         let owners = (0..<HashSlot.count).map { $0 < HashSlot.count / 2 ? 0 : 1 }
-        session = ClusterSession(links, ClusterMap(owners: owners), holdMilliseconds: 1000)
+        session = ClusterSession(links, links, ClusterMap(owners: owners), holdMilliseconds: 1000)
     }
 
-    private func submit(_ words: String..., now: Int) throws {
+    private func submit(_ words: String..., now: Int) {
         var request: [UInt8] = []
         CommandWriter.append(words.map { Array($0.utf8) }, to: &request)
-        guard let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()) else { throw Unreadable() }
-        session.submit(request.span, frame, .plain, now: now)
+        session.submit(request, now: now)
         session.flush()
     }
 
@@ -31,7 +30,7 @@ private struct Unreadable: Error {}
     @Test("A later reply waits until every master has answered") func laterRepliesWait() throws {
         session.submitSilently(CommandWriter.encode("SCRIPT", "LOAD", "x"), now: 1)
         // The slot of `b` is the first node's.
-        try submit("SET", "b", "1", now: 1)
+        submit("SET", "b", "1", now: 1)
         answer("$1\r\nx\r\n", from: 0)
         answer("+OK\r\n", from: 0)
         #expect(links.answers == "" && session.isWaiting)
@@ -43,7 +42,7 @@ private struct Unreadable: Error {}
     func hangingMastersHoldUpNobody(isUnreachable: Bool) throws {
         if isUnreachable { links.closed = [1] }
         session.submitSilently(CommandWriter.encode("SCRIPT", "LOAD", "x"), now: 1)
-        try submit("SET", "b", "1", now: 1)
+        submit("SET", "b", "1", now: 1)
         if !isUnreachable {
             answer("$1\r\nx\r\n", from: 0)
             answer("+OK\r\n", from: 0)
@@ -55,7 +54,7 @@ private struct Unreadable: Error {}
         #expect(links.answers == "+OK\r\n")
         guard !isUnreachable else { return }
         // What comes too late is nobody's, and later replies of the same master are in their places.
-        try submit("SET", "a", "1", now: 100)
+        submit("SET", "a", "1", now: 100)
         answer("$1\r\nx\r\n", from: 1)
         #expect(links.answers == "+OK\r\n")
         answer("+LATER\r\n", from: 1)
@@ -63,7 +62,7 @@ private struct Unreadable: Error {}
     }
 
     @Test("What any master can answer is asked of another one if the first one hangs") func substitutes() throws {
-        try submit("PING", now: 1)
+        submit("PING", now: 1)
         session.pump(now: 100)
         #expect(links.sent[1] == nil && session.isWaiting)
         session.pump(now: 1 + ClusterSession.substituteMilliseconds)

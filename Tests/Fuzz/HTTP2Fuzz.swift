@@ -8,7 +8,7 @@ public func fuzzHTTP2(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     return 0
 }
 
-/// Reads the frames of an HTTP/2 connection, whole and split anywhere, and checks the HTTP/1.1 requests that they become.
+/// Reads the frames of an HTTP/2 connection, whole and split anywhere, and checks the requests that they carry.
 private struct HTTP2Fuzz {
     private let bytes: [UInt8]
     private let ends: [Int]
@@ -16,9 +16,8 @@ private struct HTTP2Fuzz {
     private let limits: HTTP2Limits
 
     private static let responses = [
-        "HTTP/1.1 200 OK\r\nServer: Mastergate\r\nContent-Length: 5\r\n\r\nhello",
-        "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\nContent-Length: 3\r\n\r\n",
-        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n", "HTTP/1.1 401 Unauthorized\r\nConnection: Close\r\n\r\nno",
+        ":status: 200\r\nServer: Mastergate\r\nContent-Length: 5\r\n\r\nhello", ":status: 100\r\n\r\n:status: 204\r\nContent-Length: 3\r\n\r\n",
+        ":status: 200\r\n\r\nhello, and more than the buffer takes", ":status: 401\r\n\r\nno",
     ]
 
     init(_ input: FuzzInput) {
@@ -29,7 +28,7 @@ private struct HTTP2Fuzz {
         ends = input.ends.map { $0 + preface.count }.filter { [count = bytes.count] in $0 < count } + [bytes.count]
         var limits = HTTP2Limits()
         if choice & 2 == 2 {
-            limits.headBytesMax = 200
+            limits.head.headBytesMax = 200
             limits.streamsMax = 2
             limits.streamWindowBytes = 64
             limits.outputBytesMax = 16
@@ -71,85 +70,69 @@ private struct HTTP2Fuzz {
     func run() {
         let whole = read(arrivals: [bytes.count], responds: false)
         let pieces = read(arrivals: ends, responds: false)
-        let meanings = [whole, pieces].map { $0.compactMapValues(meaning) }
-        demand(meanings[0] == meanings[1], "in pieces \(pieces), whole \(whole)")
-        for text in read(arrivals: ends, responds: true).values { _ = meaning(text) }
+        demand(whole == pieces, "in pieces \(pieces), whole \(whole)")
+        _ = read(arrivals: ends, responds: true)
     }
 
-    /// Returns the requests by stream.
+    /// Returns the fields and body of each complete request, by stream.
     ///
     /// - Parameter responds: whether each request gets a response, which the client then receives.
     private func read(arrivals: [Int], responds: Bool) -> [Int32: [UInt8]] {
         guard let session = HTTP2Session(limits) else { return [:] }
-        var requests: [Int32: [UInt8]] = [:]
+        var requests: [Int32: (head: AssembledHead, body: [UInt8], isComplete: Bool)] = [:]
         var waiting: [Int32: [UInt8]] = [:]
         var closed: Set<Int32> = []
         var start = 0
         for end in arrivals {
             bytes[start..<end].withUnsafeBytes { session.receive($0, now: 0) }
             start = end
-            for event in session.takeEvents() {
+            let (events, bodies) = session.takeEvents()
+            for event in events {
                 switch event {
-                case .opened(let stream):
+                case .opened(let stream, let head):
                     demand(requests[stream] == nil, "stream \(stream) opens twice")
-                    requests[stream] = []
+                    check(head)
+                    requests[stream] = (head, [], !head.head.isBodyOpen)
                     waiting[stream] = Array(Self.responses[Int(choice >> 2 & 3)].utf8)
-                case .input(let stream, let range, let windowBytes):
-                    demand(requests[stream] != nil, "stream \(stream) has bytes and is not open")
-                    demand(!closed.contains(stream), "stream \(stream) has bytes and is closed")
-                    requests[stream]? += session.text[range]
-                    if responds { session.consumed(windowBytes, of: stream) }
+                case .body(let stream, let range):
+                    demand(requests[stream] != nil && !closed.contains(stream), "stream \(stream) has bytes and is not open")
+                    requests[stream]?.body += bodies[range]
+                    if responds { session.consumed(range.count, of: stream) }
+                case .bodyEnded(let stream):
+                    let count = requests[stream]?.body.count
+                    demand(requests[stream]?.head.head.contentLength ?? count == count, "stream \(stream) has another length than declared")
+                    requests[stream]?.isComplete = true
                 case .closed(let stream): closed.insert(stream)
                 case .hasRoom: break
                 }
             }
-            session.clearText()
             guard responds else { continue }
             respond(session, &waiting)
         }
         demand(session.streamCount <= limits.streamsMax || !responds, "\(session.streamCount) streams are open")
-        return requests
+        return requests.compactMapValues { $0.isComplete ? $0.head.bytes + $0.body : nil }
     }
 
     private func respond(_ session: HTTP2Session, _ waiting: inout [Int32: [UInt8]]) {
         for (stream, response) in waiting {
-            let taken = response.withUnsafeBytes { session.respond($0, on: stream) }
+            let taken = response.withUnsafeBytes { session.respond($0, isLast: choice & 32 == 32, on: stream) }
             demand(taken <= response.count, "\(taken) of \(response.count) bytes are taken")
             demand(session.waitingBytes(on: stream) <= limits.outputBytesMax, "\(session.waitingBytes(on: stream)) bytes wait")
             waiting[stream] = taken == response.count ? nil : Array(response[taken...])
-            if taken == response.count, choice & 16 == 16 { session.responseEnded(on: stream) }
+            if taken == response.count, choice & 16 == 16 { session.responseEnded(on: stream, isWhole: choice & 64 == 64) }
         }
         var output = 0
         while let bytes = session.nextOutput() { output += bytes.count }
         demand(output < 1 << 20, "\(output) bytes go out for \(bytes.count)")
     }
 
-    /// Checks the text of one stream: it must be at most one HTTP/1.1 request, with nothing after it, or refused. Returns the
-    /// request without its chunk sizes, because those depend on how the bytes arrived. Nil if it was refused or is incomplete: of
-    /// an invalid body, any part may have been passed on before the error was found.
-    private func meaning(_ text: [UInt8]) -> [UInt8]? {
-        var limits = HTTPLimits()
-        limits.headBytesMax = self.limits.headBytesMax
-        var parser = RequestHeadParser(limits: limits)
-        switch parser.parse(text.span) {
-        case .malformed: return nil
-        case .incomplete: demand(false, "a head without an end that is not refused: \(text)")
-        case .complete(let head, let count):
-            guard head.declaresBody else {
-                demand(count == text.count, "\(text.count - count) bytes behind a request without a body: \(text)")
-                return text
-            }
-            var decoder = BodyDecoder(head, limits: limits)
-            var body: [UInt8] = []
-            switch decoder.decode(text.span.extracting(count..<text.count), into: &body) {
-            case .complete(let used): demand(count + used == text.count, "\(text.count - count - used) bytes behind a body: \(text)")
-            case .incomplete(let used):
-                demand(count + used == text.count, "bytes of a body are left")
-                return nil
-            case .malformed: demand(!head.isChunked, "a body of our own framing that is malformed: \(text)")
-            }
-            return Array(text[..<count]) + body
-        }
-        return text
+    /// Checks that a head which is not refused stays within its limit, and that no field can pass for two.
+    private func check(_ request: AssembledHead) {
+        guard request.problem == nil else { return }
+        let (bytes, head) = (request.bytes, request.head)
+        demand(bytes.count <= limits.head.headBytesMax, "a head of \(bytes.count) bytes")
+        demand(!head.target.isEmpty && bytes[head.target].allSatisfy { (0x21...0x7E).contains($0) }, "the target of \(bytes)")
+        demand(!head.isChunked && head.upgrade == nil, "fields about the connection in \(bytes)")
+        demand(!bytes.contains(ASCII.carriageReturn) && !bytes[..<head.fieldLines.lowerBound].contains(ASCII.lineFeed), "a line end in \(bytes)")
     }
 }

@@ -223,7 +223,7 @@ import Testing
     @Test("the framing of the response and its conditions come from the request's head")
     func framing() throws {
         let old = try plan("GET /PING HTTP/1.0\r\nIf-None-Match: \"a\"\r\n\r\n").command
-        #expect(old.framing.minorVersion == 0 && !old.framing.keepAlive)
+        #expect(old.framing.version == .http10 && !old.framing.keepAlive)
         #expect(old.ifNoneMatch == Array("\"a\"".utf8))
         #expect(try get("/PING").command.framing.keepAlive)
     }

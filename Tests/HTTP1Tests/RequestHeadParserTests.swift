@@ -11,7 +11,7 @@ import Testing
         #expect(text[bytes: head.methodName] == "GET")
         #expect(text[bytes: head.target] == "/SET/k/v?x=1")
         #expect(text[bytes: head.host] == "gw:7379")
-        #expect(head.minorVersion == 1)
+        #expect(head.version == .http11)
         #expect(head.keepAlive)
         #expect(!head.declaresBody && head.contentLength == nil && !head.isChunked && !head.expectsContinue)
         #expect(head.authorization == nil && head.ifNoneMatch == nil && head.upgrade == nil)
@@ -70,7 +70,7 @@ import Testing
     @Test("HTTP/1.0 needs no Host and does not support 100 Continue")
     func version10() throws {
         let head = try head("GET / HTTP/1.0\r\nExpect: 100-continue\r\n\r\n")
-        #expect(head.minorVersion == 0 && !head.expectsContinue && head.host == nil)
+        #expect(head.version == .http10 && !head.expectsContinue && head.host == nil)
     }
 
     @Test("a few empty lines before the request line are skipped, but no more")

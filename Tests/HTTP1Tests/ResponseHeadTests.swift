@@ -6,7 +6,7 @@ import Testing
 @Suite("Response head") struct ResponseHeadTests {
     private func response(guess: Int, body: Int, keepingBody: Bool = true, extra: [StaticString] = []) -> String {
         var output = Array("earlier".utf8)
-        ResponseHead.appendStatusLine(200, minorVersion: 1, to: &output)
+        ResponseHead.appendStatusLine(200, .http11, to: &output)
         let length = ContentLengthField(expecting: guess, in: &output)
         output.append(contentsOf: repeatElement(UInt8(ascii: "x"), count: body))
         length.close(keepingBody: keepingBody, extra: extra, in: &output)

@@ -56,7 +56,7 @@ import Testing
         let world = try SessionWorld()
         _ = world.session.takeProgress()
         for _ in 0..<500 { world.send(HTTP2Frame(.unknown, [1, 2, 3]).bytes) }
-        #expect(!world.session.isOver && !world.session.takeProgress() && world.events.isEmpty)
+        #expect(!world.session.isOver && !world.session.takeProgress() && world.requests.isEmpty)
     }
 
     @Test("a client that does not read its acknowledgements is cut off")
@@ -81,7 +81,7 @@ import Testing
 
     @Test("a few bytes that expand to many fields are refused (HPACK bomb)")
     func bomb() throws {
-        let world = try SessionWorld { $0.headBytesMax = 8192 }
+        let world = try SessionWorld { $0.head.headBytesMax = 8192 }
         // A field of 4000 bytes is put into the table; each further byte refers to it.
         let value = [UInt8](repeating: 0x61, count: 4000)
         let large = [0x40] + HTTP2Frame.integer(1, prefixBits: 7) + [0x78] + HTTP2Frame.integer(4000, prefixBits: 7) + value
@@ -91,7 +91,7 @@ import Testing
                 .headers, flags: HTTP2Frame.endStream | HTTP2Frame.endHeaders, stream: 1, usual + large + [UInt8](repeating: 0xBE, count: 10_000)
             ).bytes)
         #expect(isCutOff(world))
-        #expect((world.requests[1]?.count ?? 0) <= 8200)
+        #expect((world.requests[1]?.bytes.count ?? 0) <= 8200)
     }
 
     @Test("an incomplete head is reported at every stage: the preface, part of a frame, or everything but its end")
@@ -168,7 +168,7 @@ import Testing
         #expect(world.peer.goAwayLastStream == 3)
         world.send(HTTP2Frame.request(5, "/z"))
         #expect(world.requests[3] != nil && world.requests[5] == nil && !world.session.isOver)
-        for stream: Int32 in [1, 3] { world.respond("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", on: stream) }
+        for stream: Int32 in [1, 3] { world.respond(":status: 200\r\nContent-Length: 0\r\n\r\n", on: stream) }
         #expect(world.peer.response(1).isWhole && world.peer.response(3).isWhole && world.session.isOver)
     }
 }

@@ -1,39 +1,42 @@
+import HTTP1
 import HTTP2
 import HTTP2Peer
 import Testing
 
 @Suite("HTTP/2 requests") struct RequestTests {
-    @Test("a request becomes an HTTP/1.1 request: the authority is its Host, and cookie fields are joined", arguments: [Int.max, 1, 7])
+    @Test("the fields of a request mean what they do in HTTP/1.1, and the authority is its Host", arguments: [Int.max, 1, 7])
     func request(pieceBytes: Int) throws {
         let world = try SessionWorld()
-        world.send(
-            HTTP2Frame.request(1, "/GET/a?x=1", [("accept", "*/*"), ("cookie", "a=1"), ("te", "trailers"), ("cookie", "b=2")]), pieceBytes: pieceBytes
-        )
-        #expect(world.requests[1] == "GET /GET/a?x=1 HTTP/1.1\r\nhost: localhost\r\naccept: */*\r\ncookie: a=1; b=2\r\n\r\n")
+        world.send(HTTP2Frame.request(1, "/GET/a?x=1", [("accept", "*/*"), ("te", "trailers"), ("x-real-ip", "::1")]), pieceBytes: pieceBytes)
+        let request = try #require(world.requests[1])
+        let (head, bytes) = (request.head, request.bytes)
+        let places = [head.target, head.host, head.accept, head.field("X-Real-IP", in: bytes.span)]
+        #expect(places.map(request.text) == ["/GET/a?x=1", "localhost", "*/*", "::1"])
+        #expect(head.method == .get && head.version == .http2 && !head.declaresBody && !head.keepAlive && request.problem == nil)
+        world.send(HTTP2Frame.request(3, "/", [("authorization", "a"), ("authorization", "b")]))
+        #expect(world.requests[3]?.problem?.status == 400)
     }
 
     @Test("Host replaces a missing authority, and must not contradict one")
     func host() throws {
         let world = try SessionWorld()
         world.send(HTTP2Frame.head(1, [(":method", "GET"), (":scheme", "http"), (":path", "/"), ("host", "h")]))
-        #expect(world.requests[1] == "GET / HTTP/1.1\r\nhost: h\r\n\r\n")
         world.send(HTTP2Frame.request(3, "/", [("host", "LocalHost")]))
-        #expect(world.requests[3] == "GET / HTTP/1.1\r\nhost: localhost\r\n\r\n")
+        #expect([1, 3].map { world.requests[$0].flatMap { $0.text($0.head.host) } } == ["h", "localhost"])
         world.send(HTTP2Frame.request(5, "/", [("host", "other")]))
         #expect(world.requests[5] == nil && world.peer.response(5).resetCode == 1)
     }
 
-    @Test("a body with a declared length is passed on as it is, one of unknown length in chunks; trailers are ignored", arguments: [Int.max, 1, 5])
+    @Test("a body is passed on as it is, with or without a declared length; trailers are ignored", arguments: [Int.max, 1, 5])
     func bodies(pieceBytes: Int) throws {
         let world = try SessionWorld()
         world.send(HTTP2Frame.request(1, "PUT", "/SET/a", [("content-length", "5")], ends: false), pieceBytes: pieceBytes)
         world.send(HTTP2Frame.data(1, Array("ab".utf8), ends: false) + HTTP2Frame.data(1, Array("cde".utf8)))
-        #expect(world.requests[1] == "PUT /SET/a HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5\r\n\r\nabcde")
+        #expect(world.bodies[1] == "abcde." && world.requests[1]?.head.contentLength == 5)
         world.send(HTTP2Frame.request(3, "PUT", "/SET/a", ends: false))
         world.send(HTTP2Frame.data(3, Array("0123456789abcdefg".utf8), ends: false))
         world.send(HTTP2Frame.head(3, [("x-sum", "1")]))
-        #expect(
-            world.requests[3] == "PUT /SET/a HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n11\r\n0123456789abcdefg\r\n0\r\n\r\n")
+        #expect(world.bodies[3] == "0123456789abcdefg." && world.requests[3]?.head.declaresBody == true)
     }
 
     static let malformedHeads: [(String, [(String, String)])] = {
@@ -73,35 +76,34 @@ import Testing
         }
     }
 
-    @Test("a body that is longer or shorter than declared is never passed on completely")
+    @Test("a body that is longer or shorter than declared never counts as complete")
     func lengths() throws {
         let world = try SessionWorld()
         world.send(
             HTTP2Frame.request(1, "PUT", "/SET/a", [("content-length", "3")], ends: false) + HTTP2Frame.data(1, Array("abcGET /FLUSHALL".utf8)))
-        #expect(world.requests[1]?.hasSuffix("\r\n\r\n") == true && world.peer.response(1).resetCode == 1)
+        #expect(world.bodies[1]?.hasSuffix(".") != true && world.peer.response(1).resetCode == 1)
         // Not even if everything that was declared has already arrived.
         world.send(
             HTTP2Frame.request(5, "PUT", "/SET/a", [("content-length", "3")], ends: false) + HTTP2Frame.data(5, Array("abc".utf8), ends: false))
-        #expect(world.requests[5]?.hasSuffix("\r\n\r\nab") == true)
+        #expect(world.bodies[5] == "abc")
         world.send(HTTP2Frame.data(5, Array("d".utf8)))
-        #expect(world.requests[5]?.hasSuffix("\r\n\r\nab") == true && world.peer.response(5).resetCode == 1)
+        #expect(world.bodies[5]?.hasSuffix(".") == false && world.peer.response(5).resetCode == 1)
         world.send(
             HTTP2Frame.request(7, "PUT", "/SET/a", [("content-length", "3")], ends: false) + HTTP2Frame.data(7, Array("abc".utf8), ends: false))
         world.send(HTTP2Frame.data(7, []))
-        #expect(world.requests[7]?.hasSuffix("\r\n\r\nabc") == true)
+        #expect(world.bodies[7] == "abc.")
         world.send(HTTP2Frame.request(9, "PUT", "/SET/a", [("content-length", "3")], ends: false) + HTTP2Frame.data(9, Array("ab".utf8)))
-        #expect(world.peer.response(9).resetCode == 1)
+        #expect(world.bodies[9] == "ab" && world.peer.response(9).resetCode == 1)
     }
 
-    @Test("a head above the limit is passed on only until it can be refused, and no more of it is kept")
+    @Test("a head above a limit is refused, and no more of it is kept")
     func tooLarge() throws {
-        let world = try SessionWorld { $0.headBytesMax = 2000 }
-        let field = ("x", String(repeating: "a", count: 500))
-        world.send(HTTP2Frame.request(1, "/GET/a", [field, field, field, field, field]))
-        let head = try #require(world.requests[1])
-        #expect(head.utf8.count == 2001 && !head.contains("\r\n\r\n"))
+        let world = try SessionWorld { ($0.head.headBytesMax, $0.head.requestLineBytesMax, $0.head.headerCountMax) = (2000, 1000, 9) }
+        world.send(HTTP2Frame.request(1, "/GET/a", Array(repeating: ("x", String(repeating: "a", count: 500)), count: 5)))
         world.send(HTTP2Frame.request(3, "/\(String(repeating: "a", count: 3000))"))
-        #expect(world.requests[3]?.hasPrefix("GET /xx") == true && world.requests[3]?.utf8.count == 2001)
+        world.send(HTTP2Frame.request(5, "/GET/a", Array(repeating: ("x", "a"), count: 10)))
+        #expect([1, 3, 5].map { world.requests[$0]?.problem?.status } == [431, 414, 431])
+        #expect(world.requests.values.allSatisfy { $0.bytes.count <= 2000 })
     }
 
     @Test("the client may send as much as was processed, per stream and in total")

@@ -9,31 +9,20 @@ import Testing
         return world
     }
 
-    @Test("fields about the connection are removed, and names become lower-case", arguments: [Int.max, 1, 3])
-    func fields(pieceBytes: Int) throws {
+    @Test("names become lower-case, and values lose the blanks before them")
+    func fields() throws {
         let world = try opened()
-        world.respond(
-            "HTTP/1.1 200 OK\r\nServer: Mastergate\r\nConnection: Keep-Alive\r\nContent-Type: Text/Plain\r\nContent-Length: 5\r\n\r\nhello",
-            pieceBytes: pieceBytes)
+        world.respond(":status: 200\r\nServer: Mastergate\r\nETag:   \"a:b\"\r\nContent-Type: Text/Plain\r\nContent-Length: 5\r\n\r\nhello")
         let response = world.peer.response(1)
-        #expect(response.fields == [":status": "200", "server": "Mastergate", "content-type": "Text/Plain", "content-length": "5"])
+        #expect(
+            response.fields == [":status": "200", "server": "Mastergate", "etag": "\"a:b\"", "content-type": "Text/Plain", "content-length": "5"])
         #expect(response.text == "hello" && response.isWhole && world.isClosed == [1])
     }
 
-    @Test("the chunk framing is removed", arguments: [Int.max, 1, 3])
-    func chunks(pieceBytes: Int) throws {
-        let world = try opened()
-        world.respond("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n", pieceBytes: pieceBytes)
-        #expect(world.peer.response(1).text == "hello" && !world.peer.response(1).isWhole)
-        world.respond("C\r\n, and more!!\r\n0\r\n\r\n", pieceBytes: pieceBytes)
-        #expect(world.peer.response(1).text == "hello, and more!!" && world.peer.response(1).isWhole)
-        #expect(world.peer.response(1).fields == [":status": "200"])
-    }
-
-    @Test("a response without a body ends with its head", arguments: [("HEAD", "200 OK"), ("GET", "304 Not Modified"), ("GET", "204 No Content")])
+    @Test("a response without a body ends with its head", arguments: [("HEAD", "200"), ("GET", "304"), ("GET", "204")])
     func bodyless(method: String, status: String) throws {
         let world = try opened(method)
-        world.respond("HTTP/1.1 \(status)\r\nContent-Length: 5\r\n\r\n")
+        world.respond(":status: \(status)\r\nContent-Length: 5\r\n\r\n")
         #expect(world.peer.response(1).isWhole && world.peer.response(1).fields["content-length"] == "5")
         #expect(!world.peer.frames.contains { $0.kind == .data })
     }
@@ -42,10 +31,10 @@ import Testing
     func interim() throws {
         let world = try SessionWorld()
         world.send(HTTP2Frame.request(1, "PUT", "/x", [("expect", "100-continue"), ("content-length", "2")], ends: false))
-        world.respond("HTTP/1.1 100 Continue\r\n\r\n")
+        world.respond(":status: 100\r\n\r\n", isLast: false)
         #expect(world.peer.response(1).interim == [100])
         world.send(HTTP2Frame.data(1, Array("ok".utf8)))
-        world.respond("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+        world.respond(":status: 200\r\nContent-Length: 0\r\n\r\n")
         #expect(world.peer.response(1).status == 200 && world.peer.response(1).isWhole)
     }
 
@@ -53,7 +42,7 @@ import Testing
     func early() throws {
         let world = try SessionWorld()
         world.send(HTTP2Frame.request(1, "PUT", "/x", ends: false))
-        world.respond("HTTP/1.1 401 Unauthorized\r\nContent-Length: 2\r\n\r\nno")
+        world.respond(":status: 401\r\nContent-Length: 2\r\n\r\nno")
         #expect(world.peer.response(1).status == 401 && world.peer.response(1).text == "no")
         // NO_ERROR (RFC 9113, section 8.1)
         #expect(world.peer.response(1).resetCode == 0)
@@ -61,26 +50,23 @@ import Testing
 
     @Test(
         "an incomplete or invalid response is reset, so that the client notices",
-        arguments: [
-            "", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n",
-            "SSH-2.0\r\n\r\n",
-        ])
+        arguments: ["", ":status: 200\r\nContent-Length: 9\r\n\r\nabc", ":status: 200\r\n\r\nabc", ":status: 200\r\n"])
     func cutShort(text: String) throws {
         let world = try opened()
-        world.respond(text)
-        world.session.responseEnded(on: 1)
+        world.respond(text, isLast: false)
+        world.session.responseEnded(on: 1, isWhole: false)
         world.flush()
         // INTERNAL_ERROR
         #expect(world.peer.response(1).resetCode == 2 && !world.peer.response(1).isWhole)
         #expect(world.peer.goAwayCode == nil)
     }
 
-    @Test("a response without a length ends with its connection")
+    @Test("a response without a length ends when it is reported as whole")
     func untilEnd() throws {
         let world = try opened()
-        world.respond("HTTP/1.1 200 OK\r\n\r\nabc")
+        world.respond(":status: 200\r\n\r\nabc", isLast: false)
         #expect(!world.peer.response(1).isWhole)
-        world.session.responseEnded(on: 1)
+        world.session.responseEnded(on: 1, isWhole: true)
         world.flush()
         #expect(world.peer.response(1).isWhole && world.peer.response(1).text == "abc")
     }
@@ -89,14 +75,14 @@ import Testing
     func slowReader() throws {
         let world = try opened(window: 10)
         let body = String(repeating: "b", count: 200_000)
-        let text = "HTTP/1.1 200 OK\r\nContent-Length: 200000\r\n\r\n" + body
+        let text = ":status: 200\r\nContent-Length: 200000\r\n\r\n" + body
         var taken = world.respond(text)
         #expect(taken < 70_000 && world.peer.response(1).body.count == 10)
         #expect(world.session.waitingBytes(on: 1) <= 64 << 10)
         world.send(HTTP2Frame.grant(1, 1 << 20) + HTTP2Frame.grant(0, 1 << 20))
         var rounds = 0
         while taken < text.utf8.count, rounds < 100 {
-            #expect(world.events.contains(.hasRoom(stream: 1)))
+            #expect(world.roomCount > rounds)
             taken += world.respond(String(decoding: Array(text.utf8).dropFirst(taken), as: UTF8.self))
             rounds += 1
         }
@@ -108,7 +94,7 @@ import Testing
         [65_535, 1 << 20] as [UInt32])
     func fullBuffer(count: Int, window: UInt32) throws {
         let world = try opened(window: window)
-        let text = "HTTP/1.1 200 OK\r\nContent-Length: \(count)\r\n\r\n" + String(repeating: "b", count: count)
+        let text = ":status: 200\r\nContent-Length: \(count)\r\n\r\n" + String(repeating: "b", count: count)
         var taken = 0
         var rounds = 0
         while taken < text.utf8.count, rounds < 100 {

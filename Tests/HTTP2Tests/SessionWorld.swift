@@ -1,4 +1,5 @@
 import Bytes
+import HTTP1
 import HTTP2
 import HTTP2Peer
 
@@ -6,9 +7,11 @@ import HTTP2Peer
 final class SessionWorld {
     let session: HTTP2Session
     let peer = HTTP2Peer()
-    /// The HTTP/1.1 text received for each stream.
-    private(set) var requests: [Int32: String] = [:]
-    private(set) var events: [HTTP2Event] = []
+    private(set) var requests: [Int32: AssembledHead] = [:]
+    /// The body of each stream as far as it has come, with a full stop once it is complete.
+    private(set) var bodies: [Int32: String] = [:]
+    private(set) var isClosed: [Int32] = []
+    private(set) var roomCount = 0
     /// Whether received bytes count as processed at once.
     var consumes = true
     var now = 0
@@ -42,30 +45,28 @@ final class SessionWorld {
     }
 
     private func take() {
-        let fresh = session.takeEvents()
-        let text = session.text
-        for case .input(let stream, let range, let windowBytes) in fresh {
-            requests[stream, default: ""] += String(decoding: text[range], as: UTF8.self)
-            if consumes { session.consumed(windowBytes, of: stream) }
+        let (events, bytes) = session.takeEvents()
+        for event in events {
+            switch event {
+            case .opened(let stream, let head): requests[stream] = head
+            case .body(let stream, let range):
+                bodies[stream, default: ""] += String(decoding: bytes[range], as: UTF8.self)
+                if consumes { session.consumed(range.count, of: stream) }
+            case .bodyEnded(let stream): bodies[stream, default: ""] += "."
+            case .hasRoom: roomCount += 1
+            case .closed(let stream): isClosed.append(stream)
+            }
         }
-        session.clearText()
-        events += fresh
     }
 
-    /// Sends an HTTP/1.1 response on the stream. Returns the number of bytes accepted.
+    /// Sends bytes of a response on the stream. Returns the number of those that were accepted.
     @discardableResult
-    func respond(_ text: String, on stream: Int32 = 1, pieceBytes: Int = .max) -> Int {
-        let bytes = Array(text.utf8)
-        var start = 0
-        while start < bytes.count {
-            let end = min(bytes.count, start + min(pieceBytes, bytes.count))
-            let taken = bytes[start..<end].withUnsafeBytes { session.respond($0, on: stream) }
-            start += taken
-            if taken < end - (start - taken) { break }
-        }
-        flush()
-        return start
+    func respond(_ text: String, isLast: Bool = true, on stream: Int32 = 1) -> Int {
+        defer { flush() }
+        return Array(text.utf8).withUnsafeBytes { session.respond($0, isLast: isLast, on: stream) }
     }
+}
 
-    var isClosed: [Int32] { events.compactMap { if case .closed(let stream) = $0 { stream } else { nil } } }
+extension AssembledHead {
+    func text(_ place: Range<Int>?) -> String? { place.map { String(decoding: bytes[$0], as: UTF8.self) } }
 }

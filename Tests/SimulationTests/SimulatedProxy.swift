@@ -249,8 +249,8 @@ final class SimulatedProxy {
                     return
                 }
             case .reply(let reply): guard answer(client, reply) else { return }
-            case .unknown: guard answer(client, ReturnedRequest.unknownReply) else { return }
-            case .notExecuted: guard answer(client, ReturnedRequest.notExecutedReply) else { return }
+            case .unknown: guard answer(client, RequestFailure.unknown.reply) else { return }
+            case .notExecuted: guard answer(client, RequestFailure.cutShort.reply) else { return }
             }
             if !client.returned.isEmpty { client.returned.removeFirst() }
         }
@@ -278,6 +278,7 @@ final class SimulatedProxy {
                 guard share(client, Array(bytes[offset..<end]), count) else { return offset }
                 offset = end
             case .callScript: preconditionFailure("The simulated clients call no scripts")
+            case .route, .routeBeginning, .routePiece, .logIn: preconditionFailure("The simulated proxy has one master")
             case .shareTransaction(let end, let count, _):
                 guard share(client, Array(bytes[offset..<end]), count, isTransaction: true) else { return offset }
                 offset = end

@@ -74,7 +74,7 @@ import Testing
 
     @Test(
         "behind routes, requests for one pool take that pool's link",
-        arguments: [(["GET b:1", "DEL b:2 b:3"], "pool1"), (["GET a"], "pool0"), (["GET a", "GET b:1"], "pool3"), (["DBSIZE"], "pool3")])
+        arguments: [(["GET b:1", "DEL b:2 b:3"], "pool1"), (["GET a"], "pool0"), (["GET a", "GET b:1"], "router"), (["DBSIZE"], "router")])
     func planned(lines: [String], pool: String) throws {
         let loop = try MemoryLoop()
         let client = loop.client(of: loop.routed)
@@ -88,7 +88,7 @@ import Testing
         loop.settle()
         loop.servers[0].busy.first?.answer(":1")
         loop.settle()
-        #expect([client.send("GET b:1"), client.send("GET a")] == ["pool3", "pool3"])
+        #expect([client.send("GET b:1"), client.send("GET a")] == ["router", "router"])
         loop.settle()
         loop.servers[0].busy.first?.answer(":3")
         loop.servers[1].busy.first?.answer(":2")
@@ -99,9 +99,10 @@ import Testing
     @Test("a transaction takes the link of its pool only after one has run there") func transaction() throws {
         let loop = try MemoryLoop()
         let client = loop.client(of: loop.routed)
-        #expect(client.send("MULTI", "INCR b:1", "EXEC", as: .transaction(3)) == "needsDedicatedLink")
+        #expect(client.send("MULTI", "INCR b:1", "EXEC", as: .transaction(3)) == "router")
+        let other = loop.client(of: loop.routed)
         loop.context.pools[1].transactions.transactionRan(as: 0)
-        #expect(client.send("MULTI", "INCR b:1", "EXEC", as: .transaction(3)) == "pool1")
+        #expect(other.send("MULTI", "INCR b:1", "EXEC", as: .transaction(3)) == "pool1")
     }
 
     @Test("a read that has lost the link of its server is not tried a third time") func lostBehindRoutes() throws {
@@ -110,19 +111,47 @@ import Testing
         client.send("GET b:1")
         loop.settle()
         loop.servers[1].busy.first?.close()
-        #expect(client.returned == [.resend(MemoryClient.encoded("GET b:1"))])
-        #expect(client.send("GET b:1") == "pool3")
+        #expect(client.returned == [.rerun(MemoryClient.encoded("GET b:1"))])
+        #expect(client.send("GET b:1", dedicated: DedicatedUse(isRerun: true)) == "router")
         loop.settle()
         #expect(loop.servers[1].busy.map(\.requests) == [["GET b:1"]])
         loop.servers[1].busy.first?.close()
         loop.settle()
-        #expect(client.replies.hasPrefix("-UNKNOWN"))
+        #expect(client.failures == [.unknown] && client.replies.isEmpty)
+    }
+
+    @Test("a router tells a lost write from a reply with the same words, each in its place") func typedFailure() throws {
+        let loop = try MemoryLoop()
+        let client = loop.client(of: loop.routed)
+        #expect(client.send("INCR a", "INCR b:1") == "router")
+        loop.settle()
+        loop.servers[1].busy.first?.close()
+        loop.settle()
+        #expect(client.failures.isEmpty)
+        let words = String(decoding: RequestFailure.unknown.reply.dropLast(2), as: UTF8.self)
+        loop.servers[0].busy.first?.answer(words)
+        loop.settle()
+        #expect(client.replies == words + "\r\n" && client.failures == [.unknown])
+    }
+
+    @Test("a client with state at its router takes no server's link until that is over") func routedState() throws {
+        let loop = try MemoryLoop()
+        let client = loop.client(of: loop.routed)
+        #expect(client.send("CLIENT REPLY OFF") == "router")
+        loop.settle()
+        #expect(client.send("SET a 1") == "router")
+        loop.settle()
+        loop.servers[0].busy.first?.answer("+OK")
+        #expect(client.send("CLIENT REPLY ON") == "router")
+        loop.settle()
+        #expect(client.replies == "+OK\r\n")
+        #expect(client.send("GET a") == "pool0")
     }
 
     @Test("reads go to a replica until the client writes") func replica() throws {
         let loop = try MemoryLoop(hasReplica: true)
         let client = loop.client(of: loop.routed)
-        for (line, server, pool) in [("GET a", 2, "pool2"), ("SET a 1", 0, "pool0"), ("GET a", 0, "pool3")] {
+        for (line, server, pool) in [("GET a", 2, "pool2"), ("SET a 1", 0, "pool0"), ("GET a", 0, "router")] {
             #expect(client.send(line) == pool)
             loop.settle()
             #expect(loop.servers[server].busy.map(\.requests) == [[line]])
@@ -135,7 +164,7 @@ import Testing
     func writeAfterRead(write: String) throws {
         let loop = try MemoryLoop(hasReplica: true)
         let client = loop.client(of: loop.routed)
-        #expect(client.send("GET a", write, "GET a") == "pool3")
+        #expect(client.send("GET a", write, "GET a") == "router")
         loop.settle()
         #expect(loop.servers.map { $0.busy.flatMap(\.requests) } == [[], [], ["GET a"]])
         loop.servers[2].busy.first?.answer("$-1")

@@ -38,7 +38,7 @@ final class MemoryLoop {
         }
         for pool in context.pools {
             try open(pool)
-            _ = pool.sharedLinks.link(carrying: SessionState(), slot: 0)
+            _ = pool.acceptance(of: SessionState(), slot: 0)
         }
         settle()
     }
@@ -54,14 +54,14 @@ final class MemoryLoop {
     func client(of pool: UpstreamPool) -> MemoryClient {
         let client = MemoryClient(pool, context.clients.reserve())
         context.clients.fill(client.owner, client)
-        _ = pool.sharedLinks.link(carrying: SessionState(), slot: Int(client.owner.slot))
+        _ = pool.acceptance(of: SessionState(), slot: Int(client.owner.slot))
         settle()
         return client
     }
 }
 
 /// The least that a frontend does with a dispatcher.
-final class MemoryClient: FrontConnection, MasterWaiter {
+final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
     let pool: UpstreamPool
     let owner: RequestLedger.Owner
     var dispatcher = Dispatcher()
@@ -69,6 +69,8 @@ final class MemoryClient: FrontConnection, MasterWaiter {
     private var inFlight = 0
     private(set) var replies = ""
     private(set) var returned: [ReturnedRequest] = []
+    /// Why requests at the router have got no reply.
+    private(set) var failures: [RequestFailure] = []
     private(set) var wakeCount = 0
 
     init(_ pool: UpstreamPool, _ owner: RequestLedger.Owner) { (self.pool, self.owner) = (pool, owner) }
@@ -81,15 +83,23 @@ final class MemoryClient: FrontConnection, MasterWaiter {
         return requests
     }
 
-    /// Returns the name of the pool whose link has taken the requests, or the dispatcher's answer.
+    /// Returns the name of the pool whose link has taken the requests, `router`, or the dispatcher's answer.
     @discardableResult func send(_ lines: String..., as unit: Plan.Unit? = nil, dedicated use: DedicatedUse? = nil) -> String {
         let requests = Self.encoded(lines)
         let client = Dispatcher.Client(owner, identity: 0, database: database, inFlight: inFlight, isProven: true)
         let reads = lines.count { $0.hasPrefix("GET") }
+        pool.context.run.read(requests.span, pool.context.kinds)
         let answer =
             if let use { dispatcher.dedicatedLink(use, at: pool, for: client) } else {
                 dispatcher.link(for: requests.span, unit ?? .commands(lines.count), reads: reads, at: pool, for: client)
             }
+        if case .routed(let router) = answer {
+            var manner = Router.Manner()
+            manner.isRerun = use?.isRerun == true
+            router.submit(requests.span, pool.context.run, manner)
+            inFlight += lines.count
+            return "router"
+        }
         guard case .ready(let link) = answer else { return "\(answer)".split(separator: ".").last.map(String.init) ?? "" }
         let isTransaction = unit == .transaction(lines.count)
         requests.withUnsafeBytes { link.submit($0, count: lines.count, isTransaction: isTransaction, for: owner) }
@@ -100,12 +110,22 @@ final class MemoryClient: FrontConnection, MasterWaiter {
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
         dispatcher.repliesArrived(at: pool, for: owner)
+        receivedRouted(bytes, completing: count)
+    }
+
+    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
         replies += String(decoding: bytes, as: UTF8.self)
         inFlight -= count
     }
 
+    func requestFailed(_ failure: RequestFailure) { (failures, inFlight) = (failures + [failure], inFlight - 1) }
+    func receivedMessages(_ bytes: UnsafeRawBufferPointer) { receivedRouted(bytes, completing: 0) }
+    func forgetsBegunReply() -> Bool { false }
+    func routerDisconnects() { replies += "(disconnected)" }
+
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
-        (returned, inFlight) = (dispatcher.recover(requests, at: pool, for: owner), 0)
+        dispatcher.linkWasLost(at: pool, for: owner)
+        (returned, inFlight) = (requests, 0)
     }
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
@@ -120,13 +140,10 @@ final class MemoryClient: FrontConnection, MasterWaiter {
     var replyTaking: ReplyTaking { .together }
     var hasEnded: Bool { false }
     var hasRepliesOfUsualSize: Bool { true }
-    var inFlightWhileHeld: Int { 0 }
-    var bufferedBytes: Int { 0 }
     var heldBytes: Int { 0 }
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
     func giveUpWaiting(now: Int) {}
     func sweep(now: Int) {}
-    func drain() {}
     func evict() {}
 }

@@ -16,12 +16,6 @@ public protocol ClusterLinks: AnyObject {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
     /// Whether any client runs MONITOR.
     var isMonitored: Bool { get }
-    /// Passes a part of a reply, or several, to the client.
-    func answer(_ bytes: UnsafeRawBufferPointer)
-    /// The rest of a reply, or the fate of a transaction, is lost: the client must be told by losing its link.
-    func answerIsLost()
-    /// Whether the client's frontend answers in its own way for a request without a reply, and so needs a ``SealedVerdict``.
-    var wantsSealedVerdicts: Bool { get }
     /// Returns whether the client has written to `node`, over whatever links.
     func hasWritten(to node: ClusterMap.Node) -> Bool
     /// Returns whether the link to `node` has nothing in flight, not even a part of a message.
@@ -50,13 +44,26 @@ public protocol ClusterLinks: AnyObject {
     func nextTurn(at master: ClusterMap.Node) -> Int
 }
 
+/// Gets the answers of a ``ClusterSession``: one for each request, in the order sent. Nothing here may call the session back at once.
+public protocol ClusterAnswers: AnyObject {
+    /// Takes the next part of a reply.
+    func answer(_ bytes: UnsafeRawBufferPointer)
+    /// The reply is complete, or there is none because of `failure`.
+    func answerEnded(_ failure: RequestFailure?)
+    /// Takes the bytes from `start` on, in which a reply ends at each of `ends`.
+    func answer(_ bytes: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>)
+    /// Takes a message that answers nothing, between two replies.
+    func push(_ message: UnsafeRawBufferPointer)
+    /// The rest of a reply is lost. Returns whether the client can forget its beginning; otherwise it is disconnected.
+    func retractAnswer() -> Bool
+}
+
 extension ClusterLinks {
     public var isMonitored: Bool { false }
     public var restartsScans: Bool { false }
     public func count(_ verdict: ReturnedRequest) {}
     public func transactionRan(at node: ClusterMap.Node) {}
     public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
-    public var wantsSealedVerdicts: Bool { false }
     public func hasWritten(to node: ClusterMap.Node) -> Bool { false }
     public func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
     public func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }

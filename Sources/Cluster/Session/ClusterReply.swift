@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
@@ -11,7 +12,7 @@ public enum ClusterReply {
         Array((protocolVersion == 3 ? "=\(text.count + 4)\r\ntxt:" : "$\(text.count)\r\n").utf8) + text + Array("\r\n".utf8)
     }
 
-    static let ok = Array("+OK\r\n".utf8)
+    static let ok = LocalReply.ok
     static let queued = Array("+QUEUED\r\n".utf8)
     static let null = Array("_\r\n".utf8)
     static let nullArray = Array("*-1\r\n".utf8)

@@ -2,7 +2,7 @@
 extension ClusterSession {
     /// Gives an answer to the next request, which does not run. In a transaction, EXEC fails as well.
     public func refuse(_ reply: [UInt8], afterMilliseconds delay: Int) {
-        transaction?.isAborted = true
+        abortTransaction()
         let place = expect()
         if delay > 0 {
             gathered[place]?.delayMilliseconds = delay

@@ -48,8 +48,7 @@ extension ClusterSession {
         case .master: return nil
         case .later: return false
         case .nobody:
-            ClusterReply.noReplica.withUnsafeBytes { gathered[request.place]?.append($0, to: max(0, request.part)) }
-            completed(request.place, request.part)
+            complete(request.place, ClusterReply.noReplica, part: request.part)
             return true
         case .replica(let node):
             guard links.canSend(to: node) else { return isRefused(request, byReplica: node) }

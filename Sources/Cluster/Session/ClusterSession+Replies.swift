@@ -32,8 +32,7 @@ extension ClusterSession {
         }
         guard count > 0 else { return 0 }
         isReplyBegun = false
-        passedCount += count
-        links.answer(UnsafeRawBufferPointer(rebasing: bytes[start..<ends[index + count - 1]]))
+        answers.answer(bytes, from: start, ends: ends[index..<(index + count)])
         if !places.isEmpty { passOnReady() }
         return count
     }
@@ -65,10 +64,10 @@ extension ClusterSession {
             answer.completed(max(0, Int(next.part)))
             ended(answer)
         } else if next.place == head {
-            links.answer(bytes)
+            answers.answer(bytes)
             isReplyBegun = !isEnd
             guard isEnd else { return }
-            passedCount += 1
+            answers.answerEnded(nil)
             lane.awaited.dropFirst()
             advance()
         } else {
@@ -83,18 +82,8 @@ extension ClusterSession {
         }
     }
 
-    /// Notes that a part of the answer at `place` is complete, and passes the answer on if that was the last one and its turn has come.
-    func completed(_ place: Int, _ part: Int) {
-        guard let answer = gathered[place] else { return }
-        answer.completed(max(0, part))
-        ended(answer)
-    }
-
-    func failed(_ place: Int, _ part: Int, _ failure: GatheredAnswer.Failure) {
-        if let unit = units[place] {
-            guard !unit.isTrial else { return acceptTrial(place) }
-            if failure == .unknown { return links.answerIsLost() }
-        }
+    func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
+        if units[place]?.isTrial == true { return acceptTrial(place) }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
         if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
@@ -103,7 +92,8 @@ extension ClusterSession {
         ended(answer)
     }
 
-    private func ended(_ answer: GatheredAnswer) {
+    /// Passes an answer on if it is complete and its turn has come.
+    func ended(_ answer: GatheredAnswer) {
         guard answer.isComplete, !repeatsTransaction(answer) else { return }
         if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
         if !waiting.isEmpty { settleFollowers(of: answer) }
@@ -121,7 +111,7 @@ extension ClusterSession {
 
     func passOnReady() {
         if !pushes.isEmpty, !isReplyBegun {
-            pushes.withUnsafeBytes { links.answer($0) }
+            pushes.withUnsafeBytes { answers.push($0) }
             pushes = []
         }
         while let index = places.first {
@@ -132,15 +122,12 @@ extension ClusterSession {
                 if !copies.isEmpty { sendCopies(of: answer) }
                 if !units.isEmpty { units[head] = nil }
                 if !patience.isEmpty { patience[head] = nil }
-                if silentPlaces.isEmpty || silentPlaces.remove(head) == nil {
-                    answer.pass(to: links, isAcrossPools: map.isAcrossPools)
-                    passedCount += 1
-                }
+                if silentPlaces.isEmpty || silentPlaces.remove(head) == nil { answer.pass(to: answers) }
             } else {
                 let lane = lanes[Int(index)]
                 guard let arrived = lane.arrived.first, arrived.place == head else { return passOnPart(lane) }
                 passOn(arrived.heldBytes, lane)
-                passedCount += 1
+                answers.answerEnded(nil)
                 lane.arrived.dropFirst()
             }
             places.dropFirst()
@@ -158,7 +145,7 @@ extension ClusterSession {
     }
 
     private func passOn(_ count: Int, _ lane: ReplyLane) {
-        links.answer(UnsafeRawBufferPointer(rebasing: lane.held.readable[..<count]))
+        answers.answer(UnsafeRawBufferPointer(rebasing: lane.held.readable[..<count]))
         lane.held.consume(count)
     }
 
@@ -186,8 +173,7 @@ extension ClusterSession {
         if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
             guard links.restartsScans else {
                 links.mapIsDoubted()
-                ScanCursor.staleReply.withUnsafeBytes { answer.append($0, to: 0) }
-                return completed(next.place, 0)
+                return complete(next.place, ScanCursor.staleReply)
             }
             again.request = restarted
         }
@@ -221,10 +207,7 @@ extension ClusterSession {
     private func probeEnded(_ answer: GatheredAnswer, isAnswered: Bool) {
         guard let script = refusedScripts.removeValue(forKey: answer.place) else { return }
         answer.reopen()
-        guard let target = script.target else {
-            script.error.withUnsafeBytes { answer.append($0, to: 0) }
-            return completed(answer.place, 0)
-        }
+        guard let target = script.target else { return complete(answer.place, script.error) }
         var again = WaitingRequest(place: answer.place, slot: Int(script.awaited.slot), request: script.request, target: isAnswered ? target : .owner)
         again.since = answer.refusedSince
         again.mayAskReplica = script.awaited.isRead
@@ -239,13 +222,9 @@ extension ClusterSession {
         let lane = lane(of: node)
         unsettledUntil = nextPlace
         avoid(lane)
-        for (index, request) in requests.enumerated() {
+        guard !replyHasBegun || retractReply(of: node) else { return }
+        for request in requests {
             guard let next = lane.awaited.first else { break }
-            if index == 0, replyHasBegun, next.place >= head {
-                if next.place == head, gathered[head] == nil { return links.answerIsLost() }
-                gathered[next.place]?.restart(max(0, Int(next.part)))
-                lane.dropPartialReply()
-            }
             lane.awaited.dropFirst()
             guard next.place >= head else { continue }
             if next.slot == ReplyLane.bound { endBound(next) } else { returned(next.place == waitPlace ? .unknown : request, next) }
@@ -253,14 +232,33 @@ extension ClusterSession {
         pump(now: now)
     }
 
-    private func endBound(_ next: ReplyLane.Awaited) {
-        ClusterReply.ok.withUnsafeBytes { gathered[next.place]?.append($0, to: max(0, Int(next.part))) }
-        completed(next.place, Int(next.part))
+    /// Forgets the part of its next reply that `node` has sent. Returns false if the client has got it, and cannot forget it.
+    public func retractReply(of node: ClusterMap.Node) -> Bool {
+        let lane = lane(of: node)
+        guard let next = lane.awaited.first, next.place >= head else { return true }
+        if next.place == head, isReplyBegun {
+            guard answers.retractAnswer() else { return false }
+            isReplyBegun = false
+        }
+        gathered[next.place]?.restart(max(0, Int(next.part)))
+        lane.dropPartialReply()
+        return true
     }
 
-    /// Returns whether a large request was cut short for the second time. A server closes the link for one that is above its limits.
+    /// Handles the failure of the next request at `node`, a Redis Cluster behind routes that has done all it can for it.
+    public func failed(at node: ClusterMap.Node, _ failure: RequestFailure) {
+        let lane = lane(of: node)
+        guard let next = lane.awaited.first else { return }
+        lane.awaited.dropFirst()
+        guard next.place >= head else { return }
+        if next.slot == ReplyLane.bound { endBound(next) } else { failed(next.place, Int(next.part), failure) }
+    }
+
+    private func endBound(_ next: ReplyLane.Awaited) { complete(next.place, ClusterReply.ok, part: Int(next.part)) }
+
+    /// Returns whether a large request was cut short for the second time.
     private func isCutShortAgain(_ next: ReplyLane.Awaited, byteCount: Int) -> Bool {
-        guard byteCount > Self.largeRequestBytes else { return false }
+        guard byteCount > ReturnedRequest.largeBytes else { return false }
         cutShort.removeAll { $0.place < head }
         if cutShort.contains(where: { $0 == (next.place, next.part) }) { return true }
         cutShort.append((next.place, next.part))
@@ -270,10 +268,10 @@ extension ClusterSession {
     private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
         let part = Int(next.part)
         if case .resend(let bytes) = request, isCutShortAgain(next, byteCount: units[next.place]?.requests.count ?? bytes.count) {
-            return failed(next.place, part, .notExecuted)
+            return failed(next.place, part, .cutShort)
         }
         if units[next.place] != nil {
-            guard case .resend = request else { return failed(next.place, part, request == .notExecuted ? .notExecuted : .unknown) }
+            guard case .resend = request else { return failed(next.place, part, request == .notExecuted ? .cutShort : .unknown) }
             return repeatTransaction(next.place)
         }
         switch request {
@@ -289,11 +287,10 @@ extension ClusterSession {
             if next.slot < 0 { again.target = .oneMaster }
             insert(again)
         case .unknown: failed(next.place, part, .unknown)
-        case .notExecuted: failed(next.place, part, .notExecuted)
+        case .notExecuted: failed(next.place, part, .cutShort)
         case .reply(let reply):
             if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
-            reply.withUnsafeBytes { gathered[next.place]?.append($0, to: max(0, part)) }
-            completed(next.place, part)
+            complete(next.place, reply, part: part)
         }
     }
 }

@@ -61,8 +61,9 @@ struct WatchedSlot {
 /// Source: https://redis.io/docs/latest/develop/interact/transactions/
 extension ClusterSession {
     /// Handles a request between MULTI and EXEC.
-    func queue(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind) {
-        switch kind {
+    func queue(_ request: Span<UInt8>, _ known: Request) {
+        let frame = known.frame
+        switch known.kind {
         case .exec where frame.argumentCount == 1: return execute(request)
         case .discard where frame.argumentCount == 1:
             transaction = nil
@@ -81,7 +82,7 @@ extension ClusterSession {
         case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
         default: break
         }
-        let (route, traits) = commands.route(of: request.extracting(frame.name), second: request.extracting(frame.second))
+        let (route, traits) = commands.route(at: known.row)
         let fits = traits.accepts(argumentCount: frame.argumentCount)
         guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > abs(traits.arity) else {
             // A server knows the right words. It refuses the command again at EXEC, and the transaction with it.
@@ -154,6 +155,8 @@ extension ClusterSession {
         units[head] = nil
         gathered[head] = nil
         places.first = Int16(index)
+        // An EXEC must not be sent again without its transaction.
+        lane.awaited.first?.isRerun = true
     }
 
     /// Lets what follows a transaction go to the other masters, or drops it if the transaction did not run.
@@ -328,12 +331,8 @@ extension ClusterSession {
         watch?.sentCount -= 1
     }
 
-    /// Forgets the transaction, the watched keys and CLIENT REPLY, as RESET does.
-    public func reset() {
-        transaction = nil
-        endWatch()
-        silence = .none
-    }
+    /// Lets the open transaction fail at its EXEC, if there is one.
+    public func abortTransaction() { transaction?.isAborted = true }
 
     func endWatch() {
         guard let former = watch else { return }

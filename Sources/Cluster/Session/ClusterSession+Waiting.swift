@@ -180,7 +180,7 @@ extension ClusterSession {
     private func start(_ request: WaitingRequest) -> Bool {
         guard !awaitsReplies(request) else { return false }
         if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
-            failed(request.place, request.part, .notExecuted)
+            failed(request.place, request.part, noMaster)
             return true
         }
         if map.isAcrossPools, request.slot >= 0, !map.masters.contains(request.slot), !request.request.isEmpty { return startElsewhere(request) }
@@ -224,8 +224,7 @@ extension ClusterSession {
         guard let frame = RequestScanner.wholeRequest(bytes, limits: RESPLimits()) else { return false }
         let traits = commands.table.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
         guard let slot = slot(of: bytes, traits), map.masters.contains(slot) else {
-            ClusterReply.noRoute.withUnsafeBytes { gathered[request.place]?.append($0, to: max(0, request.part)) }
-            completed(request.place, request.part)
+            complete(request.place, ClusterReply.noRoute, part: request.part)
             return true
         }
         var moved = request
@@ -235,9 +234,8 @@ extension ClusterSession {
 
     /// Answers a request with the error by which `node` refuses the client. Returns false if it does not.
     func isRefused(_ request: WaitingRequest, by node: ClusterMap.Node) -> Bool {
-        guard let error = links.refusal(by: node), let answer = gathered[request.place] else { return false }
-        error.withUnsafeBytes { answer.append($0, to: max(0, request.part)) }
-        completed(request.place, request.part)
+        guard let error = links.refusal(by: node), gathered[request.place] != nil else { return false }
+        complete(request.place, error, part: request.part)
         return true
     }
 
@@ -287,7 +285,7 @@ extension ClusterSession {
             default: ([], .succeeded)
             }
         if targets.isEmpty, case .everyServing = route {
-            failed(request.place, request.part, .notExecuted)
+            failed(request.place, request.part, noMaster)
             return true
         }
         // The number of entries is not the sum: some are the same.

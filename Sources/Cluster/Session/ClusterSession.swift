@@ -11,8 +11,9 @@ import Routing
 ///
 /// Commands of one slot run in the order sent, whatever happens. A command that waits holds up only those of its slot.
 public final class ClusterSession {
-    /// Owns the session, and so outlives it.
+    // The owner of the session keeps both for as long.
     unowned(unsafe) let links: any ClusterLinks
+    unowned(unsafe) let answers: any ClusterAnswers
     public internal(set) var map: ClusterMap
     /// The routes of all commands, once the client has used one that a server has described.
     public var learned: CommandRoutes?
@@ -45,14 +46,11 @@ public final class ClusterSession {
         didSet { if waiting.isEmpty { waitingBytes = 0 } }
     }
     /// Whether a part of the reply at ``head`` was passed on.
-    public internal(set) var isReplyBegun = false
-    /// Number of replies that were passed on.
-    public internal(set) var passedCount = 0
+    var isReplyBegun = false
     /// Messages that came meanwhile.
     var pushes: [UInt8] = []
-    /// Places whose replies the client does not want (CLIENT REPLY).
+    /// Places of the proxy's own requests, whose replies the client does not get.
     var silentPlaces: Set<Int> = []
-    public var silence = Silence.none
     /// A request that each node gets before the next command of the client, such as CLIENT CACHING; empty for none.
     public var companion: [UInt8] = []
     /// How long the answer to the next request is held back once it has come, in milliseconds.
@@ -81,9 +79,7 @@ public final class ClusterSession {
     /// Transactions in flight, by the place of their EXEC.
     var units: [Int: SentTransaction] = [:]
 
-    /// Size above which a request goes over a link of its own, which Redis's memory for it ends with; in bytes.
-    public static let largeRequestBytes = 1 << 20
-    /// Those that have lost a link before they were sent whole.
+    /// The large requests that have lost a link before they were sent whole.
     var cutShort: [(place: Int, part: Int32)] = []
     /// The place of the last WAIT.
     var waitPlace = -1
@@ -94,12 +90,9 @@ public final class ClusterSession {
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
 
-    /// Which replies the client wants.
-    public enum Silence { case none, next, all }
-
-    public init(_ links: any ClusterLinks, _ map: ClusterMap, holdMilliseconds: Int, crossSlotBytesMax: Int = .max) {
+    public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ClusterMap, holdMilliseconds: Int, crossSlotBytesMax: Int = .max) {
         self.crossSlotBytesMax = crossSlotBytesMax
-        self.links = links
+        (self.links, self.answers) = (links, answers)
         self.map = map
         self.holdMilliseconds = holdMilliseconds
     }
@@ -132,26 +125,19 @@ public final class ClusterSession {
 
     // MARK: Requests
 
-    /// Handles one whole request of a kind, an array of bulk strings. Call ``flush()`` after the last one.
-    public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, now: Int) {
-        submit(
-            request, frame, kind, at: commands.table.place(of: request.extracting(frame.name), second: request.extracting(frame.second)),
-            now: now)
-    }
-
-    /// - Parameter tablePlace: the command's place in the table of ``commands``; nil if it is not listed.
-    public func submit(_ request: Span<UInt8>, _ frame: RequestFrame, _ kind: CommandKind, at tablePlace: Int?, now: Int) {
+    /// Handles one whole request, whose row is one of the table of ``commands``. Call ``flush()`` after the last one.
+    public func submit(_ request: Span<UInt8>, _ known: Request, now: Int) {
+        let (frame, kind, tablePlace) = (known.frame, known.kind, known.row)
         self.now = now
         let first = nextPlace
         defer {
-            if silence != .none { silenceReplies(from: first) }
             if !companion.isEmpty, transaction == nil { companion = [] }
             if delayMilliseconds > 0 { delayReplies(from: first) }
             mayAskReplica = false
         }
         let name = request.extracting(frame.name)
         let second = request.extracting(frame.second)
-        if transaction != nil { return queue(request, frame, kind) }
+        if transaction != nil { return queue(request, known) }
         switch kind {
         case .multi where frame.argumentCount == 1:
             transaction = ClusterTransaction(number: nextPlace, slot: watch?.slot, requests: [UInt8](request))
@@ -318,15 +304,6 @@ public final class ClusterSession {
         return keys.dropFirst().allSatisfy { map.slot(of: request.extracting($0)) == slot } ? slot : nil
     }
 
-    private func silenceReplies(from first: Int) {
-        for place in first..<nextPlace {
-            silentPlaces.insert(place)
-            if gathered[place] == nil { gathered[place] = GatheredAnswer(place: place) }
-        }
-        if silence == .next { silence = .none }
-        passOnReady()
-    }
-
     /// Sends a request to `node` whose reply nobody needs. ``ClusterLinks/canSend(to:)`` may call this before it returns true.
     public func prepare(_ node: ClusterMap.Node, by request: [UInt8]) {
         lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
@@ -353,28 +330,25 @@ public final class ClusterSession {
     public func owner(ofKey key: Span<UInt8>) -> ClusterMap.Node? { map.owner(of: map.slot(of: key)) }
 
     /// Takes a place for an answer that is given by ``complete(_:_:)``.
-    ///
-    /// - Parameter isMessage: whether the client gets it even if it wants no replies, as for a subscription.
-    public func expect(isMessage: Bool = false) -> Int {
-        let place = expectGathered()
-        if silence != .none, !isMessage { silentPlaces.insert(place) }
-        if silence == .next { silence = .none }
-        return place
-    }
+    public func expect() -> Int { expectGathered() }
 
     /// Gives the answer for a place.
-    public func complete(_ place: Int, _ reply: [UInt8]) {
+    public func complete(_ place: Int, _ reply: [UInt8], part: Int = 0) {
         guard let answer = gathered[place] else { return }
-        reply.withUnsafeBytes { answer.append($0, to: 0) }
-        completed(place, 0)
+        reply.withUnsafeBytes { answer.append($0, to: max(0, part)) }
+        answer.completed(max(0, part))
+        ended(answer)
     }
 
     /// Answers for a place whose request has no reply.
-    public func fail(_ place: Int, _ verdict: SealedVerdict) { failed(place, 0, verdict) }
+    public func fail(_ place: Int, _ failure: RequestFailure) { failed(place, 0, failure) }
+
+    /// What a request fails with that has found no master.
+    public var noMaster: RequestFailure { map.isAcrossPools ? .noMasterInPool : .noMasterInCluster }
 
     /// Passes on a message that answers nothing, between two replies.
     public func push(_ message: Span<UInt8>) {
-        if isReplyBegun { pushes.append(message) } else { message.withUnsafeBytes { links.answer($0) } }
+        if isReplyBegun { pushes.append(message) } else { message.withUnsafeBytes { answers.push($0) } }
     }
 
     /// Takes the next place for an answer that is not passed on as it comes.
@@ -387,18 +361,12 @@ public final class ClusterSession {
 
     /// Answers the next request without a node.
     public func answer(_ reply: [UInt8]) {
-        guard silence == .none else {
-            if silence == .next { silence = .none }
-            return
-        }
         if places.isEmpty {
-            reply.withUnsafeBytes { links.answer($0) }
+            reply.withUnsafeBytes { answers.answer($0) }
+            answers.answerEnded(nil)
             head += 1
-            passedCount += 1
         } else {
-            let place = expectGathered()
-            reply.withUnsafeBytes { gathered[place]?.append($0, to: 0) }
-            completed(place, 0)
+            complete(expectGathered(), reply)
         }
     }
 }

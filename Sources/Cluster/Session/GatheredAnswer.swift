@@ -4,9 +4,6 @@ import Routing
 
 /// A reply that is not passed on as it comes: made of several nodes' replies, or repeated after a redirection.
 final class GatheredAnswer {
-    /// What became of a part that has no reply.
-    typealias Failure = SealedVerdict
-
     let place: Int
     /// The node that gave the last reply.
     var node: ClusterMap.Node = -1
@@ -23,7 +20,8 @@ final class GatheredAnswer {
     private var replies: ReplyParts { didSet { held.change(to: replies.byteCount) } }
     private var held = HeldBytes()
     private var missingCount: Int
-    private var failures: Set<Failure> = []
+    /// What became of a part that has no reply. If any may have run, that counts.
+    private var failure: RequestFailure?
     private let changesData: Bool
     private let bytesMax: Int
     private var isTooLarge = false
@@ -46,7 +44,7 @@ final class GatheredAnswer {
     var heldBytes: Int { replies.byteCount }
     /// Whether a byte of the first reply has come.
     var hasBegun: Bool { !replies[0].isEmpty }
-    var hasFailed: Bool { !failures.isEmpty }
+    var hasFailed: Bool { failure != nil }
     var isComplete: Bool { missingCount <= 0 }
 
     func append(_ bytes: UnsafeRawBufferPointer, to part: Int) {
@@ -98,44 +96,37 @@ final class GatheredAnswer {
     /// Completes an answer that nobody gets without its missing parts.
     func giveUp() { missingCount = 0 }
 
-    func failed(_ part: Int, _ failure: Failure) {
+    func failed(_ part: Int, _ failure: RequestFailure) {
         if isAnsweredByFirst {
             guard !isComplete else { return }
             missingCount = 1
         }
-        failures.insert(failure)
+        if self.failure != .unknown { self.failure = failure }
         replies.remove(part)
         missingCount -= 1
     }
 
     /// Passes on the whole answer, once it is complete.
-    func pass(to links: any ClusterLinks, isAcrossPools: Bool) {
-        if links.wantsSealedVerdicts, let verdict { return verdict.reply.withUnsafeBytes { links.answer($0) } }
-        if isAcrossPools, hasFailed, verdict == .notExecuted { return Self.notExecutedInPool.withUnsafeBytes { links.answer($0) } }
-        if case .values = merge, keyPlaces.isEmpty, failures.isEmpty, replies.passElementsInOrder(to: links.answer) { return }
-        reply.withUnsafeBytes { links.answer($0) }
+    func pass(to answers: any ClusterAnswers) {
+        if let verdict { return answers.answerEnded(verdict) }
+        let isPassed = merge == .values && keyPlaces.isEmpty && replies.passElementsInOrder(to: answers.answer)
+        if !isPassed { reply.withUnsafeBytes { answers.answer($0) } }
+        answers.answerEnded(nil)
     }
 
     /// Whether the server has answered every part, and none with an error.
-    var isSuccess: Bool { failures.isEmpty && !isTooLarge && !(0..<replies.count).contains(where: isError) }
+    var isSuccess: Bool { failure == nil && !isTooLarge && !(0..<replies.count).contains(where: isError) }
 
     private func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
 
-    /// What the client must be told in place of a reply; nil if every part has one. A pool that is a cluster has verdicts of its own.
-    private var verdict: SealedVerdict? {
-        let sealed = (0..<replies.count).lazy.filter(isError).compactMap { [replies] in
-            let reply = Array(replies[$0])
-            return SealedVerdict(reply.span)
-        }
-        guard !failures.isEmpty || !sealed.isEmpty else { return nil }
-        // If one part ran, "not executed" would be a lie.
-        let answeredCount = (0..<replies.count).count { !replies[$0].isEmpty } - sealed.count
-        return failures.contains(.unknown) || sealed.contains(.unknown) || changesData && answeredCount > 0 ? .unknown : .notExecuted
+    /// What the client must be told in place of a reply; nil if every part has one. If one part ran, "not executed" would be a lie.
+    private var verdict: RequestFailure? {
+        failure != nil && changesData && (0..<replies.count).contains { !replies[$0].isEmpty } ? .unknown : failure
     }
 
     /// The whole answer, once it is complete.
     var reply: [UInt8] {
-        if let verdict { return verdict == .unknown ? ReturnedRequest.unknownReply : Self.notExecuted }
+        if let verdict { return verdict.reply }
         if isTooLarge { return Self.tooLarge }
         if changesData, replies.count > 1, merge != .oneSucceeded, let error = refusalOfPart { return error }
         if replies.count == 1, merge == .succeeded { return Array(replies[0]) }
@@ -150,6 +141,4 @@ final class GatheredAnswer {
     }
 
     static let tooLarge = Array("-ERR these keys are in several slots, and hold more than redis.cross_slot_memory allows to compare\r\n".utf8)
-    private static let notExecutedInPool = Array("-NOMASTER the pool of this command has no master; the command was not executed\r\n".utf8)
-    static let notExecuted = Array("-NOMASTER a part of the cluster has no master; the command was not executed\r\n".utf8)
 }

@@ -53,7 +53,7 @@ final class HTTPStream: ChannelListener {
         if case .subscription = command.kind,
             TopicMemory.bytes(ofRequest: command.arguments.span) > connection.context.settings.failover.clientMemoryBytes
         {
-            return connection.respond(.tooManyTopics, command.presentation)
+            return connection.responder.respond(.tooManyTopics, command.presentation)
         }
         let stream = HTTPStream(command, connection)
         connection.begunWork.stream = stream
@@ -109,7 +109,7 @@ final class HTTPStream: ChannelListener {
     func published(_ messages: MessageRun, by hub: ChannelHub) { if hasBegun { send(hub.rendering(.stream(events), messages, rules)) } }
 
     func subscriptionsLost() {
-        // Without its last chunk, the response is visibly incomplete.
+        // Without its end, the response is visibly incomplete.
         if hasBegun { return connection.leave() }
         connection.pool.counters.refusedNoMaster += 1
         end(with: .masterUnavailable)
@@ -205,7 +205,7 @@ final class HTTPStream: ChannelListener {
         hasBegun = true
         var output: [UInt8] = []
         events.appendHead(rules, to: &output)
-        connection.count(200, .own)
+        connection.http.meter.count(200, .own, of: connection)
         send(output)
     }
 
@@ -238,20 +238,20 @@ final class HTTPStream: ChannelListener {
             events.appendEnd(to: &output)
             connection.socket?.send(output)
         }
-        connection.leave()
+        if hasBegun { connection.leaveAfterResponse(lingering: false) } else { connection.leave() }
     }
 
     /// Completes the response, or gives `answer` in its place if it has not begun.
     func end(with answer: GatewayAnswer) {
         if hasBegun { return finish() }
         end()
-        connection.respond(answer, events.presentation)
+        connection.responder.respond(answer, events.presentation)
         connection.pump()
     }
 
     private func refuse(with error: [UInt8]) {
         end()
-        connection.respond(events.presentation, reply: error)
+        connection.responder.respond(events.presentation, reply: error.span)
         connection.pump()
     }
 

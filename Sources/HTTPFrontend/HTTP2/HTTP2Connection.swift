@@ -1,15 +1,15 @@
 import Bytes
 import EventLoop
 import Forwarding
+import HTTP1
 import HTTP2
 import Observability
-import Settings
 import Upstream
 
 /// One HTTP/2 client: a session that handles frames, and for each stream an ``HTTPConnection`` that serves its request.
 ///
-///     socket ──bytes──▶ session ──request of HTTP/1.1──▶ stream ──▶ HTTPConnection
-///     socket ◀──frames── session ◀──response of HTTP/1.1── stream ◀────────┘
+///     socket ──bytes──▶ session ──head, body──▶ stream ──▶ HTTPConnection
+///     socket ◀──frames── session ◀──fields, body── stream ◀────────┘
 ///
 /// It counts as one client for all limits of clients. Its streams count for memory, and are in the loop's table like clients.
 final class HTTP2Connection: StreamSocketDelegate {
@@ -49,9 +49,11 @@ final class HTTP2Connection: StreamSocketDelegate {
 
     /// Returns nil if there is no memory for it.
     init?(_ http: HTTPLoopState, _ service: Int, _ socket: StreamSocket, _ owner: RequestLedger.Owner, isDraining: Bool) {
-        guard let session = HTTP2Session(HTTP2Limits(http.context.settings.http)) else { return nil }
-        self.http = http
         let context = http.context
+        var limits = HTTP2Limits()
+        (limits.streamsMax, limits.head) = (context.settings.http.maxStreams, context.services[service].gatewayRules.limits)
+        guard let session = HTTP2Session(limits) else { return nil }
+        self.http = http
         self.service = service
         pool = context.services[service].pool
         self.socket = socket
@@ -83,33 +85,25 @@ final class HTTP2Connection: StreamSocketDelegate {
     }
 
     private func handleEvents() {
-        let events = session.takeEvents()
-        guard !events.isEmpty else { return }
-        session.text.withUnsafeBytes { text in
-            for event in events {
-                switch event {
-                case .opened(let number): open(number)
-                case .input(let number, let range, let windowBytes):
-                    guard let stream = streams[number] else {
-                        session.consumed(windowBytes, of: number)
-                        continue
-                    }
-                    stream.take(UnsafeRawBufferPointer(rebasing: text[range]), windowBytes: windowBytes)
-                case .hasRoom(let number): streams[number]?.hasRoom()
-                case .closed(let number):
-                    guard let stream = streams.removeValue(forKey: number) else { continue }
-                    context.counters.http2Streams -= 1
-                    noteNotAwaited(stream)
-                    stream.close()
-                }
+        let (events, bodies) = session.takeEvents()
+        for event in events {
+            switch event {
+            case .opened(let number, let head): open(number, head)
+            case .body(let number, let range): bodies[range].withUnsafeBytes { streams[number]?.take($0) ?? session.consumed($0.count, of: number) }
+            case .bodyEnded(let number): streams[number]?.bodyEnded()
+            case .hasRoom(let number): streams[number]?.hasRoom()
+            case .closed(let number):
+                guard let stream = streams.removeValue(forKey: number) else { continue }
+                context.counters.http2Streams -= 1
+                noteNotAwaited(stream)
+                stream.close()
             }
         }
-        session.clearText()
     }
 
-    private func open(_ number: Int32) {
+    private func open(_ number: Int32, _ head: AssembledHead) {
         guard !hasLeft, !isDraining else { return session.reset(number, .refused) }
-        streams[number] = HTTP2Stream(number, self)
+        streams[number] = HTTP2Stream(number, head, self)
         context.counters.http2Streams += 1
         waiting.append(number)
         serveWaiting()
@@ -164,24 +158,22 @@ final class HTTP2Connection: StreamSocketDelegate {
 
     /// Accepts as many bytes of a response as there is room for, and returns their number.
     func respond(_ bytes: UnsafeRawBufferPointer, on stream: HTTP2Stream) -> Int {
-        let count = session.respond(bytes, on: stream.number)
-        let isWhole = session.isResponseWhole(on: stream.number)
-        switch stream.size(with: count, isWhole: isWhole) {
+        let count = session.respond(bytes, isLast: stream.isResponseComplete, on: stream.number)
+        switch stream.size(with: count, isWhole: stream.isResponseComplete && count == bytes.count) {
         case .unknown: break
         case .usual: usualReplies = min(UInt8(NewcomerWindow.usualMax), usualReplies + 1)
         case .large: usualReplies = 0
         }
         noteNotAwaited(stream)
-        if isWhole { context.loop.atTurnEnd { stream.close() } }
         scheduleOutput()
         return count
     }
 
     func receivesLargeReply() { usualReplies = 0 }
 
-    func responseEnded(on stream: HTTP2Stream) {
+    func responseEnded(on stream: HTTP2Stream, isWhole: Bool) {
         noteNotAwaited(stream)
-        session.responseEnded(on: stream.number)
+        session.responseEnded(on: stream.number, isWhole: isWhole)
         scheduleOutput()
     }
 
@@ -253,7 +245,6 @@ extension HTTP2Connection: FrontConnection {
     var front: Front? { .http }
     var bufferedBytes: Int { socket.unsentBytes }
     var heldBytes: Int { socket.unsentBytes + session.waitingBytes + streams.values.reduce(0) { $0 + $1.heldBytes } }
-    var inFlightWhileHeld: Int { 0 }
 
     func evict() {
         hasLeft = true
@@ -309,13 +300,4 @@ extension HTTP2Connection: FrontConnection {
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {}
     var hasRepliesOfUsualSize: Bool { true }
     func linkGaveUpWaiting(_ link: SharedLink) {}
-}
-
-extension HTTP2Limits {
-    /// Creates the limits from the settings. The one for heads is the same as for HTTP/1.1.
-    fileprivate init(_ settings: Settings.HTTP) {
-        self.init()
-        streamsMax = settings.maxStreams
-        headBytesMax = settings.maxHeadBytes
-    }
 }

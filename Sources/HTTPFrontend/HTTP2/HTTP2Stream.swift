@@ -1,22 +1,27 @@
 import Bytes
 import EventLoop
+import HTTP1
 import Upstream
 
-/// One stream of an HTTP/2 connection. It connects the frames with the ``HTTPConnection`` that serves its request as HTTP/1.1.
+/// One stream of an HTTP/2 connection. It gives an ``HTTPConnection`` the head of its request, and carries the body and the response.
 ///
-///     request ──▶ delivered, or held while it is not wanted: then the client's window stays closed
-///     response ──▶ accepted by the session as far as there is room ──complete──▶ the HTTP/1.1 connection is closed
+///     body ──▶ delivered, or held while it is not wanted: then the client's window stays closed
+///     response ──▶ accepted by the session as far as there is room
 final class HTTP2Stream: StreamCarrier {
     let number: Int32
     private unowned let connection: HTTP2Connection
-    /// The socket of the connection that serves it; nil once that is closed.
-    private var socket: StreamSocket?
-    /// Received bytes that are not wanted yet, and their size in the windows.
+    /// Nil once it is being served.
+    private var head: AssembledHead?
+    /// What serves it, and the socket of that; nil once that is closed.
+    private var served: (connection: HTTPConnection, socket: StreamSocket)?
+    private var socket: StreamSocket? { served?.socket }
+    /// Bytes of the body that are not wanted yet.
     private var held = ByteBuffer()
-    private var heldWindowBytes = 0
+    /// Whether the body ends with them.
+    private var holdsEnd = false
+    /// Whether the socket has the last bytes of the response.
+    private(set) var isResponseComplete = false
     private var isDeliveryDue = false
-    /// Whether it waits for its turn: nothing of its request has been read.
-    private(set) var isWaiting = true
     /// Since when it has been served without a byte of a response; nil if there is one, or if no other stream waits for it.
     private(set) var awaitedSince: Int?
     private var responseBytes = 0
@@ -25,67 +30,54 @@ final class HTTP2Stream: StreamCarrier {
     /// The bytes that waited for the client at the last check after the end of service, and since when they have not changed.
     private var lastLook: (waitingBytes: Int, at: Int)?
 
-    init(_ number: Int32, _ connection: HTTP2Connection) {
-        self.number = number
-        self.connection = connection
+    init(_ number: Int32, _ head: AssembledHead, _ connection: HTTP2Connection) {
+        (self.number, self.head, self.connection) = (number, head, connection)
     }
 
     /// Begins to serve the stream.
     ///
     /// - Parameter usualReplies: replies of usual size that the client has received.
     func open(_ http: HTTPLoopState, _ service: Int, peer: SocketAddress?, usualReplies: UInt8) {
-        isWaiting = false
-        let context = http.context
-        let owner = context.clients.reserve()
-        let served = HTTPConnection(http, service, .stream(self, peer: peer), owner)
-        served.usualReplies = usualReplies
-        context.clients.fill(owner, served)
-        socket = served.socket
-        awaitedSince = context.loop.nowMilliseconds
+        let owner = http.context.clients.reserve()
+        let client = HTTPConnection(http, service, .carried(self, peer: peer), owner)
+        client.usualReplies = usualReplies
+        http.context.clients.fill(owner, client)
+        served = client.socket.map { (client, $0) }
+        awaitedSince = http.context.loop.nowMilliseconds
+        head.take().map(client.take)
         wantsInput()
     }
 
-    var isServed: Bool { isWaiting || socket != nil }
+    private var isServed: Bool { head != nil || served != nil }
     /// Memory held for received bytes.
-    var heldBytes: Int { held.capacity }
+    var heldBytes: Int { held.capacity + (head?.bytes.count ?? 0) }
 
     // MARK: The request
 
-    /// Delivers received bytes of the request, or holds them.
-    func take(_ bytes: UnsafeRawBufferPointer, windowBytes: Int) {
-        if isWaiting { return hold(bytes, windowBytes) }
-        guard let socket else { return connection.consumed(windowBytes, of: self) }
-        if held.isEmpty, socket.receive(carried: bytes) { return connection.consumed(windowBytes, of: self) }
-        hold(bytes, windowBytes)
+    /// Delivers bytes of the body, or holds them.
+    func take(_ bytes: UnsafeRawBufferPointer) {
+        guard isServed, !held.isEmpty || socket?.receive(carried: bytes) != true else { return connection.consumed(bytes.count, of: self) }
+        held.append(bytes)
     }
 
-    private func hold(_ bytes: UnsafeRawBufferPointer, _ windowBytes: Int) {
-        held.append(bytes)
-        heldWindowBytes += windowBytes
-    }
+    func bodyEnded() { if held.isEmpty, let served { served.connection.bodyEnded() } else { holdsEnd = true } }
 
     func wantsInput() {
-        guard !held.isEmpty, !isDeliveryDue else { return }
-        isDeliveryDue = true
-        connection.context.loop.atTurnEnd { [self] in deliver() }
-    }
-
-    private func deliver() {
-        isDeliveryDue = false
-        guard let socket, !held.isEmpty else { return }
-        let waiting = held.takeAll()
-        guard socket.receive(carried: waiting.readable) else {
-            held = waiting
-            return
+        guard !held.isEmpty || holdsEnd, !exchange(&isDeliveryDue, with: true) else { return }
+        connection.context.loop.atTurnEnd { [self] in
+            isDeliveryDue = false
+            guard socket?.takesInput == true else { return }
+            let waiting = held.takeAll()
+            if !waiting.isEmpty { take(waiting.readable) }
+            if exchange(&holdsEnd, with: false) { bodyEnded() }
         }
-        let bytes = heldWindowBytes
-        heldWindowBytes = 0
-        connection.consumed(bytes, of: self)
     }
 
     func reachedEnd() { socket?.carrierReachedEnd() }
 
     // MARK: The response
+
+    func responseIsComplete() { isResponseComplete = true }
 
     func carry(_ bytes: UnsafeRawBufferPointer) -> Int {
         let count = connection.respond(bytes, on: self)
@@ -118,8 +110,9 @@ final class HTTP2Stream: StreamCarrier {
     func hasRoom() { socket?.carrierHasRoom() }
 
     func carriedClosed() {
+        let isWhole = isResponseComplete && socket?.unsentBytes == 0
         forget()
-        connection.responseEnded(on: self)
+        connection.responseEnded(on: self, isWhole: isWhole)
     }
 
     /// Ends the service. Accepted bytes of the response are still sent.
@@ -130,13 +123,9 @@ final class HTTP2Stream: StreamCarrier {
     }
 
     private func forget() {
-        guard isServed else { return }
-        isWaiting = false
-        socket = nil
+        (head, served) = (nil, nil)
+        connection.consumed(held.count, of: self)
         held.removeAll()
-        let bytes = heldWindowBytes
-        heldWindowBytes = 0
-        connection.consumed(bytes, of: self)
     }
 
     /// Returns how long the client has read nothing of the remaining response.

@@ -46,7 +46,10 @@ final class WebSocketSession {
             return false
         }
         noteActivity()
-        switch connection.readInput({ frames.next($0) }) {
+        switch connection.readInput({
+            let next = frames.next($0)
+            return (next.event, next.used)
+        }) {
         case nil: return false
         case .message(_, let bytes)?: take(bytes)
         case .ping(let payload)?: send { WebSocketFrameWriter.append(.pong, payload.span, to: &$0) }
@@ -57,11 +60,11 @@ final class WebSocketSession {
         return true
     }
 
-    private func add(_ step: HTTPConnection.Step) { connection.begunWork.backlog.append(step) }
+    private func add(_ step: UnfinishedWork.Step) { connection.begunWork.backlog.append(step) }
 
     private func take(_ message: [UInt8]) {
         guard dialect != .none else { return connection.leave() }
-        if message.count > LargeRequest.bytesMin { return connection.readElsewhere(message, self) }
+        if message.count > LargeRequest.bytesMin { return SidePlanning(client: connection).read(message, by: commands) }
         take(commands.read(message.span))
     }
 
@@ -75,10 +78,10 @@ final class WebSocketSession {
         }
     }
 
-    private func step(for command: GatewayCommand) -> HTTPConnection.Step {
+    private func step(for command: GatewayCommand) -> UnfinishedWork.Step {
         let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name))
-        guard connection.mayRun(1, client.address, login: client.loginHash) else {
-            return .respond(.tooManyRequests(after: connection.waitSeconds), ResponseFraming())
+        if let refusal = connection.http.meter.refusal(of: 1, by: connection.owner, client.address, login: client.loginHash) {
+            return .respond(refusal, ResponseFraming())
         }
         if command.name.isEmpty { return .respond(.forbidden, ResponseFraming()) }
         if let answer = command.refusal(of: client, rules), subscription == nil || answer.status != 501 { return .respond(answer, ResponseFraming()) }
@@ -105,10 +108,6 @@ final class WebSocketSession {
     }
 
     func send(_ frame: [UInt8]) {
-        if connection.unfinished?.long?.output != nil {
-            connection.unfinished?.long?.laterFrames += frame
-            return connection.cutIfOverLimit()
-        }
         noteActivity()
         connection.sendUnrequested(frame)
     }

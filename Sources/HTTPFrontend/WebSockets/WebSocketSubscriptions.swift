@@ -41,16 +41,13 @@ final class WebSocketSubscriptions: ChannelListener {
     func change(_ subscription: SubscriptionCommand, _ command: GatewayCommand) -> Bool {
         let size = subscription.isSubscribe ? TopicMemory.bytes(ofRequest: command.arguments.span) : 0
         guard topicBytes + size <= connection.context.settings.failover.clientMemoryBytes else {
-            connection.respond(.tooManyTopics, ResponseFraming())
+            connection.responder.respond(.tooManyTopics, ResponseFraming())
             return true
         }
         let user = command.presentation.redisUser
         if subscription.isSubscribe, hub == nil {
-            guard let identity = connection.identity(of: user) else {
-                connection.respond(.tooManyRedisUsers, ResponseFraming())
-                return true
-            }
-            if let answer = connection.mayListen(as: identity, command.presentation) { return if case .waits = answer { false } else { true } }
+            var identity = 0
+            if let isDone = connection.sender.waitOrRefusal(forListening: command.presentation, &identity) { return isDone }
             (hub, hubUser) = (connection.pool.channels.next(identity: identity), user)
         }
         let named = RequestArguments.all(of: command.arguments.span).dropFirst().map { ChannelTopic(isPattern: subscription.isPattern, name: $0) }

@@ -252,7 +252,7 @@ final class AdminConnection: StreamSocketDelegate {
         var output: [UInt8] = []
         // The text may contain a sentinel's answers, with control characters for a terminal.
         let body = VisibleText.escaped(Array(page.text.utf8), keepingLines: true)
-        ResponseHead.appendStatusLine(page.status, minorVersion: 1, to: &output)
+        ResponseHead.appendStatusLine(page.status, .http11, to: &output)
         output.append(utf8: "Content-Type: \(page.contentType)\r\nCache-Control: no-store\r\n")
         if let policy = page.policy { output.append(utf8: "Content-Security-Policy: \(policy)\r\n") }
         output.append(

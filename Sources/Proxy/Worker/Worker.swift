@@ -82,7 +82,7 @@ final class Worker {
         let linksMax = budget.linksMax(masters: plan.pools.count { !$0.isGone && $0.kind != .node(.standby) })
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
-            upstream.linksMax = pool.kind == .cluster ? .max : min(upstream.linksMax, linksMax)
+            upstream.linksMax = min(upstream.linksMax, linksMax)
             upstream.isClusterNode = pool.kind == .node(.master)
             if pool.kind == .node(.replica) || pool.kind == .node(.standby) { upstream.isReplica = true }
             if index < context.pools.count {
@@ -125,7 +125,7 @@ final class Worker {
                 context.settings, credentials: service.credentials, context.kinds(forClientsOf: context.pools[service.pool]),
                 context.pools[service.pool].tally,
                 context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions,
-                context.pools[service.pool].shortScripts),
+                context.pools[service.pool].shortScripts, run: context.pools[service.pool].cluster == nil ? nil : context.run),
             gatewayRules: GatewayRules(
                 context.settings.http, credentials: service.credentials, names: names, service: number,
                 notesSender: context.settings.client.limitsRates),
@@ -304,7 +304,7 @@ final class Worker {
     func snapshot(includingBuffers: Bool = false) -> LoopCounters {
         var counters = context.counters
         counters.turns = turns.counts
-        counters.httpLatencies = http.latencies.counts
+        counters.httpLatencies = http.meter.latencies.counts
         counters.pools = context.pools.map(\.snapshot)
         guard includingBuffers || context.pools.contains(where: { !$0.hasRoute }) else { return counters }
         for client in clients {

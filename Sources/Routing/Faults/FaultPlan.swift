@@ -58,6 +58,14 @@ public struct FaultPlan: Sendable, Equatable {
         /// Whether it is only for commands with certain keys.
         public var isAboutKeys: Bool { !prefix.isEmpty || pool != nil }
 
+        /// Returns whether it is about the client with this user and address; nil for the proxy itself.
+        public func includes(client: @autoclosure () -> (user: String, address: String)?) -> Bool {
+            guard user != nil || !addresses.isEmpty else { return true }
+            guard let client = client(), user ?? client.user == client.user else { return false }
+            return addresses.isEmpty
+                || Endpoint(client.address, defaultPort: nil)?.address.map { ip in addresses.contains { $0.contains(ip) } } == true
+        }
+
         public func includes(_ key: Span<UInt8>, _ map: ClusterMap) -> Bool {
             guard key.count >= prefix.count, key.extracting(0..<prefix.count).isEqual(to: prefix.span) else { return false }
             return pool == nil || map.pool(of: key) == pool

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 
 /// Counts the keys in commands by their routes, for one service on one loop.
@@ -40,12 +41,12 @@ public struct RouteTally {
     }
 
     /// Counts the keys of the requests for which `plan` was made.
-    public mutating func count(_ requests: Span<UInt8>, _ unit: Plan.Unit, _ plan: Plan) {
+    public mutating func count(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: Plan.Unit, _ plan: Plan) {
         guard !counts.isEmpty else { return }
         if plan.hasOneRoute {
             counts[plan.way + 1] &+= plan.keyCount
         } else if let routes {
-            _ = RequestKeys.forEach(in: requests, unit, .acrossPools) { key, _ in
+            _ = RequestKeys.forEach(in: bytes, run, unit, .acrossPools) { key, _ in
                 counts[routes.place(of: key) + 1] &+= 1
                 return true
             }

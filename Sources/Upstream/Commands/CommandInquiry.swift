@@ -118,14 +118,9 @@ final class CommandInquiry: FrontConnection {
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) { giveUp() }
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
-    func drain() {}
     func evict() {}
     var replyTaking: ReplyTaking { .together }
     var hasRepliesOfUsualSize: Bool { true }
     var hasEnded: Bool { false }
-    var front: Front? { nil }
-    var service: Int { .max }
-    var inFlightWhileHeld: Int { 0 }
-    var bufferedBytes: Int { 0 }
     var heldBytes: Int { reply.count }
 }

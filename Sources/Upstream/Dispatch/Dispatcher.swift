@@ -6,12 +6,11 @@ import Routing
 /// Chooses the link for one client's whole requests, lets the client wait for one, and takes back what a link has not answered. Every
 /// frontend has one for each client.
 ///
-///     no routes ─────────────────────────────────────────▶ shared link of the pool
-///     a ``Plan`` with one server that takes them verbatim ──▶ shared link of that server ──refused or lost──┐
-///     any other requests behind routes or a cluster ────────▶ the pool's link to a `ClusterConnection` ◀────┘
-///     may block, or must be alone ──────────────────────────▶ dedicated link
+///     one master, or a ``Plan`` with one server that takes the requests verbatim ──▶ that server's shared link
+///     one master, and they may block or must be alone ──────────────────────────▶ a dedicated link
+///     several servers, or anything to do on the way ────────────────────────────▶ the client's ``Router``
 ///
-/// A client has requests in flight on one link at a time, so they keep their order.
+/// A client has requests in flight on one of these at a time, so they keep their order.
 public struct Dispatcher {
     /// Who sends, and what a link must carry for it.
     public struct Client {
@@ -22,18 +21,19 @@ public struct Dispatcher {
         /// Its unanswered requests.
         let inFlight: Int
         /// Whether its replies have proved to be of usual size.
-        let isProven: Bool
+        public let isProven: Bool
 
         public init(_ owner: RequestLedger.Owner, identity: Int, database: Int, protocolVersion: Int = 2, inFlight: Int, isProven: Bool) {
             (self.owner, self.identity, self.database, self.protocolVersion) = (owner, identity, database, protocolVersion)
             (self.inFlight, self.isProven) = (inFlight, isProven)
         }
 
-        var state: SessionState { SessionState(identity: identity, database: database, protocolVersion: protocolVersion) }
+        public var state: SessionState { SessionState(identity: identity, database: database, protocolVersion: protocolVersion) }
     }
 
     public enum Answer {
         case ready(SharedLink)
+        case routed(Router)
         /// The link is right, but holds as much as it may.
         case full(SharedLink)
         /// The client's requests in flight must be answered first, because a reply on another link could overtake them.
@@ -56,53 +56,80 @@ public struct Dispatcher {
     private enum Flag: UInt8 {
         /// The link has writes in flight that replicas must have before they answer the client.
         case awaitsWrite
-        /// See ``RepeatedRequests/wereLost``.
-        case repeatsWereLost
+        /// The router has a request that must be alone.
+        case isAloneAtRouter
     }
 
     // Every idle client has these, so they are small.
+    /// Nil if the client uses its router, or nothing.
     public private(set) var link: SharedLink?
     private var waitingSince = ShortStamp(0)
     public private(set) var wait = Wait.none
     /// For how many more calls no server's link is tried. A change of link costs a round trip, so it must be rare.
     private var detourCount: UInt8 = 0
-    /// See ``RepeatedRequests/count``.
-    private var repeatCount: UInt8 = 0
     private var flags = Flags<Flag>()
 
     public init() {}
 
     // MARK: Links
 
-    /// Returns the link for requests that may share one. They must be submitted if it is ready.
+    /// Whether no other request may join those in flight.
+    public var isDedicated: Bool { link?.isDedicated ?? flags[.isAloneAtRouter] }
+
+    /// Returns the way for requests that may share a link. They must be submitted if there is one. Behind routes or a cluster, they are
+    /// also in the loop's ``LoopContext/run``.
     ///
     /// - Parameters:
     ///   - reads: how many of them only read.
     ///   - hasMore: whether the client has sent further requests.
-    ///   - command: the only one, if it has been read.
-    public mutating func link(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, known command: Plan.Command? = nil, at pool: UpstreamPool,
-        for client: Client
+    @inline(__always) public mutating func link(
+        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
-        guard let cluster = pool.cluster else { return sharedLink(at: pool, for: client) }
-        if let link = serverLink(for: requests, unit, reads: reads, hasMore: hasMore, command, cluster, client) { return .ready(link) }
-        guard case .commands = unit else { return .needsDedicatedLink }
-        return sharedLink(at: pool, for: client)
+        guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
+        return serverLink(for: requests, unit, reads: reads, hasMore: hasMore, group, client).map(Answer.ready) ?? router(of: group, for: client)
+    }
+
+    /// Returns the client's router.
+    public mutating func router(of group: ServerGroup, for client: Client) -> Answer {
+        let (pool, known) = (group.pool, group.router(of: client.owner))
+        let isAdopted = known?.links.state.agrees(with: client.state) == true
+        guard client.inFlight == 0 || link == nil && isAdopted && !flags[.isAloneAtRouter] else { return .awaitsReplies }
+        if client.identity == SessionState.unauthenticated {
+            return pool.access.verdictOnNewcomers() == .served ? .accessChanged : .refused(UpstreamPool.wantsPassword)
+        }
+        // What belongs to a transaction waits in the router, so that none of it is refused alone.
+        guard pool.hasRoute || known?.state.isEmpty == false else { return client.inFlight > 0 ? .awaitsReplies : .awaitsLink }
+        if !isAdopted, client.identity != 0 || client.database != 0 {
+            switch pool.acceptance(of: client.state, slot: Int(client.owner.slot)) {
+            case .refused(let text): return .refused(text)
+            case .waiting where group.spokesman?.isAnswering == true: return .awaitsLink
+            default: break
+            }
+        }
+        let router =
+            known
+            ?? (pool.context.clients[client.owner] as? any RouterClient).map { Router(group, for: $0, client: client.owner, isOfFrontend: true) }
+        guard let router, client.inFlight == 0 || router.hasRoom else { return .awaitsReplies }
+        change(to: nil, client.owner)
+        flags[.isAloneAtRouter] = false
+        if !isAdopted { router.adopt(client.state) }
+        return .routed(router)
     }
 
     /// Returns the shared link of `pool` itself.
     public mutating func sharedLink(at pool: UpstreamPool, for client: Client) -> Answer {
         let isNewcomer = pool.context.isNewcomer(client)
-        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.serves(client) { return link.hasRoom ? .ready(link) : .full(link) }
+        if let link, link.isForNewcomers == isNewcomer, link.serves(client) { return link.hasRoom ? .ready(link) : .full(link) }
         return anotherSharedLink(at: pool, client, isNewcomer: isNewcomer)
     }
 
-    /// Returns any shared link that would take a request, which shows that Redis serves the client and that the master is not in doubt.
-    public mutating func acceptingLink(at pool: UpstreamPool, for client: Client) -> SharedLink? {
-        if let link, link.serves(client), pool.hasRoute { return link }
+    /// Returns whether a plain read could be sent now, which shows that Redis serves the client and that the master is not in doubt.
+    public mutating func mayRead(at pool: UpstreamPool, for client: Client) -> Bool {
+        if let group = pool.cluster { return pool.hasRoute && client.identity >= 0 && group.router(of: client.owner)?.state.isEmpty != false }
+        if let link, link.serves(client), pool.hasRoute { return true }
         return switch sharedLink(at: pool, for: client) {
-        case .ready(let link), .full(let link): link
-        default: nil
+        case .ready, .full: true
+        default: false
         }
     }
 
@@ -112,13 +139,17 @@ public struct Dispatcher {
             return client.inFlight > 0 ? .awaitsReplies : Answer(refusal: answer) ?? (answer.isExhausted ? .exhausted : .awaitsLink)
         }
         change(to: next, client.owner)
-        if repeatCount > 0 { next.repeats = RepeatedRequests(count: Int(exchange(&repeatCount, with: 0)), wereLost: flags[.repeatsWereLost]) }
         return next.hasRoom ? .ready(next) : .full(next)
     }
 
-    /// Returns a link for one request or transaction alone.
+    /// Returns the way for one request or transaction alone.
     public mutating func dedicatedLink(_ use: DedicatedUse, at pool: UpstreamPool, for client: Client) -> Answer {
         guard client.inFlight == 0 else { return .awaitsReplies }
+        if let group = pool.cluster {
+            let answer = router(of: group, for: client)
+            if case .routed = answer { flags[.isAloneAtRouter] = true }
+            return answer
+        }
         // Otherwise a link that the server refuses would be opened again at once, without end.
         if use.isRerun, pool.access.hasChanged(for: client.identity) { return .accessChanged }
         // If Redis refuses a shared link of this kind, it will refuse this one as well.
@@ -133,19 +164,21 @@ public struct Dispatcher {
 
     /// Returns the shared link of the one server that takes the requests verbatim; nil if there is none now.
     private mutating func serverLink(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ command: Plan.Command?, _ cluster: ClusterServer, _ client: Client
+        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ group: ServerGroup, _ client: Client
     ) -> SharedLink? {
         guard detourCount == 0 else {
             detourCount -= 1
             return nil
         }
-        guard cluster.lendsServerLinks(to: client), client.inFlight == 0 || isAtServer(of: cluster.pool) else { return nil }
-        let map = cluster.map
+        guard group.lendsServerLinks(to: client), client.inFlight == 0 || link != nil, group.router(of: client.owner)?.state.isEmpty != false else {
+            return nil
+        }
+        let (map, run) = (group.map, group.context.run)
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
         let keepsOrder = map.isAcrossPools || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
-        guard keepsOrder, let plan = Plan(requests, unit, map, known: command), plan.isVerbatim,
-            let server = cluster.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client.owner),
+        guard keepsOrder, let plan = Plan(requests, run, unit, map), plan.isVerbatim,
+            let server = group.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client.owner),
             client.inFlight == 0 || server === link?.pool
         else {
             if client.inFlight > 0 { detourCount = .max }
@@ -153,8 +186,9 @@ public struct Dispatcher {
         }
         guard let next = readyLink(of: server, client) else { return nil }
         change(to: next, client.owner)
+        flags[.isAloneAtRouter] = false
         flags[.awaitsWrite] = awaitsWrite || map.hasReplicas && (plan.replicaReads != .all || unit != .commands(unit.count))
-        cluster.routeTally.count(requests, unit, plan)
+        group.routeTally.count(requests, run, unit, plan)
         server.tally.sentRun(unit.count, reads: reads)
         return next
     }
@@ -169,17 +203,6 @@ public struct Dispatcher {
         return next
     }
 
-    /// Sends an MGET in parts to the nodes of a Redis Cluster. Returns false if it is to be sent like any other request.
-    public mutating func split(_ request: Span<UInt8>, at pool: UpstreamPool, for client: Client, _ connection: any SplitReadClient) -> Bool {
-        guard let cluster = pool.cluster, detourCount == 0, client.inFlight == 0, client.isProven, cluster.lendsServerLinks(to: client),
-            cluster.split(request, client.state, for: connection, client.owner)
-        else { return false }
-        change(to: nil, client.owner)
-        return true
-    }
-
-    private func isAtServer(of pool: UpstreamPool) -> Bool { link.map { $0.pool !== pool } ?? false }
-
     private mutating func change(to next: SharedLink?, _ owner: RequestLedger.Owner) {
         guard next !== link else { return }
         detach()?.clientLeft(owner, awaiting: 0)
@@ -188,8 +211,19 @@ public struct Dispatcher {
 
     /// Gives up the link. The caller tells it ``SharedLink/clientLeft(_:awaiting:)``, which may call back into the client.
     public mutating func detach() -> SharedLink? {
-        flags[.awaitsWrite] = false
+        flags = Flags()
         return link.take()
+    }
+
+    /// Makes the servers wait for a client that does not read.
+    public func clientIsSlow(_ owner: RequestLedger.Owner, at pool: UpstreamPool, isOverLimit: Bool) {
+        link?.waitForClient(owner, isOverLimit: isOverLimit)
+        pool.cluster?.router(of: owner)?.clientIsSlow(isOverLimit: isOverLimit)
+    }
+
+    public func clientDrained(_ owner: RequestLedger.Owner, at pool: UpstreamPool) {
+        link?.clientDrained(owner)
+        pool.cluster?.router(of: owner)?.clientDrained()
     }
 
     /// Returns the requests in flight at a server of `pool` that gets no more at the moment.
@@ -226,31 +260,21 @@ public struct Dispatcher {
         if flags[.awaitsWrite] { pool.cluster?.reads(of: owner).wrote(at: MonotonicClock.nowMilliseconds()) }
     }
 
-    /// Whether requests have returned from a server's link, so that the pool's own link, which needs no waiting for, takes them.
-    public var hasRepeats: Bool { repeatCount > 0 }
-
-    /// Gives up the link from which all requests in flight have returned. Returns what becomes of each.
-    public mutating func recover(_ requests: [ReturnedRequest], at pool: UpstreamPool, for owner: RequestLedger.Owner) -> [ReturnedRequest] {
+    /// Gives up the link from which all requests in flight have returned. Behind routes or a cluster, the router gets them next.
+    public mutating func linkWasLost(at pool: UpstreamPool, for owner: RequestLedger.Owner) {
         // A write may have run although its reply is lost.
         repliesArrived(at: pool, for: owner)
-        let isOfPool = link?.pool === pool
         change(to: nil, owner)
-        guard !isOfPool else { return requests }
-        // From here on a `ClusterSession` decides where they run, and how often.
-        (detourCount, repeatCount, flags[.repeatsWereLost]) = (.max, UInt8(clamping: requests.count(where: \.isToRun)), false)
-        return requests.map {
-            guard case .rerun(let request) = $0 else { return $0 }
-            flags[.repeatsWereLost] = true
-            return .resend(request)
-        }
+        if pool.cluster != nil { detourCount = .max }
     }
 
-    /// Does the same for a request that its server has refused, and for the reads behind it.
+    /// Does the same because the server has refused a request. Returns the verdicts on that one and on the reads behind it.
     ///
     /// - Parameter inFlight: the number of all of these.
     public mutating func recover(refused request: [UInt8], inFlight: Int, at pool: UpstreamPool, for owner: RequestLedger.Owner) -> [ReturnedRequest]
     {
-        recover([.resend(request)] + (inFlight > 1 ? link?.takeBackReads(of: owner, count: inFlight - 1) ?? [] : []), at: pool, for: owner)
+        defer { linkWasLost(at: pool, for: owner) }
+        return [.resend(request)] + (inFlight > 1 ? link?.takeBackReads(of: owner, count: inFlight - 1) ?? [] : [])
     }
 }
 

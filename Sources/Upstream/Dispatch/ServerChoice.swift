@@ -2,12 +2,12 @@ import Forwarding
 import Routing
 
 /// Which server takes the requests of a ``Plan`` on its shared link.
-extension ClusterServer {
+extension ServerGroup {
     /// Returns whether `client` may use the links of the servers at all. Each pool numbers its users on its own, and with
     /// `failover.connections: close` a lost link of a replica would disconnect the client.
     func lendsServerLinks(to client: Dispatcher.Client) -> Bool { client.identity == 0 && pool.hasRoute && pool.keepsClients }
 
-    /// Returns nil if a `ClusterSession` must decide.
+    /// Returns nil if a ``Router`` must decide.
     ///
     /// - Parameters:
     ///   - onlyReads: whether the link could give the requests back before their replies have come.

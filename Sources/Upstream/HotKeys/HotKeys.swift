@@ -16,7 +16,7 @@ public final class HotKeys {
     /// What a fetcher reads: for one user, database and protocol, and from one master, so that a slow one holds up no other.
     private struct Source: Hashable {
         let state: SessionState
-        let master: Int?
+        let master: Int
     }
 
     /// Most links over which keys are read at a time.
@@ -65,11 +65,17 @@ public final class HotKeys {
         case .ask: return .ask
         case .wait: return .wait
         case .fetch(let number):
-            let source = Source(state: state.shared, master: pool.cluster?.map.master(of: request.extracting(key)))
-            if fetcher(for: source)?.fetch(number, request, key: key) == true { return .wait }
+            if source(of: request.extracting(key), state.shared, at: pool).flatMap(fetcher)?.fetch(number, request, key: key) == true { return .wait }
             _ = cache.fetched(number, nil, expiresIn: nil, now: 0)
             return .ask
         }
+    }
+
+    /// Returns nil if the key has no master now.
+    private func source(of key: Span<UInt8>, _ state: SessionState, at pool: UpstreamPool) -> Source? {
+        guard let group = pool.cluster else { return Source(state: state, master: pool.index) }
+        guard let node = group.map.master(of: key), context.pools.indices.contains(node) else { return nil }
+        return group.state(state, at: context.pools[node]).flatMap { source(of: key, $0, at: context.pools[node]) }
     }
 
     private func fetcher(for source: Source) -> KeyFetcher? {
@@ -79,8 +85,7 @@ public final class HotKeys {
             fetchers[idle.key] = nil
         }
         guard fetchers.count < Self.fetchersMax else { return nil }
-        let master = source.master.flatMap { context.pools.indices.contains($0) ? context.pools[$0] : nil } ?? pool
-        let fetcher = KeyFetcher(pool, master: master, context, source.state, valueBytesMax: keys.valueBytesMax) { [unowned self] in
+        let fetcher = KeyFetcher(context.pools[source.master], context, source.state, valueBytesMax: keys.valueBytesMax) { [unowned self] in
             fetched($0, $1, $2, wasHeldUp: $3)
         }
         fetchers[source] = fetcher
@@ -120,8 +125,8 @@ public final class HotKeys {
     /// The numbers of the masters' pools. None if reads may go to replicas, which can be older, if keys have other names at the master, or if
     /// faults are injected, which are meant for the clients' reads.
     private var masters: [Int] {
-        guard let map = pool.cluster?.map else { return [pool.index] }
-        return map.hasReplicas || map.faults != nil || map.routes?.removesPrefixes == true ? [] : Array(map.masters)
+        guard let group = pool.cluster else { return [pool.index] }
+        return group.map.hasReplicas || group.map.hasFaults || group.map.routes?.removesPrefixes == true ? [] : group.servers.map(\.index)
     }
 
     private func listener(to number: Int) -> ChangeListener? {
@@ -140,8 +145,6 @@ public final class HotKeys {
         let isInformed = !listeners.isEmpty && listeners.values.allSatisfy(\.isListening)
         if isInformed != self.isInformed { forgetAll() }
         self.isInformed = isInformed
-        // A link to a cluster has no timeout of its own, and a fault may have swallowed a read.
-        if !isInformed, pool.cluster != nil { stopFetchers() }
     }
 
     /// Lets the clients that wait for a read ask Redis themselves. The cache must not be informed, or they would begin another one.

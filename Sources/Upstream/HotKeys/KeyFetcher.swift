@@ -23,8 +23,6 @@ final class KeyFetcher: FrontConnection {
     }
 
     let pool: UpstreamPool
-    /// The pool of the master itself, if ``pool`` stands for several.
-    private let master: UpstreamPool
     /// Whether the master has said that it does not know HPTTL.
     private var lacksFieldExpiry = false
     private let context: LoopContext
@@ -41,11 +39,10 @@ final class KeyFetcher: FrontConnection {
     private let done: (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
 
     init(
-        _ pool: UpstreamPool, master: UpstreamPool, _ context: LoopContext, _ state: SessionState, valueBytesMax: Int,
+        _ pool: UpstreamPool, _ context: LoopContext, _ state: SessionState, valueBytesMax: Int,
         _ done: @escaping (_ number: Int, [UInt8]?, KeyCache.Expiry?, _ wasHeldUp: Bool) -> Void
     ) {
         (self.pool, self.context, self.state, self.valueBytesMax, self.done) = (pool, context, state, valueBytesMax, done)
-        self.master = master
         owner = context.clients.reserve(countsAsClient: false)
         context.clients.fill(owner, self)
     }
@@ -140,25 +137,27 @@ final class KeyFetcher: FrontConnection {
     }
 
     private var mayExpireFields: Bool {
-        let facts = master.greetings.told(protocolVersion: 2) ?? master.greetings.told(protocolVersion: 3)
+        let facts = pool.greetings.told(protocolVersion: 2) ?? pool.greetings.told(protocolVersion: 3)
         return facts.flatMap(ServerVersion.init).map { $0 >= FieldExpiry.firstVersion } ?? false
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { if link === self.link { giveUp() } }
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { if link === self.link { giveUp(wasHeldUp: true) } }
+    /// The replies to what was sent after a refused request would be taken for others.
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard link === self.link else { return }
+        link.retire()
+        giveUp()
+    }
+
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
     var hasRepliesOfUsualSize: Bool { true }
 
     // MARK: In the loop's table
 
-    var front: Front? { nil }
     var hasEnded: Bool { false }
-    var service: Int { .max }
     func sweep(now: Int) {}
-    func drain() {}
-    var inFlightWhileHeld: Int { 0 }
-    var bufferedBytes: Int { 0 }
     var heldBytes: Int { partial.count }
     func evict() {}
 }

@@ -3,16 +3,17 @@ import Forwarding
 import RESP
 
 /// A link for replies and messages without end. If it is lost, or the master changes, a new one is opened and greeted again.
-/// Delivers only complete messages and replies.
+/// Delivers only complete messages and replies. Behind routes or a cluster, a ``Router`` takes the place of the link.
 ///
 ///     (stopped) ──start──▶ waiting ──a link is settled──▶ greeted ──lost, or its server is no master──▶ waiting
 ///                             └──no master for the hold time──▶ given up
-public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
+public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter {
     private unowned let pool: UpstreamPool
     private unowned let context: LoopContext
     /// What the next link must have.
     var state: SessionState
     private var link: UpstreamLink?
+    private var router: Router?
     private var isWanted = false
     private var framer = ReplyFramer(nestingDepthMax: PersistentLink.nestingDepthMax)
     /// The received part of the current message.
@@ -41,37 +42,54 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
     }
 
     /// Whether ``send(_:)`` sends now.
-    var isReady: Bool { link?.isReady ?? false }
+    var isReady: Bool { link?.isReady ?? (router != nil) }
 
     /// The link's id at the server, once it is settled.
-    var serverID: Int? { isReady ? link?.serverID : nil }
+    var serverID: Int? { isReady ? link?.serverID ?? router?.number.value : nil }
 
     /// Bytes that the server has not taken yet.
-    var unsentBytes: Int { link?.unsentBytes ?? 0 }
+    var unsentBytes: Int { link?.unsentBytes ?? router?.backlogBytes ?? 0 }
 
     /// Opens a link if there is none.
     public func start() {
         isWanted = true
-        if link == nil { connect() }
+        masterMayBeReachable()
     }
 
     /// Closes the link. Nothing is called afterwards.
     public func stop() {
         isWanted = false
         stopWaiting()
-        let link = self.link
-        self.link = nil
-        link?.release()
+        link.take()?.release()
+        router.take()?.close()
     }
 
     /// Sends `bytes` if the link is settled. Otherwise the greeting must contain them.
-    public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
-
-    func send(_ bytes: UnsafeRawBufferPointer) {
+    public func send(_ bytes: [UInt8]) {
         if let link, link.isReady { link.send(bytes) }
+        bytes.withUnsafeBytes { router?.submit($0) }
+    }
+
+    private func connect(to group: ServerGroup) {
+        guard pool.hasRoute else { return wait() }
+        let answer = state.identity > 0 && group.spokesman?.isAnswering == true ? pool.acceptance(of: state, slot: 0) : nil
+        guard answer.map({ $0.link != nil }) != false else {
+            wait()
+            return answer?.refusal == nil ? () : loginRefused()
+        }
+        router = Router(group, for: self, client: nil)
+        router?.adopt(state)
+        greet()
+    }
+
+    private func greet() {
+        stopWaiting()
+        (framer, partial) = (ReplyFramer(nestingDepthMax: Self.nestingDepthMax), [])
+        send(greeting())
     }
 
     private func connect() {
+        if let group = pool.cluster { return connect(to: group) }
         link = pool.link(carrying: state, mayCallScripts: false, for: self)
         guard let link else { return wait() }
         if link.isReady { linkBecameReady(link) }
@@ -89,47 +107,42 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
 
     // MARK: The link
 
-    public func linkBecameReady(_ link: UpstreamLink) {
-        guard link === self.link else { return }
-        stopWaiting()
-        framer = ReplyFramer(nestingDepthMax: Self.nestingDepthMax)
-        partial = []
-        link.send(greeting())
-    }
+    public func linkBecameReady(_ link: UpstreamLink) { if link === self.link { greet() } }
+    public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) { read(bytes) }
 
-    public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+    private func read(_ bytes: UnsafeRawBufferPointer) {
         defer { readingEnded() }
-        let span = bytes.bindMemory(to: UInt8.self).span
+        let (span, source) = (bytes.bindMemory(to: UInt8.self).span, (link: link, router: router))
         var start = 0
-        while start < bytes.count, link === self.link {
+        while start < bytes.count, source.link === link, source.router === router {
             switch framer.advance(span, from: start) {
-            case .malformed(let error): return link.abandon("unreadable message: \(error.kind)")
+            case .malformed(let error): return abandon("unreadable message: \(error.kind)")
             case .incomplete:
                 partial.append(contentsOf: bytes[start...])
-                if partial.count > context.settings.http.maxReplyBytes { link.abandon("a message larger than http.max_reply allows") }
+                if partial.count > context.settings.http.maxReplyBytes { abandon("a message larger than http.max_reply allows") }
                 return
             case .reply(_, let end):
                 if partial.isEmpty {
-                    handOn(span.extracting(start..<end), from: link)
+                    handOn(span.extracting(start..<end))
                 } else {
-                    partial.append(contentsOf: bytes[start..<end])
-                    let whole = partial
-                    partial = []
-                    handOn(whole.span, from: link)
+                    let whole = exchange(&partial, with: []) + bytes[start..<end]
+                    handOn(whole.span)
                 }
                 start = end
             }
         }
     }
 
-    private func handOn(_ message: Span<UInt8>, from link: UpstreamLink) {
-        guard message[0] == UInt8(ascii: "-"), NotMasterReply.matches(message) || NotMasterReply.isForcedUnblocking(message) else {
+    private func handOn(_ message: Span<UInt8>) {
+        guard message[0] == UInt8(ascii: "-"), link != nil, NotMasterReply.matches(message) || NotMasterReply.isForcedUnblocking(message) else {
             return received(message)
         }
         // Even if the denial is not believed, this link waits for a usable server.
         context.masterDenied(pool, isReadOnly: NotMasterReply.isReadOnly(message))
-        link.abandon("the server is no master")
+        abandon("the server is no master")
     }
+
+    private func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects() } }
 
     public func linkDrained(_ link: UpstreamLink) {}
 
@@ -142,10 +155,25 @@ public final class PersistentLink: UpstreamLinkOwner, MasterWaiter {
         lost()
     }
 
+    // MARK: The router
+
+    public var replyTaking: ReplyTaking { .together }
+    public var hasEnded: Bool { false }
+    public func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) { read(bytes) }
+    public func receivedMessages(_ bytes: UnsafeRawBufferPointer) { read(bytes) }
+    public func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes(read) }
+    public func forgetsBegunReply() -> Bool { false }
+
+    public func routerDisconnects() {
+        router.take()?.close()
+        wait()
+        lost()
+    }
+
     // MARK: Waiting
 
     public func masterMayBeReachable() {
-        if isWanted, link == nil { connect() }
+        if isWanted, link == nil, router == nil { connect() }
     }
 
     public func giveUpWaiting(now: Int) {

@@ -3,14 +3,14 @@ import Forwarding
 /// Clients that read more slowly than Redis answers.
 extension SharedLink {
     /// Handles a client with more unsent output than is comfortable: the link accepts no new clients, and pauses until the client
-    /// has read if no others are waiting.
-    public func waitIfAlone(_ owner: RequestLedger.Owner) {
-        if session.ledger.isOnly(owner) { waitFor(owner) } else { retire() }
+    /// has read if no others are waiting, or if it is above its limit.
+    public func waitForClient(_ owner: RequestLedger.Owner, isOverLimit: Bool) {
+        if isOverLimit || session.ledger.isOnly(owner) { waitFor(owner) } else { retire() }
     }
 
     /// Pauses the link for a client whose unsent output exceeds its limit: only briefly if others are waiting, and not at all if
     /// it awaits no more replies.
-    public func waitFor(_ owner: RequestLedger.Owner) {
+    private func waitFor(_ owner: RequestLedger.Owner) {
         guard session.ledger.awaits(owner) else { return }
         retire()
         guard pausedSince == nil else { return }
@@ -33,8 +33,7 @@ extension SharedLink {
     /// Notes that a client has left while awaiting `count` replies. If these are many, no new client should wait for them.
     public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
         clientDrained(owner)
-        // A cluster may hold commands back, which must not run for a client that has left. Nobody else is on the link.
-        if isDedicated || count > 0 && pool.cluster != nil { return release() }
+        if isDedicated { return release() }
         if count > NewcomerWindow.usualMax { retire() }
     }
 

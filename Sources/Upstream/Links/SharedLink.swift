@@ -72,7 +72,7 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
     private let isOwn: Bool
     /// What to change in the reply to the one request that the link is for.
-    var translation: ReplyTranslation? { use?.translation }
+    public var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
     // Not counted, for the sake of speed: the loop's context outlives its links.
     unowned(unsafe) let context: LoopContext
@@ -86,12 +86,10 @@ public final class SharedLink: UpstreamLinkOwner {
     private var hasScripts: Bool
     /// When its first large reply arrived; nil again once it no longer keeps others waiting.
     var heldUpSince: Int?
-    /// The first bytes of the reply to be translated, until there are enough; nil if none is awaited.
-    var translatedHead: [UInt8]?
+    /// Nil unless the beginning of a reply is awaited that must be translated.
+    private var translator: ReplyTranslator?
     /// Whether it has ended while its next reply was that of a command that may block.
     private(set) var endedBlocked = false
-    /// The mark of the cursor with which the scan in flight continues; nil if it begins.
-    var continuedMark: ScanCursor.Mark?
     /// A large request until it is answered, and how much of it was given to the link.
     var large: (bytes: [UInt8], sentBytes: Int)?
     /// When a request was last sent with no other in flight.
@@ -116,7 +114,6 @@ public final class SharedLink: UpstreamLinkOwner {
     private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
     /// Whether clients of other pools have used it.
     var servesOtherPools = false
-    var repeats = RepeatedRequests()
     /// Writes that make remembered replies outdated.
     var writes = WritesOnTheWay()
 
@@ -140,13 +137,10 @@ public final class SharedLink: UpstreamLinkOwner {
         waitingSince = loop.nowMilliseconds
         link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
         if link == nil { return nil }
-        if translation == .cursor, pool.cluster == nil { link?.identifyServer() }
+        if translation == .cursor { link?.identifyServer() }
     }
 
     public var hasOnlyBlockingCommand: Bool { session.awaitsOnlyBlockingCommand }
-    public var isAbandoned: Bool { session.ledger.next.map { clients[$0]?.hasEnded ?? true } ?? false }
-    public var client: RequestLedger.Owner? { session.ledger.last }
-    public func takeRepeats() -> RepeatedRequests { exchange(&repeats, with: RepeatedRequests()) }
     public var isGone: Bool { link == nil }
     var isIdle: Bool { session.ledger.isEmpty }
     /// Returns whether nothing was sent or received since `limit`, in monotonic milliseconds.
@@ -161,9 +155,6 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Whether more may be submitted before earlier requests have been sent.
     public var hasRoom: Bool { (link?.unsentBytes ?? 0) <= pool.bufferBytes && session.ledger.keptBytes <= pool.linkMemoryBytes }
-
-    /// Whether it is accepting, and has room.
-    public var takesMore: Bool { isAccepting && hasRoom }
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
     ///
@@ -184,6 +175,22 @@ public final class SharedLink: UpstreamLinkOwner {
             timedHead.withUnsafeMutableBytes { $0.copyMemory(from: UnsafeRawBufferPointer(rebasing: requests[..<timedHeadBytes])) }
         }
         link?.send(requests)
+    }
+
+    /// Sends a request whose reply is translated. Returns false without sending if its cursor is another server's. The link must be ready, and
+    /// made for that request.
+    ///
+    /// - Parameter written: the request as the client sent it.
+    public func submitTranslated(_ request: [UInt8], written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
+        guard let translation else { return false }
+        let translator = ReplyTranslator(translation, pool) { [weak link] in link?.serverMark }
+        guard let sent = translator.request(request) else { return false }
+        self.translator = translator
+        if session.ledger.isEmpty { waitingSince = loop.nowMilliseconds }
+        // If the link is lost, the original request runs again, and its cursor is checked for the next server.
+        written.withUnsafeBytes { session.ledger.append(owner, $0, at: loop.nowMilliseconds) }
+        link?.send(sent)
+        return true
     }
 
     /// Sends a WAIT or WAITAOF, whose reply goes to `owner`. The link must be ready, used by `owner` only, and between replies.
@@ -240,7 +247,11 @@ public final class SharedLink: UpstreamLinkOwner {
 
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
-        if translatedHead != nil { return translate(bytes) }
+        if translator != nil {
+            guard let translated = translator?.translated(bytes) else { return }
+            translator = nil
+            return translated.withUnsafeBytes { self.link(link, received: $0) }
+        }
         let span = bytes.bindMemory(to: UInt8.self).span
         waitingSince = loop.nowMilliseconds
         let isFull = session.ledger.keptBytes > pool.linkMemoryBytes
@@ -292,17 +303,6 @@ public final class SharedLink: UpstreamLinkOwner {
         let (count, byteCount) = user.takeLeading(bytes.extracting(start..<bytes.count), countMax: countMax, from: self)
         if count > 0, session.tookWhole(count) { noteAnswered(count) }
         return byteCount
-    }
-
-    public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {
-        guard translatedHead == nil, let user = session.ledger.next.flatMap({ clients[$0] }), case .together = user.replyTaking,
-            session.tookWhole(count)
-        else { return false }
-        waitingSince = loop.nowMilliseconds
-        noteAnswered(count)
-        user.received(bytes, completing: count, from: self)
-        if link != nil, isRetired { recycleWhenIdle() }
-        return true
     }
 
     /// Which errors of this server are trusted.

@@ -180,8 +180,6 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Sends a WAIT or WAITAOF that covers the writes of `client` on all links. Nothing of the owner may be in flight.
     public func sendWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner) {
-        // The links to the real servers do the rest.
-        guard pool.cluster == nil else { return send(request) }
         let wait = WaitInFlight(request, of: client, pool, version: session.serverVersion)
         self.wait = wait
         send(wait.requests)
@@ -189,7 +187,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Returns whether the server's own answer to a WAIT of `client` within a transaction is true.
     public func mayQueueWait(of client: RequestLedger.Owner) -> Bool {
-        pool.cluster != nil || ReplicaWait.followsAnyCommand(session.serverVersion) && pool.context.writes.waited(client)
+        ReplicaWait.followsAnyCommand(session.serverVersion) && pool.context.writes.waited(client)
     }
 
     /// Passes replies to the owner.
@@ -211,11 +209,6 @@ public final class UpstreamLink: StreamSocketDelegate {
         socket?.holdWriting()
     }
 
-    /// The client that has sent last; nil if there is none.
-    var client: RequestLedger.Owner? { owner?.client }
-    func takeRepeats() -> RepeatedRequests { owner?.takeRepeats() ?? RepeatedRequests() }
-    /// Whether nothing more may run on it, because its user has left.
-    var isAbandoned: Bool { owner?.isAbandoned ?? true }
     /// Whether its owner has nothing in flight but a blocking command.
     var hasOnlyBlockingCommand: Bool { isReady && unsentBytes == 0 && owner?.hasOnlyBlockingCommand == true }
     var isGone: Bool { socket == nil }
@@ -290,12 +283,6 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }
-
-    /// Handles `count` whole replies, none of them an error or a push, of a server that is part of the proxy. Returns false if they must be
-    /// received like any others.
-    func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool {
-        phase == .ready && repliesToDiscard == 0 && owner?.receivedWhole(bytes, count: count) == true
-    }
 
     private func settle(_ bytes: UnsafeRawBufferPointer) {
         switch session.received(bytes) {

@@ -7,8 +7,6 @@ public protocol UpstreamLinkOwner: AnyObject {
     func linkBecameReady(_ link: UpstreamLink)
     /// Receives replies, or parts of them. The bytes are valid during the call only.
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer)
-    /// Receives `count` whole replies, none of them an error or a push. Returns false to get them like any others.
-    func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool
     /// Returns where the next bytes of a reply may go unread; nil if they must be received.
     func spliceTarget(of link: UpstreamLink) -> SpliceTarget?
     /// `count` bytes have gone there.
@@ -19,22 +17,12 @@ public protocol UpstreamLinkOwner: AnyObject {
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
     /// Whether a blocking command is all that is in flight on the link.
     var hasOnlyBlockingCommand: Bool { get }
-    /// Whether the client whose command comes next has left, so that nothing more may run for it.
-    var isAbandoned: Bool { get }
-    /// The client that has sent last; nil if there is none.
-    var client: RequestLedger.Owner? { get }
-    /// Returns which of the next requests have been at a server before, and forgets it.
-    func takeRepeats() -> RepeatedRequests
 }
 
 extension UpstreamLinkOwner {
-    public func receivedWhole(_ bytes: UnsafeRawBufferPointer, count: Int) -> Bool { false }
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? { nil }
     public func link(_ link: UpstreamLink, spliced count: Int) {}
     public var hasOnlyBlockingCommand: Bool { false }
-    public var isAbandoned: Bool { false }
-    public var client: RequestLedger.Owner? { nil }
-    public func takeRepeats() -> RepeatedRequests { RepeatedRequests() }
 }
 
 /// Why a link ended.

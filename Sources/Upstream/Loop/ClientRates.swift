@@ -74,6 +74,11 @@ public final class ClientRates {
         if let perUser { client.user?.charge(count, perUser, now: now * 1000) }
     }
 
+    /// Charges the requests that a client has sent since ``sentBefore``.
+    public func chargeSent(to owner: RequestLedger.Owner, upTo sentCount: Int, now: Int) {
+        if let before = sentBefore.take() { charge(sentCount &- before, to: owner, now: now) }
+    }
+
     func forget(_ owner: RequestLedger.Owner) { clients[owner.key] = nil }
 }
 

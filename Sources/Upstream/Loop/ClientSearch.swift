@@ -15,8 +15,17 @@ public struct ClientSearch: Sendable {
 }
 
 extension LoopContext {
-    /// Asks the loop of the client with `number` about it, and notifies `asker` of the answer. Both must use the same master.
-    public func find(_ number: ClientNumber, for asker: RequestLedger.Owner, pool: Int) {
+    /// Returns what the loop of the client with `number` has found of it, which is valid only now. Returns nil while it is being asked; `asker`
+    /// is notified. Both must use the same master.
+    public func search(for number: ClientNumber, by asker: RequestLedger.Owner, pool: Int) -> ClientSearch.Found?? {
+        // A search for another client may be left over from a refused request.
+        if searches[asker]?.number != number { find(number, for: asker, pool: pool) }
+        guard case .ended(let found)? = searches[asker]?.state else { return nil }
+        searches[asker] = nil
+        return .some(found)
+    }
+
+    private func find(_ number: ClientNumber, for asker: RequestLedger.Owner, pool: Int) {
         searches[asker] = ClientSearch(number: number)
         let isAsked = tell(number.loop) { [index] other in
             let found = other.client(number, pool: pool).map { ClientSearch.Found(linkID: $0.disclosedLinkID()) }

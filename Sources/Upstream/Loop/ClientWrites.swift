@@ -28,8 +28,7 @@ public final class ClientWrites {
     }
 
     private func noteIfWrite(_ requests: UnsafeRawBufferPointer, _ client: RequestLedger.Owner, _ pool: UpstreamPool) {
-        // What a cluster passes on is noted at its servers.
-        if pool.cluster == nil, context.kinds.mayWrite(requests.bindMemory(to: UInt8.self).span) { self[client].wrote(to: pool.master) }
+        if context.kinds.mayWrite(requests.bindMemory(to: UInt8.self).span) { self[client].wrote(to: pool.master) }
     }
 
     /// Notes a WAIT of `client`. Returns whether today's masters have all the writes that it is about.

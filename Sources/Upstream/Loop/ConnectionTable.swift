@@ -39,7 +39,14 @@ package protocol FrontConnection: SharedLinkUser {
     func writesWereOverlooked()
 }
 
+/// The defaults are those of a part of the proxy that sends on behalf of clients.
 extension FrontConnection {
+    package var front: Front? { nil }
+    public var service: Int { .max }
+    public var inFlightWhileHeld: Int { 0 }
+    public var inFlightAtHeldPools: [(pool: Int, count: Int)] { [] }
+    public var bufferedBytes: Int { 0 }
+    public func drain() {}
     public func gatewayRulesChanged() {}
     package func facts(now: Int) -> ClientFacts? { nil }
     public func listing(now: Int) -> ListedClient? { nil }
@@ -126,8 +133,4 @@ extension LoopContext {
         rates?.forget(owner)
         if clients.remove(owner) { events?.removed(connection) }
     }
-}
-
-extension FrontConnection {
-    public var inFlightAtHeldPools: [(pool: Int, count: Int)] { [] }
 }

@@ -47,7 +47,7 @@ extension LoopContext {
     ///   - beginning: begins with the first `byteCount` bytes of the request.
     ///   - owner: the client that has sent it.
     func noteSample(_ beginning: [UInt8], byteCount: Int, _ microseconds: Int, of owner: RequestLedger.Owner) {
-        if accessLog != nil, let client = clients[owner]?.facts(now: loop.nowMilliseconds), client.front == "RESP" {
+        if accessLog != nil, let client = clients[router(owner)?.client ?? owner]?.facts(now: loop.nowMilliseconds), client.front == "RESP" {
             logAccess(client, Self.shownWords(of: beginning.span.extracting(..<byteCount)), microseconds)
         }
         guard samples.takes(microseconds, now: loop.turnStamp) else { return }

@@ -71,20 +71,11 @@ public final class LoopContext {
     public var memory: MemoryBounds
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0
-    /// Which client's requests are refused during the current call.
-    public var refusal: Refusal?
+    /// The requests that are being dispatched behind routes or a cluster.
+    public let run = RequestRun()
     var postponed = PostponedWork()
     public var notices: LoopNotices
     private var sideThread: LoopThread<SideThread>?
-
-    /// The refusal of a client's requests. Kept here because it lasts no longer than a call.
-    public struct Refusal {
-        public let client: RequestLedger.Owner
-        /// Redis's error, for the request that needs the client's own link; nil if all its requests have waited too long.
-        public let reply: [UInt8]?
-
-        public init(client: RequestLedger.Owner, reply: [UInt8]?) { (self.client, self.reply) = (client, reply) }
-    }
 
     package init(
         _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, _ log: Logger, post: @escaping LoopPost,

@@ -25,7 +25,7 @@ public final class Greetings {
 
     /// Warns if the server is one node of a cluster, but was not named as such.
     private func warnOfCluster(_ facts: ReplyValue) {
-        guard !pool.settings.isClusterNode, pool.cluster == nil, let elements = facts.elements,
+        guard !pool.settings.isClusterNode, let elements = facts.elements,
             let place = elements.firstIndex(where: { $0.text == "mode" }), place + 1 < elements.count, elements[place + 1].text == "cluster"
         else { return }
         pool.context.log.warning(

@@ -85,6 +85,7 @@ public final class MasterScripts {
     /// Loads what `other` knows into a master that has none of it.
     func adopt(_ other: MasterScripts) {
         for script in other.cache.scripts { _ = cache.insert(script) }
+        for master in pool.cluster?.masters ?? [] { master.scripts.adopt(self) }
         serverMayBeEmpty()
         load()
     }
@@ -93,7 +94,7 @@ public final class MasterScripts {
 
     /// Loads the scripts into the master, unless it has them. Links on which they may be called are opened only afterwards.
     func load() {
-        guard let current = pool.route?.generation else { return }
+        guard let current = pool.route?.generation, pool.cluster == nil else { return }
         let now = pool.loop.nowMilliseconds
         if let loader, loader.isOverdue(now: now) {
             // Clients do not wait any longer. EVALSHA returns NOSCRIPT then, which they can handle.

@@ -27,11 +27,22 @@ public final class ServerAccess {
     /// Returns whether Redis serves a client that connects now without a password. If that is unknown, opens a link to find out;
     /// waiting clients are notified afterwards.
     public func verdictOnNewcomers() -> DefaultUserAccess.Verdict {
+        if let group = pool.cluster { return verdictOnNewcomers(of: group) }
         guard lacksPassword else { return .served }
         observed.noteNewcomer(at: pool.loop.nowMilliseconds)
         let verdict = observed.verdict(now: pool.loop.nowMilliseconds)
         // The first client makes the probe connect, because there may be no room for its connection later.
         if verdict == .unknown || verdict == .served && !probe.hasLink && !pool.isServerFull { probe.check(now: pool.loop.nowMilliseconds) }
+        return verdict
+    }
+
+    /// One server decides. While none answers, none has links that a stranger could use, and replicas may still serve reads.
+    private func verdictOnNewcomers(of group: ServerGroup) -> DefaultUserAccess.Verdict {
+        guard let server = group.answeringServer else {
+            return group.spokesman.map { $0.access.lacksPassword && $0.access.demandsPassword } == true ? .refused : .served
+        }
+        let verdict = server.access.verdictOnNewcomers()
+        if verdict == .unknown { group.follow(server) }
         return verdict
     }
 
@@ -58,7 +69,9 @@ public final class ServerAccess {
     func isKnownToWantPassword() -> Bool { lacksPassword && demandsPassword && verdictOnNewcomers() != .served }
 
     /// Whether Redis recently served a link without a password.
-    public var servesWithoutPassword: Bool { observed.verdict(now: pool.loop.nowMilliseconds) == .served }
+    public var servesWithoutPassword: Bool {
+        (pool.cluster?.answeringServer?.access ?? self).observed.verdict(now: pool.loop.nowMilliseconds) == .served
+    }
 
     /// Notes that a link with the proxy's own identity has settled.
     func served(_ link: UpstreamLink) {

@@ -16,15 +16,6 @@ struct SharedLinkGroup {
         links = Array(repeating: nil, count: count)
     }
 
-    /// Returns the place of the link for a client in `slot`.
-    ///
-    /// - Parameter isPrivate: whether each client has a link of its own: no node of a cluster may hold up the others' clients.
-    mutating func place(of slot: Int, isPrivate: Bool) -> Int {
-        guard isPrivate else { return slot % links.count }
-        while links.count <= slot { links.append(nil) }
-        return slot
-    }
-
     /// Whether nobody uses its links. Somebody waits for one that is being opened.
     var isIdle: Bool { links.allSatisfy { $0.map { $0.isGone || ($0.isReady && $0.isIdle) } ?? true } }
 }
@@ -40,4 +31,15 @@ public enum SharedLinkAnswer {
     case accessChanged
     /// The loop has as many kinds of links as are allowed.
     case exhausted
+
+    public var link: SharedLink? { if case .ready(let link) = self { link } else { nil } }
+
+    /// Redis's error text if it would not serve the client.
+    public var refusal: String? {
+        switch self {
+        case .refused(let text): text
+        case .accessChanged: UpstreamPool.wantsPassword
+        case .ready, .waiting, .exhausted: nil
+        }
+    }
 }

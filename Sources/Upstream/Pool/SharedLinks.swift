@@ -36,7 +36,7 @@ public final class SharedLinks {
             if pool.loop.nowMilliseconds - refusal.at < Self.refusalMilliseconds { return .refused(refusal.text) }
             groups[index].refusal = nil
         }
-        let place = groups[index].place(of: slot, isPrivate: pool.cluster != nil)
+        let place = slot % groups[index].links.count
         if let link = groups[index].links[place], !link.isGone { return link.isAccepting ? .ready(link) : .waiting }
         if pool.access.hasChanged(for: wanted.identity) { return .accessChanged }
         // Redis's answer is known without a link.
@@ -50,10 +50,7 @@ public final class SharedLinks {
 
     /// Returns the shared link for a client of another pool; nil if it takes nothing now.
     func readyLink(carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool = false) -> SharedLink? {
-        guard pool.cluster == nil, pool.isServing, case .ready(let ready) = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer)
-        else {
-            return nil
-        }
+        guard pool.isServing, let ready = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer).link else { return nil }
         return ready.hasRoom ? ready : nil
     }
 
@@ -76,26 +73,6 @@ public final class SharedLinks {
         guard let index = groups.firstIndex(where: { ($0.state != SessionState() || $0.isForNewcomers) && $0.isIdle }) else { return false }
         for link in groups.remove(at: index).links { link?.release() }
         return true
-    }
-
-    /// Closes the links of a cluster that no client can use: each slot has its own, and a connection of the cluster itself may have taken the
-    /// slot of a client that has left.
-    private func dropLinksOfNobody() {
-        guard pool.cluster != nil else { return }
-        for group in groups.indices {
-            for (slot, link) in groups[group].links.enumerated() {
-                guard let link, link.isIdle, !mayServe(slot: slot) else { continue }
-                groups[group].links[slot] = nil
-                link.spend()
-                link.release()
-            }
-        }
-    }
-
-    /// Returns whether the connection in `slot` can be a client of this pool: one of a front, or a connection of another pool.
-    private func mayServe(slot: Int) -> Bool {
-        guard slot < pool.context.clients.slotCount, let connection = pool.context.clients[slot: slot] else { return false }
-        return (connection.front == nil) == (connection.pool !== pool)
     }
 
     /// Releases the separate links of new clients, if no replies have been large for a while.
@@ -133,8 +110,6 @@ public final class SharedLinks {
         }
         let wanted = link.state.shared
         guard groups.contains(where: { $0.state == wanted }) else { return false }
-        // The nodes of a cluster remember their own refusals, until their passwords change. The cluster itself refuses databases, and HELLO.
-        guard pool.cluster == nil || wanted.database != 0 || text.hasPrefix("ERR unknown command") else { return true }
         for index in groups.indices where groups[index].state == wanted { groups[index].refusal = (text, pool.loop.nowMilliseconds) }
         return true
     }
@@ -169,8 +144,6 @@ public final class SharedLinks {
         for group in groups {
             for case let link? in group.links {
                 maintain(link, now: now)
-                // A cluster has no single command that holds up all others.
-                guard pool.cluster == nil else { continue }
                 // If the server itself does not answer, more links are of no use.
                 guard stalledCount < Self.stalledLinksMax, link.isStalled(now: now) else { continue }
                 stalledCount += 1
@@ -180,14 +153,10 @@ public final class SharedLinks {
         for link in retiredLinks { maintain(link, now: now) }
         if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
         dropLinksOfNewcomers()
-        dropLinksOfNobody()
     }
 
     private func maintain(_ link: SharedLink, now: Int) {
-        // The links to the nodes of a cluster have their own timeouts, and some commands wait for a failover first.
-        if pool.settings.commandTimeoutMilliseconds > 0, pool.cluster == nil {
-            link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds)
-        }
+        if pool.settings.commandTimeoutMilliseconds > 0 { link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds) }
         link.giveUpOnSlowClient(now: now)
         link.relieveKnownClients(now: now)
         link.closeIfAbandoned()

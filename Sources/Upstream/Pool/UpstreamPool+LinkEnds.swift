@@ -40,7 +40,7 @@ extension UpstreamPool {
         case .lost:
             term.linkLost(now: loop.nowMilliseconds, census)
             // A restart ends every link.
-            if cluster == nil, !links.values.contains(where: \.isReady) { scripts.serverMayBeEmpty() }
+            if !links.values.contains(where: \.isReady) { scripts.serverMayBeEmpty() }
         }
         isLost = true
         context.linkFailed(self, "\(reason)")

@@ -14,8 +14,8 @@ extension UpstreamPool {
         guard link.isReady, !link.isSpent, link.generation == route?.generation else { return link.release() }
         // Reading may be paused because of its last client.
         link.resumeReading()
-        if link.mayOweReplies, cluster == nil { return recycleIfInStep(link) }
-        guard settings.checksLinks, cluster == nil, !census.isMonitored else { return keepIdle(link) }
+        if link.mayOweReplies { return recycleIfInStep(link) }
+        guard settings.checksLinks, !census.isMonitored else { return keepIdle(link) }
         _ = LinkCheck(
             self, link, expecting: CleanLink(user: link.shownUser, state: link.carried),
             done: { [unowned self] in keepIdle($0) },

@@ -14,7 +14,7 @@ extension UpstreamPool {
     }
 
     /// Returns whether these are the proxy's own user and password.
-    func isOwn(_ client: UpstreamHandshake.Client) -> Bool { identities.isOwn(user: client.user, password: client.password) }
+    public func isOwn(user: [UInt8]?, password: [UInt8]) -> Bool { identities.isOwn(user: user, password: password) }
 
     /// Returns the user name of an identity; empty for the proxy's own.
     public func userName(_ identity: Int) -> String {

@@ -52,17 +52,14 @@ public final class UpstreamPool {
     /// The pool's index.
     public let index: Int
     public let census: ServerCensus
-    /// The cluster that the links lead to; nil for a server.
-    public private(set) var cluster: ClusterServer?
+    /// The servers that it stands for, with routes, replicas or a cluster; nil if it has links to one itself.
+    public private(set) var cluster: ServerGroup?
 
-    /// Connects the links if they lead to a server within the process.
+    /// Connects the links to a server within the process, for tests.
     var inMemoryTransport: ((UpstreamLink) -> StreamSocket)?
 
-    /// Makes the links lead to a cluster, whose nodes have pools of their own.
-    public func leadToCluster() {
-        let server = cluster ?? ClusterServer(self, context)
-        (cluster, inMemoryTransport) = (server, server.connect)
-    }
+    /// Lets it stand for several servers, which have pools of their own.
+    public func leadToCluster() { cluster = cluster ?? ServerGroup(self, context) }
 
     public let transactions: TransactionTrust
     public let shortScripts = ShortScripts()
@@ -156,7 +153,7 @@ public final class UpstreamPool {
     /// The address of the master, also while there is no route to it.
     private var lastAddress = ""
     /// The same, or the addresses of all masters that the pool stands for.
-    var masterAddresses: [String] { cluster?.masterAddresses ?? [lastAddress] }
+    var masterAddresses: [String] { cluster?.masters.flatMap(\.masterAddresses) ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
     public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds }
@@ -176,6 +173,9 @@ public final class UpstreamPool {
     var isServerFull = false
     /// Whether there is a master that answers, as far as is known.
     public var isServing: Bool { hasRoute && !isLost }
+
+    /// Whether a question would probably be answered now.
+    var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!isLost || sharedLinks.acceptingCount > 0) }
 
     /// Number of links, settled or not.
     var linkCount: Int { links.count }
@@ -289,6 +289,18 @@ public final class UpstreamPool {
     public func addWaiter(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = waiter }
     public func removeWaiter(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = nil }
 
+    /// Returns whether Redis accepts links with `state`, by opening a shared one. Of several servers, one speaks for all.
+    public func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
+        guard let cluster else { return sharedLinks.link(carrying: state, slot: slot) }
+        guard cluster.map.isAcrossPools || state.database == 0 else { return .refused("ERR SELECT is not allowed in cluster mode") }
+        guard let first = cluster.map.isAcrossPools ? cluster.masters.first : cluster.spokesman, let there = cluster.state(state, at: first) else {
+            return .waiting
+        }
+        let answer = first.acceptance(of: there, slot: slot)
+        if case .waiting = answer { cluster.follow(first) }
+        return answer
+    }
+
     // MARK: Links for one owner
 
     /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there
@@ -319,7 +331,7 @@ public final class UpstreamPool {
     }
 
     func newLink(carrying state: SessionState, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
-        guard let route, settlingCount < settlingLimit else { return nil }
+        guard let route, cluster == nil, settlingCount < settlingLimit else { return nil }
         guard isForAccessCheck || links.count - access.probe.linkCount < settings.linksMax else {
             context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.
@@ -335,7 +347,7 @@ public final class UpstreamPool {
             clientComesFirst: access.demandsPassword, database: state.database, protocolVersion: state.protocolVersion, clientName: state.name,
             asksForFacts: greetings.told(protocolVersion: state.protocolVersion) == nil, asksForID: settings.keepsClients && !isForAccessCheck,
             verifiesRole: settings.verifiesRole)
-        handshake.greets = cluster == nil && !isForAccessCheck
+        handshake.greets = !isForAccessCheck
         handshake.isForReplica = settings.isReplica
         handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
         handshake.mustBeServed = state.identity == 0 && access.lacksPassword

@@ -1,0 +1,21 @@
+/// Why a request has no reply. It stays a value up to the frontend, because a script can return the words of any error.
+public enum RequestFailure: Sendable, Hashable {
+    /// It may have run.
+    case unknown
+    /// It did not run: its link was lost while it was being sent.
+    case cutShort
+    /// It did not run: there was no master for the hold time.
+    case noMasterInPool, noMasterInCluster
+
+    /// The error for a Redis client. Its first word is meant for programs.
+    public var reply: [UInt8] {
+        let cause =
+            switch self {
+            case .unknown: "UNKNOWN the link to the master was lost before the reply came"
+            case .cutShort: "NOMASTER the link to the master was lost while the command was being sent"
+            case .noMasterInPool: "NOMASTER the pool of this command has no master"
+            case .noMasterInCluster: "NOMASTER a part of the cluster has no master"
+            }
+        return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
+    }
+}

@@ -1,0 +1,341 @@
+import Access
+import Bytes
+import Forwarding
+import Gateway
+import RESP
+import Routing
+import Upstream
+
+/// Takes an HTTP client's commands through the cache and the ``Dispatcher``, or refuses them. Its functions return false if the command must
+/// wait; it is tried again then.
+struct CommandSender {
+    /// What it keeps for each client.
+    struct State {
+        private enum Flag: UInt8 { case isServed, isSharedTransaction, mayBlock }
+        private var flags = Flags<Flag>()
+
+        /// Whether Redis is known to serve the client without a password. Matters if the proxy has none of its own.
+        fileprivate var isServed: Bool {
+            get { flags[.isServed] }
+            set { flags[.isServed] = newValue }
+        }
+
+        /// Whether what is in flight, if anything, is a transaction on a shared link. Its replies arrive as one.
+        fileprivate(set) var isSharedTransaction: Bool {
+            get { flags[.isSharedTransaction] }
+            set { flags[.isSharedTransaction] = newValue }
+        }
+
+        /// Whether the command on the dedicated link may block.
+        fileprivate(set) var mayBlock: Bool {
+            get { flags[.mayBlock] }
+            set { flags[.mayBlock] = newValue }
+        }
+    }
+
+    let client: HTTPConnection
+    private var pool: UpstreamPool { client.pool }
+    private var context: LoopContext { client.context }
+
+    // MARK: Commands
+
+    @inline(__always) func run(_ command: borrowing GatewayCommand) -> Bool {
+        guard case .single = command.kind else { return beginStream(command) }
+        var identity = 0
+        if command.presentation.options != nil || !client.sending.isServed || client.sending.isSharedTransaction {
+            if let isDone = waitOrRefusal(for: command.presentation, &identity) { return isDone }
+        }
+        let (pool, request) = (pool, command.arguments.span)
+        let frame = RequestFrame(
+            byteCount: request.count, argumentCount: command.argumentCount, name: command.name, second: command.firstArgument ?? 0..<0,
+            isInline: false)
+        let known = Request(frame, in: request, pool.context.kinds)
+        let (kind, seen) = (known.kind, seen(as: identity, database: command.database))
+        if pool.cluster != nil { pool.context.run.set(known) }
+        guard kind == .read || kind == .plain && !pool.serverIsPaused, !command.isLarge, !command.isRerun else { return place(command, known, seen) }
+        if kind == .read, let hotKeys = pool.hotKeys(of: client.service), let isDone = answer(command, frame, from: hotKeys, seen) { return isDone }
+        let hasMore = pool.cluster != nil && client.inputCount > 0
+        let answer = client.dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: hasMore, at: pool, for: seen)
+        guard case .ready(let link) = answer else { return send(command, kind, by: answer, seen) }
+        send(command, kind, on: link)
+        return true
+    }
+
+    @inline(__always) private func seen(as identity: Int, database: Int) -> Dispatcher.Client {
+        Dispatcher.Client(
+            client.owner, identity: identity, database: database, inFlight: client.inFlight.count, isProven: client.hasRepliesOfUsualSize)
+    }
+
+    @inline(__always) private func noteInFlight(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
+        stopWaiting()
+        context.counters.countHTTPCommands(1)
+        client.inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &client.http.presentationReserve)
+    }
+
+    @inline(__always) private func send(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
+        noteInFlight(command, kind)
+        pool.tally.count(kind)
+        if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) } }
+        guard !link.isDedicated else { return sendAlone(command, kind, on: link) }
+        command.arguments.withUnsafeBytes { link.submit($0, count: 1, for: client.owner) }
+        if !client.hasRepliesOfUsualSize { context.newcomers.noteQueue(link.session.ledger.count) }
+    }
+
+    @inline(never) private func send(
+        _ command: borrowing GatewayCommand, _ kind: CommandKind, by answer: Dispatcher.Answer, _ seen: Dispatcher.Client,
+        _ translation: ReplyTranslation? = nil
+    ) -> Bool {
+        switch answer {
+        case .ready(let link): send(command, kind, on: link)
+        // Its replies tell when there is room again. Without any, nothing would.
+        case .full(let link) where client.inFlight.isEmpty: send(command, kind, on: link)
+        case .routed(let router):
+            noteInFlight(command, kind)
+            var manner = Router.Manner()
+            (manner.isRepeat, manner.isRerun, manner.translation) = (client.unfinished?.returned?.isEmpty == false, command.isRerun, translation)
+            if command.isLarge {
+                router.submit(large: command.arguments, context.run, manner)
+            } else {
+                router.submit(command.arguments.span, context.run, manner)
+            }
+        default: return withoutLink(answer, seen.identity, command.presentation)
+        }
+        return true
+    }
+
+    /// Sends any other command than a plain read or write.
+    @inline(never) private func place(_ command: borrowing GatewayCommand, _ known: Request, _ seen: Dispatcher.Client) -> Bool {
+        let (request, kind) = (command.arguments.span, known.kind)
+        if kind == .unknown { context.commands.met(request.extracting(known.frame.name), second: request.extracting(known.frame.second), at: pool) }
+        let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
+        let script = kind.callsScript && translation == nil && !command.isLarge ? ShortScripts.Name(request.extracting(known.frame.second)) : nil
+        let isShared = CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused) == .shared
+        let (answer, before): (Dispatcher.Answer, Int)
+        before = client.inFlight.count
+        if !command.isLarge, !command.isRerun, isShared || script.map({ pool.scripts.mayShare($0, as: seen.identity) }) == true {
+            answer = client.dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: seen)
+        } else {
+            let use = DedicatedUse(isRerun: command.isRerun, translation: translation, isNew: client.unfinished?.returned?.wasCutShort == true)
+            guard let alone = dedicatedLink(use, mayBlock: !isShared && translation == nil, seen) else { return true }
+            answer = alone
+        }
+        guard send(command, kind, by: answer, seen, translation) else { return false }
+        guard client.inFlight.count > before else { return true }
+        if let script { pool.shortScripts.called(script, by: client.owner, after: before, now: context.loop.turnStamp) }
+        guard client.dispatcher.isDedicated else { return true }
+        client.begunWork.blocked = client.sending.mayBlock && command.mayLast ? copy command : nil
+        // The command may block.
+        client.http.meter.stopTiming(client.owner)
+        client.http2?.holdsUpNobody()
+        return true
+    }
+
+    /// Returns nil if the client has left, for which nothing should block.
+    private func dedicatedLink(_ use: DedicatedUse, mayBlock: Bool, _ seen: Dispatcher.Client) -> Dispatcher.Answer? {
+        guard client.inFlight.isEmpty else { return .awaitsReplies }
+        if client.hasEnded, mayBlock || use.isRerun {
+            client.leave()
+            return nil
+        }
+        client.sending.mayBlock = mayBlock
+        return client.dispatcher.dedicatedLink(use, at: pool, for: seen)
+    }
+
+    private func sendAlone(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
+        let (request, owner) = (command.arguments, client.owner)
+        if CommandPlacement(request.span, kind: kind) == .last { link.spend() }
+        if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
+        if link.translation != nil {
+            // The cursor is another server's.
+            if !link.submitTranslated(request, written: request, for: owner) {
+                ScanCursor.staleReply.withUnsafeBytes { client.receivedRouted($0, completing: 1) }
+            }
+            return
+        }
+        if pool.keepsClients, let event = ScriptEvent(kind, request.span) { context.noteScriptEvent(event, pool) }
+        if kind == .waitsForReplicas {
+            request.withUnsafeBytes { link.submitWait($0, about: owner, for: owner) }
+        } else {
+            submit(request, count: 1, link)
+        }
+    }
+
+    private func submit(_ requests: [UInt8], count: Int, _ link: SharedLink) {
+        if requests.count > LargeRequest.bytesMin { return link.submitLarge(requests, count: count, for: client.owner) }
+        requests.withUnsafeBytes { link.submit($0, count: count, for: client.owner) }
+    }
+
+    /// Answers a read from memory. Returns nil if it must be sent.
+    private func answer(_ command: borrowing GatewayCommand, _ frame: RequestFrame, from hotKeys: HotKeys, _ seen: Dispatcher.Client) -> Bool? {
+        guard client.inFlight.isEmpty, client.unfinished?.isOverdue != true, client.dispatcher.mayRead(at: pool, for: seen) else { return nil }
+        switch hotKeys.answer(command.arguments.span, frame, seen.state, for: client.owner) {
+        case .ask: return nil
+        case .wait: return waitForLink(command.presentation)
+        case .reply(let reply, let age):
+            stopWaiting()
+            context.counters.countHTTPCommands(1)
+            pool.tally.sentRun(1, reads: 1)
+            client.inFlight.append(command.presentation.reading(true).fromMemory(age: age), &client.http.presentationReserve)
+            reply.withUnsafeBytes { client.receivedRouted($0, completing: 1) }
+            return true
+        }
+    }
+
+    /// Begins a response without end.
+    private func beginStream(_ command: borrowing GatewayCommand) -> Bool {
+        guard client.inFlight.isEmpty else { return false }
+        dropLink()
+        var identity = 0
+        if let isDone = waitOrRefusal(forListening: command.presentation, &identity) { return isDone }
+        HTTPStream.begin(copy command, as: identity, on: client)
+        return true
+    }
+
+    // MARK: Batches
+
+    func run(_ batch: GatewayBatch) -> Bool {
+        if batch.answer.isTransaction { return runTransaction(batch) }
+        while client.socket != nil, let part = batch.next {
+            // A long answer is being rendered on another thread.
+            guard client.unfinished?.replies?.answeredCount ?? 0 == 0 else { return false }
+            let refused: (answer: GatewayAnswer, shown: ReplyPresentation)
+            switch (part, batch.answer.refusal) {
+            case (.command(let command), nil):
+                guard client.inFlight.count < min(batch.answer.window, client.pipelineMax), client.hasRoomForReplies, run(command) else {
+                    return false
+                }
+                batch.advance()
+                continue
+            case (.command(let command), let answer?): refused = (answer, command.presentation)
+            case (.refused(let answer, let shown), _): refused = (answer, shown)
+            }
+            guard client.inFlight.isEmpty else { return false }
+            batch.advance()
+            client.responder.respond(refused.answer, refused.shown)
+        }
+        return true
+    }
+
+    /// Sends a transaction, with nothing else of the client in flight.
+    private func runTransaction(_ batch: GatewayBatch) -> Bool {
+        guard client.inFlight.isEmpty else { return false }
+        var (shown, identity) = (batch.answer.presentation, 0)
+        if let isDone = waitOrRefusal(for: shown, &identity) { return isDone }
+        let (seen, (requests, count)) = (seen(as: identity, database: client.rules.database), batch.transaction)
+        let (kinds, run) = (context.kinds, context.run)
+        let whole = WholeTransaction(requests.span, kinds, countMax: client.pipelineMax, run: run)
+        if whole?.commandCount != count { run.read(requests.span, kinds) }
+        var answer = Dispatcher.Answer.needsDedicatedLink
+        if !pool.serverIsPaused, pool.transactions.includes(identity), let whole, whole.commandCount == count {
+            answer = client.dispatcher.link(for: requests.span, .transaction(count), reads: whole.readCount, at: pool, for: seen)
+        }
+        switch answer {
+        // Its replies come one by one, so that nothing may be sent after it.
+        case .needsDedicatedLink, .routed:
+            guard let alone = dedicatedLink(DedicatedUse(), mayBlock: true, seen) else { return true }
+            answer = alone
+        default: break
+        }
+        shown.belong(to: batch.answer)
+        switch answer {
+        case .routed(let router): router.submit(requests.span, run)
+        case .ready(let link), .full(let link):
+            requests.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) }
+            if link.isDedicated {
+                sendAlone(transaction: requests, run.requests.map(\.kind), on: link)
+            } else {
+                (client.sending.isSharedTransaction, client.begunWork.transaction) = (true, batch)
+                requests.withUnsafeBytes { link.submit($0, count: count, isTransaction: true, for: client.owner) }
+            }
+        default: return withoutLink(answer, identity, batch.answer.presentation)
+        }
+        stopWaiting()
+        context.counters.countHTTPCommands(count)
+        for _ in 0..<(client.sending.isSharedTransaction ? 1 : count) { client.inFlight.append(shown) }
+        return true
+    }
+
+    private func sendAlone(transaction requests: [UInt8], _ kinds: [CommandKind], on link: SharedLink) {
+        // If a step ends the transaction or watches keys, the other steps would be outside it.
+        if !kinds.dropFirst().dropLast().allSatisfy({ $0.leavesLinkClean && $0.commandClass != .transaction }) { link.spend() }
+        if kinds.contains(where: \.mayForgeReplies) { link.noteScripts(inTransaction: true) }
+        let replacesWait = kinds.contains(.waitsForReplicas) && !link.mayQueueWait(of: client.owner)
+        submit(replacesWait ? ReplicaWait.replaced(in: requests.span, context.kinds) : requests, count: kinds.count, link)
+    }
+
+    // MARK: Admission
+
+    /// Finds out as whom a command runs, and whether Redis serves that user. Returns nil if the command may be sent.
+    @inline(never) private func waitOrRefusal(for shown: borrowing ReplyPresentation, _ identity: inout Int) -> Bool? {
+        let isAlone = client.inFlight.isEmpty
+        guard isAlone || !client.sending.isSharedTransaction else { return false }
+        client.sending.isSharedTransaction = false
+        if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.heed(syncToken: token, of: client.owner) }
+        if let user = shown.redisUser {
+            guard let known = pool.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true) else {
+                if isAlone { client.responder.respond(.tooManyRedisUsers, copy shown) }
+                return isAlone
+            }
+            identity = known
+        }
+        guard identity == 0, !client.sending.isServed else { return nil }
+        switch pool.access.verdictOnNewcomers() {
+        case .served:
+            client.sending.isServed = true
+            return nil
+        case .refused: return isAlone && withoutLink(.accessChanged, 0, shown)
+        case .unknown: return isAlone && waitForLink(shown)
+        }
+    }
+
+    /// Does the same for a subscription, whose link is not the client's.
+    func waitOrRefusal(forListening shown: borrowing ReplyPresentation, _ identity: inout Int) -> Bool? {
+        if let isDone = waitOrRefusal(for: shown, &identity) { return isDone }
+        let answer = identity == 0 ? nil : pool.acceptance(of: SessionState(identity: identity), slot: Int(client.owner.slot))
+        guard let answer, answer.link == nil else {
+            stopWaiting()
+            return nil
+        }
+        return withoutLink(answer.refusal.map(Dispatcher.Answer.refused) ?? .awaitsLink, identity, shown)
+    }
+
+    // MARK: Without a link
+
+    /// Lets the command wait, or refuses it.
+    private func withoutLink(_ answer: Dispatcher.Answer, _ identity: Int, _ shown: borrowing ReplyPresentation) -> Bool {
+        let text: String
+        switch answer {
+        case .ready, .routed, .full, .awaitsReplies, .needsDedicatedLink: return false
+        case .awaitsLink, .exhausted: return waitForLink(shown)
+        case .refused(let words): text = words
+        case .accessChanged: text = UpstreamPool.wantsPassword
+        }
+        dropLink()
+        if identity != 0, ["WRONGPASS", "NOAUTH", "ERR AUTH"].contains(where: text.hasPrefix) {
+            context.refusedClient(client.socket, .http, user: shown.redisUser?.name, "refused by Redis")
+            client.responder.respond(.redisUserRefused, copy shown)
+        } else {
+            client.responder.respond(copy shown, reply: Array("-\(text)\r\n".utf8).span)
+        }
+        return true
+    }
+
+    private func waitForLink(_ shown: borrowing ReplyPresentation) -> Bool {
+        guard client.unfinished?.isOverdue == true else {
+            client.dispatcher.wait(for: .link, at: pool, client)
+            return false
+        }
+        dropLink()
+        pool.counters.refusedNoMaster += 1
+        client.responder.respond(.masterUnavailable, copy shown)
+        return true
+    }
+
+    @inline(__always) func stopWaiting() { if client.dispatcher.wait == .link { client.dispatcher.stopWaiting(at: pool, client) } }
+
+    /// Gives up the link. A router is kept for the next command, unless the last one has left anything in it.
+    func dropLink(closingRouter: Bool = false) {
+        if let router = pool.cluster?.router(of: client.owner), closingRouter || !router.state.isEmpty { router.close() }
+        client.dispatcher.detach()?.clientLeft(client.owner, awaiting: 0)
+    }
+}

@@ -1,0 +1,171 @@
+import Bytes
+import EventLoop
+import Gateway
+import Observability
+import RESP
+import Rendering
+import Upstream
+
+/// Writes the response to an HTTP client's request, or its frame on a WebSocket, and lets the connection go on.
+struct Responder {
+    /// Smaller responses are sent together at the end of the turn.
+    private static let copiedBytesMax = 16 << 10
+    private static let tokenField = Array("Upstash-Sync-Token: ".utf8)
+
+    let client: HTTPConnection
+    private var http: HTTPLoopState { client.http }
+    private var context: LoopContext { client.context }
+
+    // MARK: Replies
+
+    /// Answers the oldest command in flight.
+    func respondToOldest(_ reply: UnsafeRawBufferPointer) {
+        let shown = client.inFlight.removeFirst()
+        if client.inFlight.isEmpty { client.inFlight.returnMemory(to: &http.presentationReserve) }
+        let span = reply.bindMemory(to: UInt8.self).span
+        // The most common responses are written directly to where they are sent from.
+        guard client.webSocket == nil, let socket = client.socket,
+            let written = GatewayResponse.write(shown, reply: span, client.rules, at: { socket.place(for: $0) })
+        else {
+            if shown.isPreface { shown.takePreface(span) }
+            return respond(shown, reply: span)
+        }
+        socket.noteWritten(written)
+        http.meter.count(200, .json, of: client)
+        noteSent(written, socket)
+        goOn(keepAlive: shown.framing.keepAlive)
+    }
+
+    /// Writes the most common responses to a pipeline in one go. Returns how many replies it has taken, and their length.
+    func respondToLeading(_ bytes: Span<UInt8>, countMax: Int) -> (count: Int, byteCount: Int) {
+        guard let socket = client.socket else { return (0, 0) }
+        let (rules, room) = (client.rules, context.comfortableOutputBytes - socket.unsentBytes)
+        var (taken, start, total) = (0, 0, 0)
+        while taken < countMax, total < room, start < bytes.count, let end = ReplyFramer.wholeReply(bytes, from: start),
+            let written = GatewayResponse.write(client.inFlight[taken], reply: bytes.extracting(start..<end), rules, at: { socket.place(for: $0) })
+        {
+            socket.noteWritten(written)
+            (taken, start, total) = (taken &+ 1, end, total &+ written)
+        }
+        client.inFlight.dropFirst(taken)
+        http.meter.count(200, .json, times: taken, of: client)
+        context.counters.bytesToClients += total
+        return (taken, start)
+    }
+
+    /// Answers a command that is not in flight.
+    func respond(_ shown: ReplyPresentation, reply: Span<UInt8>) {
+        let rules = client.rules
+        if let webSocket = client.webSocket {
+            webSocket.noteActivity()
+            send(format: shown.format) {
+                WebSocketAnswer.append(shown, reply: reply, rules, to: &$0)
+                return 200
+            }
+            return goOn(keepAlive: true)
+        }
+        if let batch = shown.batch { return goOn(with: batch, isComplete: batch.add(reply)) }
+        // Its reply is for the command after it.
+        if shown.isPreface { return goOn(keepAlive: true) }
+        send(format: shown.format, tokenFor: shown) { GatewayResponse.append(shown, reply: reply, rules, to: &$0) }
+        goOn(keepAlive: shown.framing.keepAlive)
+    }
+
+    private func goOn(with batch: BatchAnswer, isComplete: Bool) {
+        let rules = client.rules
+        guard isComplete else {
+            if batch.hasPart { send(format: .json) { batch.appendPart(rules, to: &$0) ? 200 : nil } }
+            return goOn(keepAlive: true)
+        }
+        client.unfinished?.transaction = nil
+        if batch.hasRunTransaction, let link = client.dispatcher.link, !link.isSpent {
+            client.pool.transactions.transactionRan(as: link.state.identity)
+        }
+        send(format: .json, tokenFor: batch.hasBegun ? nil : batch.presentation) {
+            let status = batch.append(rules, to: &$0)
+            return batch.hasBegun ? nil : status
+        }
+        goOn(keepAlive: batch.hasBegun ? batch.keepsConnection : batch.presentation.framing.keepAlive)
+    }
+
+    /// Continues after a response, or a part of one.
+    func goOn(keepAlive: Bool) {
+        if client.dispatcher.isDedicated, client.inFlight.isEmpty { client.sender.dropLink() }
+        // The client may already be sending the next request, if it did not know that this was the last response.
+        if keepAlive { client.pumpAfterReply() } else { client.leaveAfterResponse(lingering: context.isEnding) }
+    }
+
+    // MARK: The gateway's own answers
+
+    /// Answers a command, which may be a part of a batch.
+    func respond(_ answer: GatewayAnswer, _ shown: ReplyPresentation) {
+        // The command after it gets the same answer.
+        if shown.isPreface { return }
+        guard let batch = shown.batch, !batch.isTransaction else { return respond(answer, shown.framing) }
+        noteRefusal(answer)
+        goOn(with: batch, isComplete: batch.add(answer))
+    }
+
+    func respond(_ answer: GatewayAnswer, _ framing: ResponseFraming) {
+        noteRefusal(answer)
+        var (framing, rules) = (framing, client.rules)
+        if let webSocket = client.webSocket { return webSocket.send { WebSocketAnswer.append(answer, isRaw: webSocket.isRaw, rules, to: &$0) } }
+        if client.http2 != nil { framing.version = .http2 }
+        send(format: nil) {
+            answer.append(framing, rules, to: &$0)
+            return answer.status
+        }
+        // The client may still be sending its body.
+        if !framing.keepAlive { client.leaveAfterResponse(lingering: true) }
+    }
+
+    private func noteRefusal(_ answer: GatewayAnswer) {
+        guard answer.refusesClient else { return }
+        if answer.status == 401 { context.counters.authenticationFailures += 1 }
+        context.refusedClient(client.socket, .http, user: answer.user, "\(answer)")
+    }
+
+    // MARK: Sending
+
+    /// Sends what `write` appends. It returns the status of the response that it begins; nil if it continues one.
+    ///
+    /// - Parameter format: nil for an answer of the gateway.
+    private func send(format: RenderFormat?, tokenFor shown: ReplyPresentation? = nil, _ write: (inout [UInt8]) -> Int?) {
+        let http = http
+        http.scratch.removeAll(keepingCapacity: true)
+        if let status = write(&http.scratch) { http.meter.count(status, format.map(LoopCounters.HTTPFormat.init) ?? .own, of: client) }
+        if shown?.isUpstash == true, let token = client.pool.syncToken(of: client.owner) { Self.put(token, into: &http.scratch) }
+        if let socket = client.socket {
+            // The kernel takes most of a large response at once, so that there is little to copy.
+            http.scratch.withUnsafeBytes { if $0.count > Self.copiedBytesMax { socket.sendNow($0) } else { socket.send($0) } }
+            noteSent(http.scratch.count, socket)
+        }
+        if http.scratch.capacity > HTTPLoopState.scratchRetainedBytes { http.scratch = [] }
+    }
+
+    /// Lets a client of Upstash's dialect find what it has written, whatever connection it uses: the token replaces a number that tells nothing.
+    private static func put(_ token: [UInt8], into response: inout [UInt8]) {
+        let head = response[..<(response.firstRange(of: Array("\r\n\r\n".utf8))?.lowerBound ?? 0)]
+        guard let place = head.firstRange(of: tokenField) else { return }
+        response.replaceSubrange(place.upperBound..<(head[place.upperBound...].firstIndex(of: ASCII.carriageReturn) ?? head.endIndex), with: token)
+    }
+
+    @inline(__always) private func noteSent(_ count: Int, _ socket: StreamSocket) {
+        client.noteActivity()
+        context.counters.bytesToClients += count
+        if socket.unsentBytes > context.comfortableOutputBytes { client.noteUnsent() }
+    }
+}
+
+extension LoopCounters.HTTPFormat {
+    /// The format for metrics, by renderer.
+    init(_ format: RenderFormat) {
+        switch format.renderer {
+        case .json: self = .json
+        case .raw: self = .raw
+        case .messagePack: self = .msgpack
+        case .text: self = .text
+        case .xml: self = .xml
+        }
+    }
+}

@@ -1,0 +1,67 @@
+import Bytes
+import Forwarding
+import Gateway
+import Upstream
+
+/// The commands of an HTTP client that have returned from a link, each with the presentation of its reply.
+final class ReturnedCommands: RetryingClient {
+    private unowned let client: HTTPConnection
+    private let queue = RetryQueue()
+    private var commands = FirstInFirstOut<(shown: ReplyPresentation, database: Int)>()
+
+    private init(_ client: HTTPConnection) { self.client = client }
+
+    var isEmpty: Bool { queue.isEmpty }
+    var wasCutShort: Bool { queue.wasCutShort }
+    func replyArrived() { queue.replyArrived() }
+
+    /// Takes all commands in flight that have no reply yet, with the verdicts on them, and continues.
+    static func takeBack(_ verdicts: [ReturnedRequest], of client: HTTPConnection, database: Int, isRedirection: Bool) {
+        let work = client.begunWork
+        work.replies?.forgetPart()
+        if work.replies?.takesResults == true {
+            client.pool.count(.unknown)
+            return client.requestFailed(.unknown)
+        }
+        let (awaited, answeredCount) = (client.inFlight.takeAll(), work.replies?.answeredCount ?? 0)
+        for shown in awaited.prefix(answeredCount) { client.inFlight.append(shown) }
+        var lost = Array(zip(awaited.dropFirst(answeredCount), verdicts))
+        // Either all of a transaction has run or nothing. The verdict on EXEC, its last command, decides.
+        if let shown = awaited.last, shown.batch?.isTransaction == true, let verdict = verdicts.last {
+            // On a dedicated link its replies are read one by one, so it cannot begin again.
+            switch verdict {
+            case .resend: lost = [(shown, client.sending.isSharedTransaction ? verdict : .notExecuted)]
+            case .notExecuted: lost = [(shown, verdict)]
+            case .rerun, .reply, .unknown: lost = [(shown, .unknown)]
+            }
+        }
+        let returned = work.returned ?? ReturnedCommands(client)
+        work.returned = returned
+        returned.commands.putFirst(lost.map { ($0.0, database) })
+        returned.queue.add(lost.map(\.1), countingAt: isRedirection ? nil : client.pool)
+        client.pump()
+    }
+
+    /// Returns false while some must wait.
+    func run() -> Bool { queue.isEmpty || queue.run(for: self, at: client.pool, isOverdue: client.unfinished?.isOverdue == true) }
+
+    var awaitsReplies: Bool { !client.inFlight.isEmpty }
+
+    func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int {
+        guard let (shown, database) = commands.first, let work = client.unfinished, client.socket != nil else { return 0 }
+        let transaction = shown.batch?.isTransaction == true ? work.transaction : nil
+        guard
+            transaction.map(client.sender.run)
+                ?? client.sender.run(GatewayCommand(again: requests, database: database, shown, isRerun: isRerun, sender: work.blocked?.sender))
+        else { return 0 }
+        commands.dropFirst()
+        return requests.count
+    }
+
+    func answerReturned(with reply: [UInt8]) { client.responder.respond(commands.removeFirst().shown, reply: reply.span) }
+    func answerReturned(with failure: RequestFailure) { client.responder.respond(GatewayAnswer(failure), commands.removeFirst().shown) }
+}
+
+extension GatewayAnswer {
+    init(_ failure: RequestFailure) { self = failure == .unknown ? .outcomeUnknown : .masterUnavailable }
+}

@@ -1,0 +1,146 @@
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import RESP
+import Upstream
+
+/// Answers the commands about a client's connection that need no link of its own: SELECT, HELLO, names and logins. Each is answered once
+/// Redis has accepted a link with the new state.
+struct ConnectionCommands {
+    typealias StepResult = RESPConnection.StepResult
+    /// Bytes of an error text that are logged.
+    private static let reasonBytesMax = 64
+
+    let client: RESPConnection
+    private var pool: UpstreamPool { client.pool }
+    private var sender: RequestSender { RequestSender(client: client) }
+
+    /// Returns nil if Redis has accepted a link with the `wanted` state.
+    private func awaitLink(carrying wanted: SessionState) -> StepResult? {
+        if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
+        let seen = sender.seen(with: wanted)
+        guard pool.cluster == nil else {
+            let answer = pool.acceptance(of: wanted, slot: Int(client.owner.slot))
+            return answer.link != nil ? nil : sender.withoutLink(answer.refusal.map(Dispatcher.Answer.refused) ?? .awaitsLink)
+        }
+        return switch client.dispatcher.sharedLink(at: pool, for: seen) {
+        case .ready, .full: nil
+        case let answer: sender.withoutLink(answer)
+        }
+    }
+
+    private func finish(with reply: [UInt8]) -> StepResult {
+        client.stopWaiting()
+        client.router?.adopt(client.session.state)
+        client.answer(reply)
+        return .done
+    }
+
+    func select(_ database: Int) -> StepResult {
+        var wanted = client.session.state
+        wanted.database = database
+        // Every server has the first database, so a client need not wait for a pool that it may never use.
+        let isCertain = pool.cluster != nil && database == 0 && !client.isAccessOverdue
+        return (isCertain ? nil : awaitLink(carrying: wanted)) ?? finish(with: client.session.selected(database))
+    }
+
+    func greet(_ version: Int, _ name: [UInt8]?) -> StepResult {
+        var wanted = client.session.state
+        wanted.protocolVersion = version
+        let facts: ReplyValue?
+        if let group = pool.cluster {
+            if wanted.identity == SessionState.unauthenticated {
+                return pool.access.verdictOnNewcomers() == .served ? sender.withoutLink(.accessChanged) : finish(with: LocalReply.helloWithoutLogin)
+            }
+            facts = client.isAccessOverdue ? nil : group.greeting(for: wanted)
+            if case .error(let text)? = facts { return sender.withoutLink(.refused(text)) }
+        } else {
+            if let result = awaitLink(carrying: wanted) { return result }
+            guard pool.greetings.areFresh(for: wanted) else { return sender.refuseIfOverdue(1) }
+            facts = pool.greetings.told(protocolVersion: version)
+            // A server that does not know HELLO answers it itself.
+            if facts == nil, !client.isRefusing, OwnLink.take(for: client) { return .again }
+        }
+        guard let facts else { return sender.refuseIfOverdue(1) }
+        client.session.greeted(version, name: name)
+        pool.expects(client.session.state)
+        guard name == nil || OwnLink.showName(of: client) else { return .waits }
+        client.knowsNumber = true
+        return finish(with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value)))
+    }
+
+    func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? finish(with: reply) : .waits }
+
+    /// Answers a question about the cluster that the port says it is, with the configured address or the one that the client has connected to.
+    func describeCluster(_ arguments: [[UInt8]]) -> StepResult {
+        let reached = client.socket?.localAddress.flatMap { Endpoint("\($0)", defaultPort: nil) }
+        let presented = PresentedCluster(client.context.settings.listen.announced ?? reached ?? Endpoint(host: "", port: 0))
+        client.answer(presented.reply(to: arguments, protocolVersion: client.session.state.protocolVersion))
+        return .done
+    }
+
+    // MARK: Logins
+
+    /// Lets a master check a login behind routes or a cluster.
+    ///
+    /// - Parameter version: that of a HELLO; nil for AUTH.
+    func logIn(_ user: [UInt8]?, _ password: [UInt8], version: Int?, name: [UInt8]?) -> StepResult {
+        let (state, arguments) = (client.begunSlowPath, [Array("AUTH".utf8)] + (user.map { [$0] } ?? []) + [password])
+        if let group = pool.cluster, state.login?.arguments != arguments {
+            state.login = MasterQuestion(arguments, to: group, as: nil) { [weak client] in client?.proceed() }
+        }
+        let result: StepResult
+        // The pools of the servers have their own, which can change while the client stays.
+        switch pool.isOwn(user: user, password: password) ? .simpleString("OK") : state.login?.poll() {
+        case nil: result = sender.refuseIfOverdue(1)
+        case .error(let text):
+            noteRefusalByRedis(user: user)
+            result = finish(with: Array("-\(text)\r\n".utf8))
+        default:
+            guard let identity = pool.identity(user: user, password: password) else {
+                state.login = nil
+                return finish(with: Array("-ERR too many users are logged in at this proxy\r\n".utf8))
+            }
+            client.loggedIn(as: identity)
+            result = version.map { greet($0, name) } ?? finish(with: LocalReply.ok)
+        }
+        if result == .done { state.login = nil }
+        return result
+    }
+
+    /// Gives the session's own reply to `request`.
+    func answer(_ reply: [UInt8], to request: Span<UInt8>) -> StepResult {
+        if ClientAuthentication.isRefusal(reply) {
+            client.context.counters.authenticationFailures += 1
+            noteRefusal(reply, of: request)
+        }
+        client.answer(reply)
+        return .done
+    }
+
+    /// Logs that a client was refused with `reply`, because its password is missing or wrong.
+    func noteRefusal(_ reply: [UInt8], of request: Span<UInt8>) {
+        let words = reply.first == UInt8(ascii: "-") ? String(decoding: reply.dropFirst().prefix { $0 != ASCII.carriageReturn }, as: UTF8.self) : ""
+        client.context.refusedClient(client.socket, .resp, user: Self.user(in: request), String(words.prefix(Self.reasonBytesMax)))
+    }
+
+    /// Counts and logs a login that Redis refused.
+    func noteRefusalByRedis(user: [UInt8]?) {
+        client.context.counters.authenticationFailures += 1
+        client.context.refusedClient(client.socket, .resp, user: user, "refused by Redis")
+    }
+
+    /// Returns the user that an AUTH, or a HELLO with AUTH, names; nil if none.
+    private static func user(in request: Span<UInt8>) -> [UInt8]? {
+        guard request.count <= 4096, request.count > 0 else { return nil }
+        let arguments = request[0] == UInt8(ascii: "*") ? RequestArguments.all(of: request) : InlineRequest.arguments(of: request) ?? []
+        guard let name = arguments.first else { return nil }
+        if ASCII.equalsIgnoringCase(name.span, "AUTH"), arguments.count == 3 { return arguments[1] }
+        guard ASCII.equalsIgnoringCase(name.span, "HELLO"),
+            let option = arguments.dropFirst(2).firstIndex(where: { ASCII.equalsIgnoringCase($0.span, "AUTH") }),
+            option + 2 < arguments.count
+        else { return nil }
+        return arguments[option + 1]
+    }
+}

@@ -1,0 +1,450 @@
+import Bytes
+import Cache
+import EventLoop
+import Forwarding
+import RESP
+import Upstream
+
+/// A RESP client's own link to one master: for state that it leaves on a connection, or so that CLIENT LIST shows its name. It counts the
+/// replies, and after a loss restores that state on the next link.
+final class OwnLink: UpstreamLinkOwner {
+    private let client: RESPConnection
+    private var link: UpstreamLink?
+    private let replies: OwnLinkReplies
+    /// The remembered keys that unanswered requests may change, or a transaction.
+    private var touched = TouchedKeys()
+    /// Whether the link is held for the client's name, whether or not its commands use it.
+    private let showsName: Bool
+
+    private var pool: UpstreamPool { client.pool }
+    private var context: LoopContext { client.context }
+
+    /// Becomes the client's own link if `open` returns one.
+    @discardableResult private init?(for client: RESPConnection, showsName: Bool = false, open: (OwnLink) -> UpstreamLink?) {
+        (self.client, self.showsName) = (client, showsName)
+        replies = client.pool.ownReplies.take(nestingDepthMax: client.pool.nestingDepthMax)
+        link = open(self)
+        guard link != nil else { return nil }
+        client.own = self
+    }
+
+    var isReady: Bool { link?.isReady == true }
+    var takesRequests: Bool { isReady && replies.restoration == nil }
+    var isBetweenReplies: Bool { replies.isClean }
+    var unsentBytes: Int { link?.unsentBytes ?? 0 }
+    func clientDrained() { link?.resumeReading() }
+    func writesWereOverlooked() { touched.insert(.any) }
+
+    /// Returns its id. No other client gets the link afterwards, because a command with this id may still arrive.
+    func discloseID() -> Int? {
+        link?.isSpent = true
+        return link?.serverID
+    }
+
+    // MARK: Taking one
+
+    /// Pins the client to its own link. Returns false if there is none, or none yet.
+    static func take(for client: RESPConnection) -> Bool {
+        let (state, isForLogin) = (client.session.state, client.session.needsLinkForLogin)
+        // A link that is held for the client's name may still have its former user. One that is settling has the state of that time.
+        if let link = client.own?.link,
+            link.carried.identity != state.identity && !client.session.isPinned || !link.isReady && link.carried != state && !isForLogin
+        {
+            client.own?.drop()
+        }
+        if let link = client.own?.link {
+            guard let preparation = LinkPreparation(from: link.carried, to: state) else {
+                link.abandon("it is another user's")
+                return false
+            }
+            link.prepare(state, preparation)
+        } else {
+            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { client.pool.link(carrying: wanted, for: $0) }) != nil else {
+                return false
+            }
+        }
+        client.session.pinned(now: client.context.loop.nowMilliseconds)
+        client.dropSharedLink()
+        guard let link = client.own?.link, link.isReady else {
+            client.waitForLink()
+            return true
+        }
+        if client.session.showsLibrary { link.show(client.session.library) }
+        client.stopWaiting()
+        return true
+    }
+
+    /// Returns nil if the client must wait. If Redis accepts no more links without a password, only an existing one will do; if there is none,
+    /// the client counts as refused, like one that connects now.
+    private static func stateOfNewLink(for client: RESPConnection) -> SessionState? {
+        let (pool, refused) = (client.pool, SessionState.unauthenticated)
+        if client.session.state.identity == refused, pool.access.hasChanged(for: refused) { client.session.state.identity = 0 }
+        // It has nothing that the client's current user may not be allowed to choose.
+        if client.session.needsLinkForLogin {
+            return SessionState(identity: pool.access.refusesWithoutPassword || client.session.state.identity == refused ? refused : 0)
+        }
+        if client.session.state.identity == 0, pool.access.refusesWithoutPassword, !pool.hasOwnLinkReady {
+            if pool.sharedLinks.freesLink(identity: 0) { return nil }
+            client.session.state.identity = refused
+        }
+        return client.session.state
+    }
+
+    /// Lets the server's CLIENT LIST show the client's name and library, as long as few clients have a name. Returns whether the client can be
+    /// answered: the server shows them, or cannot.
+    static func showName(of client: RESPConnection) -> Bool {
+        let state = client.session.state
+        guard client.pool.cluster == nil, !client.isRefusing, !exchange(&client.begunSlowPath.isNameHidden, with: false) else { return true }
+        if client.own == nil, !state.name.isEmpty {
+            OwnLink(for: client, showsName: true) { client.pool.dedicatedLinks.namedLink(carrying: state, for: $0) }
+        }
+        guard let link = client.own?.link else { return true }
+        if link.isReady, var preparation = LinkPreparation(from: link.carried, to: state) {
+            preparation.confirmName()
+            link.prepare(state, preparation)
+        }
+        if link.isReady { link.show(client.session.library) } else { client.waitForLink() }
+        return link.isReady
+    }
+
+    /// Restores the client's state from a lost link on a new one. Returns false while that is in progress.
+    static func restore(for client: RESPConnection) -> Bool {
+        guard client.session.isPinned || take(for: client) else {
+            client.waitForLink()
+            return false
+        }
+        guard let own = client.own, own.takesRequests else { return false }
+        guard let replies = client.session.restorationReplies(nestingDepthMax: client.pool.nestingDepthMax) else { return true }
+        own.replies.restoration = RestoringLink(replies)
+        own.link?.send(client.session.restorationRequests)
+        return false
+    }
+
+    func linkBecameReady(_ link: UpstreamLink) {
+        client.stopWaiting()
+        if client.session.showsLibrary || showsName { link.show(client.session.library) }
+        client.proceed()
+    }
+
+    // MARK: Requests
+
+    /// - Parameter atOnce: whether the bytes are sent now, not at the end of the loop's turn.
+    func forward(_ bytes: UnsafeRawBufferPointer, atOnce: Bool) -> RESPConnection.StepResult {
+        context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in touched.insert(key) }
+        context.writes.sent(bytes, of: client.owner, to: pool)
+        if atOnce { link?.sendNow(bytes) } else { link?.send(bytes) }
+        if atOnce, client.session.isMonitoring { replies.monitorFilter?.turnOff() }
+        for event in client.session.takeScripts() { context.noteScriptEvent(event, pool) }
+        return .done
+    }
+
+    /// Sends a WAIT or WAITAOF.
+    func waitForReplicas(_ request: [UInt8], isQueued: Bool) -> RESPConnection.StepResult {
+        if isQueued {
+            link?.send(link?.mayQueueWait(of: client.owner) == true ? request : ReplicaWait.standIn(for: request.span) ?? request)
+        } else {
+            request.withUnsafeBytes { link?.sendWait($0, about: client.owner) }
+        }
+        return .done
+    }
+
+    func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
+    var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
+
+    // MARK: Replies
+
+    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+        guard let socket = client.socket else { return }
+        client.noteActivity()
+        outdateTouchedKeys()
+        pool.timeScripts(bytes, completing: 1, for: client.owner)
+        if let restoring = replies.restoration { return read(bytes, restoring, on: link) }
+        if let whole = replies.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
+        defer { if socket.unsentBytes > context.comfortableOutputBytes, self.link != nil { link.pauseReading() } }
+        // All that the server sends until it has run the QUIT is passed on.
+        if client.session.isLinkEnding { return replies.beforeFarewell(bytes).withUnsafeBytes { pass($0, socket) } }
+        var start = 0
+        while start < bytes.count, self.link != nil {
+            let rest = UnsafeRawBufferPointer(rebasing: bytes[start...])
+            if client.session.isEndless {
+                replies.passed(rest)
+                pass(rest, socket)
+                break
+            }
+            let read = readReplies(rest, on: link)
+            if client.session.isMonitoring { replies.monitors(context.ownTraffic, Monitor(pool.census)) }
+            context.counters.bytesToClients &+= read.passed
+            socket.sendNow(UnsafeRawBufferPointer(rebasing: rest[..<read.passed]))
+            if let replacement = read.replacement { client.answer(replacement) }
+            if read.isDisowned {
+                let unsentBytes = link.unsentBytes
+                link.discard()
+                return lost(unsentBytes: unsentBytes, firstRanNot: true)
+            }
+            start += read.handled ?? read.passed
+        }
+        repliesWereRead()
+        client.closeWhenSettled()
+    }
+
+    /// What is remembered of the keys must be outdated before the client gets a reply.
+    private func outdateTouchedKeys() { for key in touched.keys { KeyVersions.shared.changed(key) } }
+
+    /// Passes on bytes unread, except for MONITOR's lines about the proxy's own commands.
+    private func pass(_ bytes: UnsafeRawBufferPointer, _ socket: StreamSocket) {
+        let shown = replies.monitorFilter?.shown(
+            bytes.bindMemory(to: UInt8.self).span, traffic: context.ownTraffic, now: context.loop.nowMilliseconds)
+        context.counters.bytesToClients &+= shown?.count ?? bytes.count
+        if let shown { shown.withUnsafeBytes(socket.sendNow) } else { socket.sendNow(bytes) }
+    }
+
+    /// How the bytes from the link were handled.
+    private struct RepliesRead {
+        /// How many bytes are for the client.
+        var passed: Int
+        /// How many bytes are done, if there are more: those after the passed ones are held back, replaced or discarded.
+        var handled: Int?
+        /// Whether the reply after the passed bytes says that the server is not a usable master.
+        var isDisowned = false
+        /// What the client gets in place of the reply after the passed bytes.
+        var replacement: [UInt8]?
+    }
+
+    /// Passes every reply that ends in `bytes` to the session, up to the first one that the client must not get as it is.
+    private func readReplies(_ bytes: UnsafeRawBufferPointer, on link: UpstreamLink) -> RepliesRead {
+        let span = bytes.bindMemory(to: UInt8.self).span
+        var start = 0
+        while start < bytes.count, !client.session.isEndless {
+            let isWhole = replies.partialBytes == 0
+            let outcome = replies.advance(span, from: start, client.session.replyReading, dropsPushes: !client.session.mayReceivePushes)
+            guard case .reply(let marker, let end, let edges) = outcome else {
+                switch outcome {
+                case .held: return RepliesRead(passed: start, handled: bytes.count)
+                case .discarded(let end): return RepliesRead(passed: start, handled: end)
+                case .unreadable: client.session.repliesUnreadable()
+                case .reply, .incomplete: break
+                }
+                if replies.partialBytes > pool.largeReplyBytes { client.session.sawLargeReply() }
+                return RepliesRead(passed: bytes.count)
+            }
+            let reply = span.extracting(start..<end)
+            if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
+            if reply.count > pool.largeReplyBytes { client.session.sawLargeReply() }
+            var replacement: [UInt8]?
+            switch client.session.ownReplyArrived(marker: marker, edges: edges) {
+            case .none: break
+            case .settled:
+                link.carried = client.session.state
+                if isWhole { replacement = withClientNumber(reply) }
+            case .linkID(let id):
+                if isWhole, client.knowsNumber { replacement = Array(":\(client.number.value)\r\n".utf8) }
+                link.isKnown(by: id, as: replacement == nil ? nil : client.number)
+            case .serverReconfigured: context.serverReconfigured(pool)
+            case .loginRefused(let user): ConnectionCommands(client: client).noteRefusalByRedis(user: user)
+            case .serverPaused(let milliseconds): context.serverPaused(pool, milliseconds: milliseconds)
+            case .reset:
+                client.forgetAll()
+                return RepliesRead(passed: bytes.count)
+            case .authenticated(let user, let password):
+                authenticated(user, password, on: link)
+                if isWhole { replacement = withClientNumber(reply) }
+            }
+            if let replacement { return RepliesRead(passed: start, handled: end, replacement: replacement) }
+            start = end
+        }
+        return RepliesRead(passed: start)
+    }
+
+    /// Returns whether `reply` says that the server ran nothing because it is not a usable master.
+    private func isNoMaster(_ reply: Span<UInt8>, on link: UpstreamLink) -> Bool {
+        guard client.session.isNextAnsweredByServer else { return false }
+        let isBlocking = client.session.isBlocking
+        if NotMasterReply.wantsReplicas(reply) { return pool.awaitsReplicas && client.session.awaitsOneReplyAlone }
+        if link.isUnblocking { return isBlocking && NotMasterReply.isUnblocking(reply) }
+        guard pool.believesDenials, NotMasterReply.matches(reply) || (isBlocking && NotMasterReply.isForcedUnblocking(reply)) else { return false }
+        context.masterDenied(pool, isReadOnly: NotMasterReply.isReadOnly(reply))
+        // If there is no other server, clients that are disconnected with their link should get the server's error instead.
+        return client.session.canLoseOwnLink || !pool.settings.endsKnownClients
+    }
+
+    /// Handles a login that Redis has accepted.
+    private func authenticated(_ user: [UInt8]?, _ password: [UInt8], on link: UpstreamLink) {
+        guard let identity = pool.identity(user: user, password: password) else {
+            // The client stays on this link, which must get the state that it had before.
+            let state = client.session.state
+            if let preparation = LinkPreparation(from: link.carried.named(as: state), to: state) { link.prepare(state, preparation) }
+            return client.session.pinForGood(isIrreplaceable: true)
+        }
+        client.loggedIn(as: identity)
+        link.carried = client.session.state
+    }
+
+    /// Returns the reply to HELLO with the client's number in place of the link's id; nil for other replies.
+    private func withClientNumber(_ reply: Span<UInt8>) -> [UInt8]? {
+        // The client has been told the link's id before.
+        if client.session.keepsLink, !client.knowsNumber { return nil }
+        var reader = ReplyReader()
+        guard let facts = ReplyValue(reply, reader: &reader), facts.elements?.contains(where: { $0.text == "proto" }) == true else { return nil }
+        client.knowsNumber = true
+        return GreetingReply.make(facts, protocolVersion: client.session.state.protocolVersion, clientID: Int64(client.number.value))
+    }
+
+    /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.
+    private func repliesWereRead() {
+        if !touched.isEmpty, client.session.hasAllRun { touched = TouchedKeys() }
+        if client.session.isPinOver {
+            noteTraces()
+            client.session.unpinned()
+            // The client keeps a link whose id it knows, and one that shows its name, unless that is spent.
+            if !client.session.keepsLink, !showsName || link?.isSpent == true, let link = forget() {
+                // Otherwise an unrequested message is still arriving.
+                if replies.isClean { pool.recycle(link) } else { link.release() }
+                pool.ownReplies.recycle(replies)
+            }
+        } else if client.session.isPinned, !client.hasPendingRequests {
+            return
+        }
+        client.processPending()
+    }
+
+    /// Reads a new link until the client's state is restored.
+    private func read(_ bytes: UnsafeRawBufferPointer, _ restoring: RestoringLink, on link: UpstreamLink) {
+        var messages: [UInt8] = []
+        let outcome = restoring.replies.received(bytes, messages: &messages)
+        if !messages.isEmpty { client.answer(messages) }
+        switch outcome {
+        case .restoring: if restoring.replies.partialBytes > pool.largeReplyBytes { client.leave() }
+        case .refused:
+            context.log.warning("a client is closed: what it had subscribed to, or settled, the new master would not have")
+            client.leave()
+        case .restored(let rest):
+            replies.restoration = nil
+            client.answer(client.session.restored())
+            if client.session.isEndless { replies.monitors(context.ownTraffic, Monitor(pool.census)) }
+            if !rest.isEmpty { rest.withUnsafeBytes { self.link(link, received: $0) } }
+            client.processPending()
+        }
+    }
+
+    func spliceTarget(of link: UpstreamLink) -> SpliceTarget? {
+        client.session.isLinkEnding || client.session.isEndless ? nil : SpliceTarget(client.socket, byteCount: replies.skippableBytes)
+    }
+
+    func link(_ link: UpstreamLink, spliced count: Int) {
+        client.noteSpliced(count)
+        replies.skip(count)
+        if replies.partialBytes > pool.largeReplyBytes { client.session.sawLargeReply() }
+    }
+
+    // MARK: The end
+
+    private func noteTraces() {
+        if client.session.isLinkSpent { link?.isSpent = true }
+        if client.session.linkMayOweReplies { link?.mayOweReplies = true }
+    }
+
+    /// Ends its being the client's own link, and returns the link.
+    @discardableResult private func forget() -> UpstreamLink? {
+        guard let link = link.take() else { return nil }
+        if showsName { pool.dedicatedLinks.namedLinkEnded() }
+        client.own = nil
+        return link
+    }
+
+    /// Gives the link up. Accepted requests are still sent.
+    func drop() {
+        noteTraces()
+        guard let link = forget() else { return }
+        if showsName, client.session.isOwnLinkClean, link.isReady, replies.isClean { pool.recycle(link) } else { link.release() }
+    }
+
+    /// The client does not notice the link's end if it had neither state nor requests there.
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
+        outdateTouchedKeys()
+        if client.session.isLinkEnding { return unreadLinkEnded() }
+        let (wasReady, isFenced): (Bool, Bool) =
+            switch reason {
+            case .lost: (true, false)
+            case .fenced: (true, true)
+            case .handshake, .unreachable: (false, false)
+            }
+        if wasReady, pool.keepsClients, !client.session.keepsLink || !pool.settings.endsKnownClients {
+            return lost(unsentBytes: link.unsentBytes, closedBy: isFenced ? nil : link.generation)
+        }
+        forget()
+        if showsName, !wasReady, !client.session.isPinned {
+            client.begunSlowPath.isNameHidden = true
+            return client.proceed()
+        }
+        if let words = refusal(in: reason) { return refused(Array("-\(words)\r\n".utf8)) }
+        // A link that never settled has nothing of the client's, even if the client was to stay there.
+        let isUnused = if case .unreachable = reason { client.session.ownAwaitedCount == 0 } else { false }
+        // If the client knows the link's id and the server closed the link, the client is disconnected as well.
+        guard isUnused || client.session.isOwnLinkClean || client.session.needsRestoration, !client.session.keepsLink || isFenced else {
+            pool.counters.unknownOutcomes += client.session.awaitedCount
+            return client.leave()
+        }
+        client.session.unpinned()
+        client.session.forgetLinkID()
+        // An unreachable server would be tried again at once, so the next attempt is left to the pool.
+        if wasReady { client.processPending() } else { client.waitForLink() }
+        client.closeWhenSettled()
+    }
+
+    /// Handles the end of a link whose replies were passed on unread.
+    private func unreadLinkEnded() {
+        let failure = client.session.failure
+        if let tail = replies.unfinishedTail { client.answer(tail + (failure == nil ? Array("+RESET\r\n".utf8) : [])) }
+        if let failure { return client.close(with: failure.reply) }
+        client.forgetAll()
+        client.proceed()
+    }
+
+    /// Handles the loss of the link, or a server that refuses to run anything.
+    ///
+    /// - Parameter firstRanNot: whether the server said that it did not run the first request in flight.
+    private func lost(unsentBytes: Int, firstRanNot: Bool = false, closedBy generation: UInt64? = nil) {
+        guard pool.keepsClients else { return client.leave() }
+        client.session.timePassed(now: context.loop.nowMilliseconds)
+        let (awaited, wasBlocked) = (client.session.awaitedCount, client.session.isBlocking)
+        let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
+        forget()
+        guard let requests = client.session.ownLinkLost(unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot),
+            !(wasBlocked && requests.contains(.unknown) && pool.settings.closesBlocked)
+        else {
+            pool.counters.unknownOutcomes += awaited
+            return client.leave()
+        }
+        if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
+        if client.session.needsRestoration { client.waitForLink() }
+        client.requeue(requests)
+    }
+
+    /// False if state from its last link could not be restored, or the commands after a refused MULTI would run outside a transaction.
+    private var survivesRefusal: Bool {
+        !client.session.needsRestoration && !client.hasReturnedRequests && !client.session.isMidRequest && !client.session.needsLinkForTransaction
+    }
+
+    /// Returns Redis's error text if it refused the link because of the client's own state.
+    private func refusal(in reason: LinkEnd) -> String? {
+        let state = client.session.state
+        return switch reason {
+        // These states are temporary, and the link is opened again later.
+        case .handshake(.refused(let words)) where words.hasPrefix("LOADING") || pool.findsIntroducer(state, words): nil
+        case .handshake(.refused(let words)) where words.hasPrefix("BUSY") && !survivesRefusal: nil
+        case .handshake(.refused(let words)): words
+        case .handshake(.full) where state.identity == SessionState.unauthenticated && !client.session.needsLinkForLogin: UpstreamPool.wantsPassword
+        case .handshake(.authentication(let words)) where state.identity != 0: words
+        default: nil
+        }
+    }
+
+    /// The request that needed the link gets the error, and the client goes on if it can.
+    private func refused(_ reply: [UInt8]) {
+        let isUserRefused = ClientAuthentication.isRefusal(reply)
+        if isUserRefused { ConnectionCommands(client: client).noteRefusal(reply, of: Span()) }
+        guard isUserRefused || !survivesRefusal else { return client.refusePending(.link(reply)) }
+        client.answer(reply)
+        client.leave()
+    }
+}

@@ -1,0 +1,38 @@
+import Bytes
+import Upstream
+
+/// What keeps a client from being served at once on a shared link. Few clients have any of it at a time, and all others pay one word for it.
+final class SlowPathState {
+    enum Refusal: Equatable {
+        /// All requests have waited too long.
+        case overdue
+        /// Redis's error, for the request that needs the client's own link.
+        case link([UInt8])
+    }
+
+    /// Input that is incomplete, or waits for earlier replies or for a link.
+    var input = ByteBuffer()
+    var own: OwnLink?
+    private(set) var retries: RetryQueue?
+    /// The login that a master is checking, behind routes or a cluster.
+    var login: MasterQuestion?
+    /// Why the client's requests are refused during the current call.
+    var refusal: Refusal?
+    /// Whether reading is paused because there is no memory for the client's large input.
+    var waitsForMemory = false
+    /// Whether the server could not show the client's last name.
+    var isNameHidden = false
+    /// Whether the client was killed, by itself or another one, so that nothing more runs for it.
+    var isKilled = false
+    var isDraining = false
+
+    var begunRetries: RetryQueue {
+        let begun = retries ?? RetryQueue()
+        retries = begun
+        return begun
+    }
+
+    var isOver: Bool {
+        input.isEmpty && own == nil && retries?.isOver != false && login == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+    }
+}

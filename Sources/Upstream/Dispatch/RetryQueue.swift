@@ -1,0 +1,71 @@
+import Bytes
+import Forwarding
+
+/// A frontend whose requests can return from a link.
+public protocol RetryingClient: AnyObject {
+    /// Whether requests are in flight, whose replies must come first.
+    var awaitsReplies: Bool { get }
+    /// Dispatches whole requests again. Returns how many of their bytes it has taken.
+    ///
+    /// - Parameter isRerun: whether they may have caused the loss of a link, so that they must run alone and for the last time.
+    func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int
+    /// Gives the oldest returned request a reply.
+    func answerReturned(with reply: [UInt8])
+    func answerReturned(with failure: RequestFailure)
+}
+
+/// The requests of one client that have returned from a link. Each is sent again if that is safe, or answered, before anything that the
+/// client has sent since.
+public final class RetryQueue {
+    private var verdicts = FirstInFirstOut<ReturnedRequest>()
+    /// Whether a large request was cut short, and no reply has come since.
+    public private(set) var wasCutShort = false
+
+    public init() {}
+
+    public var isEmpty: Bool { verdicts.isEmpty }
+    /// Whether it has nothing to remember.
+    public var isOver: Bool { isEmpty && !wasCutShort }
+
+    /// Puts the verdicts on all requests that were in flight before those that still wait.
+    ///
+    /// - Parameter pool: counts them; nil for redirections, which are no fault.
+    public func add(_ returned: [ReturnedRequest], countingAt pool: UpstreamPool?) {
+        let bounded = returned.map { verdict in
+            guard case .resend(let request) = verdict, request.count > ReturnedRequest.largeBytes else { return verdict }
+            return exchange(&wasCutShort, with: true) ? .notExecuted : verdict
+        }
+        for verdict in bounded { pool?.count(verdict) }
+        verdicts.putFirst(bounded)
+    }
+
+    public func replyArrived() { wasCutShort = false }
+    public func removeAll() { verdicts.releaseMemory() }
+
+    /// Handles what can be handled now. Returns false while some must wait.
+    ///
+    /// - Parameter isOverdue: whether the client has waited so long for a link that its requests are refused.
+    public func run(for client: some RetryingClient, at pool: UpstreamPool, isOverdue: Bool) -> Bool {
+        while let verdict = verdicts.first {
+            if case .resend = verdict {} else if client.awaitsReplies { return false }
+            switch verdict {
+            case .rerun where isOverdue || !pool.dedicatedLinks.mayRerun:
+                pool.count(.unknown)
+                client.answerReturned(with: .unknown)
+            case .resend(let requests), .rerun(let requests):
+                let isRerun = if case .rerun = verdict { true } else { false }
+                let taken = client.sendAgain(requests, isRerun: isRerun)
+                guard taken >= requests.count else {
+                    // A transaction may go command by command now.
+                    if taken > 0 { verdicts.first = (isRerun ? ReturnedRequest.rerun : ReturnedRequest.resend)(Array(requests[taken...])) }
+                    return false
+                }
+            case .reply(let reply): client.answerReturned(with: reply)
+            case .unknown: client.answerReturned(with: .unknown)
+            case .notExecuted: client.answerReturned(with: .cutShort)
+            }
+            verdicts.dropFirst()
+        }
+        return true
+    }
+}

@@ -1,0 +1,401 @@
+import Access
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import RESP
+import Routing
+
+/// What one client of a cluster hears without asking again: its subscriptions, or what MONITOR tells.
+///
+/// The nodes pass every published message on to each other, so one master is enough for all channels, and each message comes once.
+/// Shard channels are heard where their slot is; events about keys on every master, because each tells only its own. Pools behind
+/// routes pass nothing on, and a transaction or script publishes in the pool of its keys, so there every topic is heard in every pool.
+///
+/// Source: https://redis.io/docs/latest/develop/interact/pubsub/
+final class ClusterSubscriptions {
+    enum Kind: Int { case channel, pattern, shard }
+
+    struct Topic: Hashable {
+        let kind: Kind
+        let name: [UInt8]
+    }
+
+    /// A request that the masters have not confirmed.
+    private struct Request {
+        let place: Int
+        let topics: [Topic]
+        /// Whether it is a SUBSCRIBE, not an UNSUBSCRIBE.
+        let isNew: Bool
+        /// When it came, in monotonic milliseconds.
+        let since: Int
+    }
+
+    private struct Subscription {
+        let topic: Topic
+        /// The masters that have confirmed it.
+        var confirmed: Set<ClusterMap.Node> = []
+        /// The masters that have not confirmed its end.
+        var leaving: Set<ClusterMap.Node> = []
+    }
+
+    /// How long a request waits for the pools behind routes that it needs only for messages of transactions and scripts.
+    private static let patienceMilliseconds = 500
+
+    private unowned let router: Router
+    private var context: LoopContext { router.context }
+    private var map: ClusterMap { router.group.map }
+    /// In the order in which the client has asked for them.
+    private var topics: [Subscription] = []
+    private var listeners: [ClusterMap.Node: PersistentLink] = [:]
+    private var requests: [Request] = [] {
+        didSet {
+            // What follows counts the subscriptions as they are then.
+            if requests.isEmpty, !oldValue.isEmpty { context.loop.atTurnEnd { [weak router] in router?.proceed() } }
+        }
+    }
+    /// Let the nodes' pools hide the proxy's own commands from MONITOR; empty if the client does not use it.
+    private var monitors: [Monitor] = []
+    private lazy var ownTraffic = context.ownTraffic.view()
+    /// The place of an unanswered MONITOR.
+    private var monitorPlace: Int?
+    private var isMonitoring: Bool { !monitors.isEmpty }
+    /// The master that ordinary channels are heard from, and the one that they are moving to.
+    private var home: ClusterMap.Node?
+    private var nextHome: ClusterMap.Node?
+
+    /// The routes for which the subscriptions were made.
+    private var routes: KeyRoutes?
+
+    init(_ router: Router) { (self.router, routes) = (router, router.group.map.routes) }
+
+    var isActive: Bool { !topics.isEmpty || isMonitoring || !requests.isEmpty }
+    var count: Int { topics.count }
+    /// Whether the masters have not confirmed the last request.
+    var awaitsConfirmation: Bool { !requests.isEmpty }
+
+    /// Returns which subscriptions a command begins or ends; nil for any other command.
+    static func change(of kind: CommandKind) -> (kind: Kind, isNew: Bool)? {
+        switch kind {
+        case .subscribe, .unsubscribe: (.channel, kind == .subscribe)
+        case .psubscribe, .punsubscribe: (.pattern, kind == .psubscribe)
+        case .ssubscribe, .sunsubscribe: (.shard, kind == .ssubscribe)
+        default: nil
+        }
+    }
+
+    private func count(like kind: Kind) -> Int { topics.count { ($0.topic.kind == .shard) == (kind == .shard) } }
+
+    /// Adds what the client listens to.
+    func describe(_ client: inout ListedClient) {
+        client.isMonitor = isMonitoring
+        client.channels = topics.count { $0.topic.kind == .channel }
+        client.patterns = topics.count { $0.topic.kind == .pattern }
+        client.shardChannels = count(like: .shard)
+    }
+
+    // MARK: Requests
+
+    func subscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {
+        let wanted = names.map { Topic(kind: kind, name: $0) }
+        if home == nil { home = router.session.channelMaster }
+        for topic in wanted where !topics.contains(where: { $0.topic == topic }) {
+            topics.append(Subscription(topic: topic))
+            for node in nodes(for: topic) { listener(at: node).send(request(topic, at: node, isNew: true)) }
+        }
+        requests.append(Request(place: place, topics: wanted, isNew: true, since: context.loop.nowMilliseconds))
+        answerConfirmed()
+    }
+
+    func unsubscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {
+        let gone = names.isEmpty ? topics.map(\.topic).filter { $0.kind == kind } : names.map { Topic(kind: kind, name: $0) }
+        guard !gone.isEmpty else {
+            return router.session.complete(place, reply(Topic(kind: kind, name: []), isNew: false, isNameless: true))
+        }
+        var ended: [ClusterMap.Node: Set<Topic>] = [:]
+        for index in topics.indices where gone.contains(topics[index].topic) {
+            // A slow master may have a subscription that it has not confirmed.
+            for node in topics[index].confirmed.union(nodes(for: topics[index].topic)) where listeners[node]?.isReady == true {
+                // Where keys have other names, one subscription may serve several of the client's.
+                let heard = serverTopic(topics[index].topic, at: node)
+                if keyNames(at: node) != nil, topics.contains(where: { !gone.contains($0.topic) && serverTopic($0.topic, at: node) == heard }) {
+                    continue
+                }
+                if ended[node, default: []].insert(heard).inserted { listeners[node]?.send(request(topics[index].topic, at: node, isNew: false)) }
+                topics[index].leaving.insert(node)
+            }
+        }
+        requests.append(Request(place: place, topics: gone, isNew: false, since: context.loop.nowMilliseconds))
+        answerConfirmed()
+    }
+
+    func monitor(place: Int) {
+        (monitorPlace, ownTraffic) = (place, context.ownTraffic.view())
+        monitors = router.group.servers.map { Monitor($0.census) }
+        for node in map.masters { listener(at: node).start() }
+    }
+
+    func stop() {
+        for listener in listeners.values { listener.stop() }
+        listeners = [:]
+        (topics, requests, monitors) = ([], [], [])
+        (home, nextHome) = (nil, nil)
+    }
+
+    private static func words(_ kind: Kind) -> String { ["subscribe", "psubscribe", "ssubscribe"][kind.rawValue] }
+    private static func words(_ kind: Kind, isNew: Bool) -> String {
+        isNew ? words(kind) : ["unsubscribe", "punsubscribe", "sunsubscribe"][kind.rawValue]
+    }
+
+    private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
+        var output: [UInt8] = []
+        CommandWriter.append([Array(Self.words(topic.kind, isNew: isNew).utf8), serverTopic(topic, at: node).name], to: &output)
+        return output
+    }
+
+    private func keyNames(at node: ClusterMap.Node) -> KeyEventNames? { KeyEventNames(routes, pool: node) }
+
+    /// Returns what `node` is asked for, so that the client hears `topic`.
+    private func serverTopic(_ topic: Topic, at node: ClusterMap.Node) -> Topic {
+        guard topic.kind != .shard, let names = keyNames(at: node) else { return topic }
+        return Topic(kind: topic.kind, name: topic.kind == .pattern ? names.serverPattern(for: topic.name) : names.serverChannel(for: topic.name))
+    }
+
+    private func reply(_ topic: Topic, isNew: Bool, isNameless: Bool = false) -> [UInt8] {
+        var output = Array((router.session.protocolVersion == 3 ? ">3\r\n" : "*3\r\n").utf8)
+        let word = ReplyValue.bulkString(Array(Self.words(topic.kind, isNew: isNew).utf8))
+        for value in [word, isNameless ? .null : .bulkString(topic.name), .integer(Int64(count(like: topic.kind)))] {
+            ReplyWriter.append(value, protocolVersion: router.session.protocolVersion, to: &output)
+        }
+        return output
+    }
+
+    // MARK: Nodes
+
+    private func nodes(for topic: Topic) -> [ClusterMap.Node] {
+        map.isAcrossPools ? map.masters : neededNodes(for: topic)
+    }
+
+    /// Returns the masters without which a subscription does not stand.
+    private func neededNodes(for topic: Topic) -> [ClusterMap.Node] {
+        if topic.kind == .shard, !map.isAcrossPools { return router.session.owner(ofKey: topic.name.span).map { [$0] } ?? [] }
+        return Self.mayBeAboutKeys(topic) ? map.masters : (nextHome ?? home).map { [$0] } ?? []
+    }
+
+    /// Returns whether a message that `node` passes on is heard from no other one.
+    private func isSource(_ node: ClusterMap.Node, isOfShard: Bool) -> Bool {
+        guard map.isAcrossPools, node != home else { return node == home || isOfShard }
+        // Two pools may be one server, and a mirror repeats what its pool has published.
+        let servers = context.pools[node].masterAddresses
+        return !map.masters.prefix { $0 != node }.contains {
+            context.pools[$0].masterAddresses == servers || map.routes?.areMirrored($0, node) == true
+        }
+    }
+
+    /// Returns whether messages about keys may belong to the topic.
+    private static func mayBeAboutKeys(_ topic: Topic) -> Bool {
+        if topic.kind == .channel { return eventChannels.contains { topic.name.starts(with: $0) } }
+        let literal = topic.name.prefix { !"*?[\\".utf8.contains($0) }
+        return eventChannels.contains { literal.starts(with: $0) || $0.starts(with: literal) && literal.count < topic.name.count }
+    }
+
+    /// How the names of channels for such messages begin.
+    private static let eventChannels = ["__keyspace@", "__keyevent@"].map { Array($0.utf8) }
+
+    private func listener(at node: ClusterMap.Node) -> PersistentLink {
+        if let known = listeners[node] { return known }
+        var state = router.group.state(router.links.state, at: context.pools[node]) ?? SessionState()
+        state.database = 0
+        let link = PersistentLink(context.pools[node], context, state: state)
+        listeners[node] = link
+        link.greeting = { [unowned self] in
+            if isMonitoring { return CommandWriter.encode("MONITOR") }
+            return topics.filter { nodes(for: $0.topic).contains(node) }.flatMap { request($0.topic, at: node, isNew: true) }
+        }
+        link.received = { [unowned self] in heard($0, node) }
+        link.lost = { [unowned self] in
+            if home == node { (home, nextHome) = (nextHome, nil) }
+            for index in topics.indices {
+                topics[index].confirmed.remove(node)
+                topics[index].leaving.remove(node)
+            }
+            answerConfirmed()
+            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+        }
+        // A subscription lasts, however long there is no master.
+        link.gaveUp = { [unowned link] in link.start() }
+        link.start()
+        return link
+    }
+
+    /// Follows channels to the masters that have taken over.
+    func mapChanged() {
+        if routes != map.routes { routesChanged() }
+        guard isActive else { return }
+        let master = router.session.channelMaster
+        if home == nil { home = master } else if master != home, master != nil { nextHome = master }
+        let wanted = isMonitoring ? Set(map.masters) : Set(topics.flatMap { nodes(for: $0.topic) })
+        for (node, link) in listeners where !wanted.contains(node) && node != home {
+            link.stop()
+            listeners[node] = nil
+        }
+        for node in wanted { _ = listener(at: node) }
+        for known in topics {
+            for node in nodes(for: known.topic) where !known.confirmed.contains(node) {
+                listeners[node]?.send(request(known.topic, at: node, isNew: true))
+            }
+        }
+    }
+
+    /// Subscribes anew at the pools that are asked for other topics now.
+    private func routesChanged() {
+        let former = listeners.keys.map { node in (node, topics.map { serverTopic($0.topic, at: node) }) }
+        routes = map.routes
+        for (node, heard) in former where heard != topics.map({ serverTopic($0.topic, at: node) }) {
+            listeners.removeValue(forKey: node)?.stop()
+            for index in topics.indices {
+                topics[index].confirmed.remove(node)
+                topics[index].leaving.remove(node)
+            }
+        }
+    }
+
+    // MARK: Messages
+
+    /// Passes on what MONITOR says. The first master's answer to it counts for all.
+    private func monitored(_ message: Span<UInt8>) {
+        let isRefusal = message.begins(with: "-")
+        guard isRefusal || message.spells("+OK\r\n") else {
+            if !context.ownTraffic.isShown(by: message, now: context.loop.nowMilliseconds, in: &ownTraffic) { router.session.push(message) }
+            return
+        }
+        guard let place = monitorPlace else { return }
+        monitorPlace = nil
+        var reply: [UInt8] = []
+        reply.append(message)
+        router.session.complete(place, reply)
+        if isRefusal { context.loop.atTurnEnd { [weak self] in self?.stop() } }
+    }
+
+    private func heard(_ message: Span<UInt8>, _ node: ClusterMap.Node) {
+        guard !isMonitoring else { return monitored(message) }
+        var reader = ReplyReader()
+        guard let head = reader.next(in: message) else { return }
+        if case .simpleError = head { return refused(message, by: node) }
+        guard case .bulkString(let word)? = reader.next(in: message), case .bulkString(let name)? = reader.next(in: message) else { return }
+        let isPattern = message.extracting(word).spells("pmessage")
+        guard isPattern || message.extracting(word).spells("message") || message.extracting(word).spells("smessage") else {
+            return confirmed(message.extracting(word), message.extracting(name), node)
+        }
+        var channel = name
+        if isPattern, case .bulkString(let place)? = reader.next(in: message) { channel = place }
+        // Other masters are asked for events about their keys only.
+        let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
+        let isEvent = message.extracting(channel).begins(with: "__keyspace@") || message.extracting(channel).begins(with: "__keyevent@")
+        guard isOrdinary || isEvent else { return }
+        if !message.extracting(word).spells("smessage"), let names = keyNames(at: node), case .bulkString(let payload)? = reader.next(in: message) {
+            let heard = Topic(kind: isPattern ? .pattern : .channel, name: [UInt8](message.extracting(name)))
+            let messages = names.clientMessages(channel: [UInt8](message.extracting(channel)), payload: [UInt8](message.extracting(payload)))
+            for known in topics where serverTopic(known.topic, at: node) == heard { pass(messages, on: known.topic, marker: message[0]) }
+            return
+        }
+        // The client may have been told of the end of its subscription without waiting for this pool.
+        if node != home, map.isAcrossPools {
+            let kind: Kind = isPattern ? .pattern : message.extracting(word).spells("smessage") ? .shard : .channel
+            guard topics.contains(where: { $0.topic.kind == kind && $0.topic.name.span.isEqual(to: message.extracting(name)) }) else { return }
+        }
+        router.session.push(message)
+    }
+
+    /// Gives the client those of `messages` that belong to `topic`.
+    private func pass(_ messages: [(channel: [UInt8], payload: [UInt8])], on topic: Topic, marker: UInt8) {
+        let (name, isPattern) = (topic.name, topic.kind == .pattern)
+        for (channel, payload) in messages where isPattern ? GlobPattern.matches(name.span, channel.span) : channel == name {
+            var output: [UInt8] = []
+            CommandWriter.append((isPattern ? [Array("pmessage".utf8), name] : [Array("message".utf8)]) + [channel, payload], to: &output)
+            output[0] = marker
+            router.session.push(output.span)
+        }
+    }
+
+    private func confirmed(_ word: Span<UInt8>, _ name: Span<UInt8>, _ node: ClusterMap.Node) {
+        let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
+        let kinds = [Kind.channel, .pattern, .shard]
+        guard let kind = kinds.first(where: { Self.words($0, isNew: true) == said || Self.words($0, isNew: false) == said }) else { return }
+        let heard = Topic(kind: kind, name: [UInt8](name))
+        let indices = topics.indices.filter { serverTopic(topics[$0].topic, at: node) == heard }
+        guard !indices.isEmpty else { return }
+        for index in indices {
+            if Self.words(kind, isNew: true) == said {
+                topics[index].confirmed.insert(node)
+            } else {
+                topics[index].confirmed.remove(node)
+                // A shard channel also leaves with its slot, unasked.
+                if topics[index].leaving.remove(node) == nil { context.loop.atTurnEnd { [weak self] in self?.mapChanged() } }
+            }
+        }
+        if let nextHome, topics.allSatisfy({ !nodes(for: $0.topic).contains(nextHome) || $0.confirmed.contains(nextHome) }) {
+            (home, self.nextHome) = (nextHome, nil)
+            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+        }
+        answerConfirmed()
+    }
+
+    /// Moves to the master through which messages are published, if that is another one by now.
+    func follow() {
+        if isActive, !isMonitoring, nextHome == nil, home != router.session.channelMaster { mapChanged() }
+        answerConfirmed()
+    }
+
+    private func answerConfirmed() {
+        while let request = requests.first {
+            guard request.topics.allSatisfy({ isConfirmed($0, for: request) }) else { return }
+            requests.removeFirst()
+            guard request.isNew else {
+                let output = request.topics.flatMap { topic in
+                    topics.removeAll { $0.topic == topic }
+                    return reply(topic, isNew: false)
+                }
+                router.session.complete(request.place, output)
+                if !isActive { stop() }
+                continue
+            }
+            // Each confirmation counts the subscriptions up to its own.
+            let all = topics
+            var output: [UInt8] = []
+            for (index, topic) in request.topics.enumerated() {
+                let later = Set(request.topics[(index + 1)...]).subtracting(request.topics[...index])
+                topics = all.filter { !later.contains($0.topic) }
+                output += reply(topic, isNew: true)
+            }
+            topics = all
+            router.session.complete(request.place, output)
+        }
+    }
+
+    private func isConfirmed(_ topic: Topic, for request: Request) -> Bool {
+        guard let known = topics.first(where: { $0.topic == topic }) else { return true }
+        let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
+        let needed = neededNodes(for: topic)
+        guard request.isNew else {
+            return known.leaving.isEmpty || map.isAcrossPools && !isPatient && known.leaving.isDisjoint(with: needed)
+        }
+        let awaited = needed + (isPatient ? nodes(for: topic).filter(router.links.isServing) : [])
+        return !needed.isEmpty && awaited.allSatisfy(known.confirmed.contains)
+    }
+
+    private func refused(_ error: Span<UInt8>, by node: ClusterMap.Node) {
+        guard let request = requests.first else { return }
+        if map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
+        // A node that does not own the slot of a shard channel.
+        guard Redirection(error) == nil else {
+            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+            return
+        }
+        requests.removeFirst()
+        topics.removeAll { request.topics.contains($0.topic) && $0.confirmed.isEmpty }
+        var output: [UInt8] = []
+        output.append(error)
+        router.session.complete(request.place, output)
+    }
+}

@@ -1,0 +1,64 @@
+import Forwarding
+import RESP
+
+/// Completes what is known of a command that the built-in table does not settle, by what the masters say of it.
+struct CommandLookup {
+    enum Verdict {
+        case known
+        /// The request must wait for the masters.
+        case awaited
+        /// Its keys decide its pool, and nobody tells them. In the wrong pool it would run without an error.
+        case keysUnknown
+    }
+
+    /// The last row that the built-in table settles. Most clients repeat their commands.
+    private var settledRow = -1
+    /// Since when the next request waits, in monotonic milliseconds; nil if it does not.
+    private var since: Int?
+
+    var isWaiting: Bool { since != nil }
+
+    @inline(__always) mutating func verdict(on request: inout Request, _ bytes: Span<UInt8>, for router: Router) -> Verdict {
+        request.row == settledRow ? .known : lookUp(&request, bytes, router)
+    }
+
+    private mutating func lookUp(_ request: inout Request, _ bytes: Span<UInt8>, _ router: Router) -> Verdict {
+        let (name, second) = (bytes.extracting(request.frame.name), bytes.extracting(request.frame.second))
+        let (context, map) = (router.context, router.group.map)
+        let table = context.commands.catalog.table
+        if request.row.map(table.isContainer) != false {
+            request.row = table.place(of: name, second: second)
+            if request.kind == .unknown { request.kind = context.kinds.kind(of: name, second: second) }
+        }
+        let withoutKeys = map.routes?.hasPrefixes == true ? Verdict.keysUnknown : .known
+        if let question = context.commands.catalog.question(about: name, at: request.row) {
+            switch ask(question, router) {
+            case .awaited: return .awaited
+            case .absent: return .known
+            case .untold: return request.row.map(table.isContainer) == false ? .known : withoutKeys
+            }
+        }
+        since = nil
+        guard let row = request.row else { return .known }
+        guard table[row].flags.contains(.learned) else {
+            if !table.isContainer(row) { settledRow = row }
+            return .known
+        }
+        router.session.learned = context.commands.routes(isAcrossPools: map.isAcrossPools)
+        return CommandKeys.all(of: bytes, in: .options, table) != nil ? .known : withoutKeys
+    }
+
+    private mutating func ask(_ name: String, _ router: Router) -> LearnedCommands.Verdict {
+        let (group, state) = (router.group, router.links.state)
+        // The master refuses this client whatever it sends.
+        if state.identity == 0, group.spokesman?.access.isKnownToWantPassword() == true { return .absent }
+        // The nodes of a cluster have the same commands, and redirect one that is not theirs.
+        let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(\.spokesman) ?? $0 } : group.spokesman.map { [$0] } ?? []
+        let began = since ?? router.context.loop.nowMilliseconds
+        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, holdMilliseconds: group.pool.holdMilliseconds) {
+            group.state(state, at: $0)?.identity ?? 0
+        }
+        since = verdict == .awaited ? began : nil
+        return verdict
+    }
+}

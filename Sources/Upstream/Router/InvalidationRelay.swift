@@ -1,0 +1,93 @@
+import EventLoop
+import Forwarding
+import RESP
+import Routing
+
+/// CLIENT TRACKING … REDIRECT: the masters send what has changed to links of the proxy, which passes it on to the client that it
+/// is for.
+///
+///     client's links ──CLIENT TRACKING ON REDIRECT id of the listener──▶ master ──invalidate──▶ listener ──▶ other client
+///
+/// Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
+final class InvalidationRelay {
+    /// The number of the client that the messages are for.
+    let target: Int
+    private unowned let tracking: RoutedTracking
+    private var router: Router { tracking.router }
+    private var listeners: [ClusterMap.Node: PersistentLink] = [:]
+
+    init(_ tracking: RoutedTracking, target: Int) {
+        (self.tracking, self.target) = (tracking, target)
+        follow()
+    }
+
+    /// Whether every master can be told where to send its messages.
+    var isReady: Bool { !listeners.isEmpty && listeners.values.allSatisfy { $0.serverID != nil } }
+
+    func stop() {
+        for listener in listeners.values { listener.stop() }
+        listeners = [:]
+    }
+
+    /// Listens to the current masters.
+    func follow() {
+        let masters = router.group.map.masters
+        for (node, listener) in listeners where !masters.contains(node) {
+            listener.stop()
+            listeners[node] = nil
+        }
+        for node in masters where listeners[node] == nil { listen(to: node) }
+    }
+
+    private func listen(to node: ClusterMap.Node) {
+        let (pool, context) = (router.context.pools[node], router.context)
+        var state = router.group.state(router.links.state, at: pool) ?? SessionState()
+        (state.database, state.protocolVersion) = (0, 3)
+        let listener = PersistentLink(pool, context, state: state)
+        listeners[node] = listener
+        var hasListened = false
+        listener.greeting = { [unowned self] in
+            hasListened = true
+            // Its id is another one.
+            tracking.trackAnew(at: node)
+            context.loop.atTurnEnd { [weak router] in router?.proceed() }
+            return []
+        }
+        listener.received = { [unowned self] in _ = tracking.take($0, from: node) }
+        listener.lost = { [unowned self] in tracking.linkWasLost(hasTracked: exchange(&hasListened, with: false)) }
+        listener.start()
+    }
+
+    /// Passes `keys` on to the client that they are for, on its loop.
+    func pass(on keys: [UInt8]) {
+        let (pool, here, owner, target) = (router.pool.index, router.context.index, router.links.owner, target)
+        guard let number = ClientNumber(target) else { return }
+        _ = router.context.tell(number.loop) { other in
+            if let receiver = other.pools[pool].cluster?.router(numbered: number) { return receiver.invalidate(keys) }
+            _ = other.tell(here) { $0.router(owner)?.connection?.activeTracking?.redirectionEnded(target) }
+        }
+    }
+
+    /// Returns the client's request with the id of the listener at `node` in place of the other client's; nil while it has none.
+    func redirected(_ arguments: [[UInt8]], at node: ClusterMap.Node) -> [[UInt8]]? {
+        guard let id = listeners[node]?.serverID else { return nil }
+        var own = arguments
+        if let place = Self.place(in: arguments) { own[place] = Array("\(id)".utf8) }
+        return own
+    }
+
+    /// Returns where CLIENT TRACKING names another client; nil if it does not.
+    private static func place(in arguments: [[UInt8]]) -> Int? {
+        var index = 3
+        while index + 1 < arguments.count {
+            if CommandWord.equals(arguments[index], "REDIRECT") { return index + 1 }
+            index += CommandWord.equals(arguments[index], "PREFIX") ? 2 : 1
+        }
+        return nil
+    }
+
+    /// Returns the number of the client that `arguments` redirect to; nil for none.
+    static func target(of arguments: [[UInt8]]) -> Int? {
+        place(in: arguments).flatMap { Int(String(decoding: arguments[$0], as: UTF8.self)) }.flatMap { $0 == 0 ? nil : $0 }
+    }
+}

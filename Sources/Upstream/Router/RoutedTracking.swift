@@ -1,0 +1,129 @@
+import Bytes
+import Cluster
+import Forwarding
+import RESP
+import Routing
+
+/// CLIENT TRACKING behind routes or a cluster: every master tracks what it has served, and tells it on the client's own link.
+///
+/// Source: https://redis.io/docs/latest/commands/client-tracking/
+final class RoutedTracking {
+    static let allKeys = Array("_\r\n".utf8)
+
+    unowned let router: Router
+    /// Each CLIENT TRACKING ON of the client, which every link must know.
+    private var accepted: [[[UInt8]]] = []
+    /// Passes the invalidations on if they are for another client.
+    private var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
+    /// Whether a master may not track for the client.
+    private(set) var needsRetry = false
+    /// Whether tracking was lost, and does not stand everywhere yet.
+    private var hasGap = false
+
+    init(_ router: Router) { self.router = router }
+
+    var isOn: Bool { !accepted.isEmpty }
+    /// The number of the client that gets the invalidations; nil for the client itself.
+    var target: Int? { relay?.target }
+    /// Translates the names of changed keys; nil where that is not needed.
+    private var names: TrackedNames? { TrackedNames(router.group.map.routes, accepted) }
+
+    private func has(_ word: StaticString) -> Bool { accepted.contains { $0.contains { CommandWord.equals($0, word) } } }
+
+    // MARK: Requests
+
+    /// Sends CLIENT TRACKING to all masters. Returns false while links must be opened, or replies awaited, first.
+    func change(_ arguments: [[UInt8]]) -> Bool {
+        let (links, session, masters) = (router.links, router.session, router.group.map.masters)
+        let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
+        let target = isOn ? InvalidationRelay.target(of: arguments) : nil
+        if relay?.target != target { relay = target.map { InvalidationRelay(self, target: $0) } }
+        links.useOwn(leavingTraces: true)
+        guard session.unansweredCount == 0, !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else {
+            return false
+        }
+        session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
+        accepted = isOn ? accepted.filter { $0 != arguments } + [arguments] : []
+        links.setTracking(isOn)
+        return true
+    }
+
+    private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [UInt8]? {
+        let arguments = names?.sent(arguments) ?? arguments
+        guard let sent = relay.map({ $0.redirected(arguments, at: node) }) ?? arguments else { return nil }
+        var output: [UInt8] = []
+        CommandWriter.append(sent, to: &output)
+        return output
+    }
+
+    /// Returns what makes `node` track for the client; nil while it cannot be told where to send the messages.
+    func requests(for node: ClusterMap.Node) -> [[UInt8]]? {
+        let requests = accepted.compactMap { request($0, for: node) }
+        return requests.count == accepted.count ? requests : nil
+    }
+
+    /// Handles CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request, and for one that a
+    /// server would refuse.
+    func decidesCaching(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+        guard isOn, request.frame.argumentCount == 3, request.row.flatMap(CommandTable.standard.name) == "client|caching" else { return false }
+        let last = RequestArguments.all(of: bytes).last ?? []
+        guard CommandWord.equals(last, "YES") && has("OPTIN") || CommandWord.equals(last, "NO") && has("OPTOUT") else { return false }
+        router.session.answer(LocalReply.ok)
+        router.session.companion = [UInt8](bytes)
+        return true
+    }
+
+    // MARK: Messages
+
+    /// Passes on the keys that `node` reports as changed. Returns false if the message is about something else.
+    func take(_ message: Span<UInt8>, from node: ClusterMap.Node) -> Bool {
+        var reader = ReplyReader()
+        guard case .push(count: 2)? = reader.next(in: message), case .bulkString(let word)? = reader.next(in: message),
+            message.extracting(word).spells("invalidate")
+        else { return false }
+        let keys = message.extracting((word.upperBound + 2)..<message.count)
+        if let names { names.names(of: keys, in: node).map(invalidate) } else { invalidate([UInt8](keys)) }
+        return true
+    }
+
+    private func invalidate(_ keys: [UInt8]) { if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) } }
+
+    /// Tells the client that the one that its invalidations go to has left.
+    func redirectionEnded(_ target: Int) {
+        guard relay?.target == target, router.session.protocolVersion == 3 else { return }
+        router.session.push(Array(">2\r\n$21\r\ntracking-redir-broken\r\n:\(target)\r\n".utf8).span)
+    }
+
+    // MARK: Gaps
+
+    /// Notes that `node` has another link for the messages.
+    func trackAnew(at node: ClusterMap.Node) {
+        router.links.setTracking(false, at: node)
+        needsRetry = isOn
+    }
+
+    /// Nobody reports what the client has read in another pool, or by another name.
+    func mapChanged(keysMoved: Bool) {
+        needsRetry = isOn
+        guard isOn, keysMoved else { return }
+        router.links.setTracking(false)
+        invalidate(Self.allKeys)
+    }
+
+    /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
+    func linkWasLost(hasTracked: Bool) {
+        (needsRetry, hasGap) = (true, true)
+        if hasTracked { invalidate(Self.allKeys) }
+    }
+
+    /// Makes every master track for the client, also those that it has not asked for anything.
+    func proceed() {
+        guard needsRetry else { return }
+        relay?.follow()
+        needsRetry = isOn && !router.group.map.masters.allSatisfy { router.links.canSend(to: $0) }
+        // A broadcast also stands for what the client has read over other connections meanwhile.
+        if !needsRetry, exchange(&hasGap, with: false), has("BCAST") { invalidate(Self.allKeys) }
+    }
+
+    func stopRelay() { relay = nil }
+}

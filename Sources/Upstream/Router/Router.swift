@@ -1,0 +1,388 @@
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import RESP
+import Routing
+
+/// Runs those requests of one client behind routes or a cluster that no single server takes verbatim. It is called with requests that are
+/// classified already, and gives its ``RouterClient`` one reply or ``RequestFailure`` for each, in the order sent.
+///
+///     request ──▶ CommandLookup ──▶ faults ──┬─▶ ClusterSession ──▶ RouterLinks ──▶ servers
+///                                            └─▶ ConnectionState          │
+///     client ◀── RouterOutput ◀── in order, merged ◀──────────────────────┘
+///
+/// It never calls its client back at once.
+public final class Router: MasterWaiter {
+    /// What is known of requests besides their bytes.
+    public struct Manner {
+        /// Whether they have been at a server before, and whether they lost their link there and may have caused that.
+        public var (isRepeat, isRerun) = (false, false)
+        /// Whether the client has sent further requests.
+        public var hasMore = false
+        /// Whether their replies should hold up no other client.
+        public var needsOwnLinks = false
+        /// What to change in the reply to the only request.
+        public var translation: ReplyTranslation?
+
+        public init() {}
+    }
+
+    /// How often requests that wait are tried again, in milliseconds.
+    private static let retryMilliseconds = 10
+    /// How long a new link or a redirection may take for a client that has closed its side.
+    private static let usualWaitMilliseconds = 200
+    /// How long a router without state is kept for the next request of a frontend.
+    private static let idleMilliseconds = 2000
+
+    let group: ServerGroup
+    let context: LoopContext
+    var pool: UpstreamPool { group.pool }
+    /// The client of a frontend for which it works; nil if it works for the proxy itself.
+    let client: RequestLedger.Owner?
+    /// The number by which other clients can name its client.
+    let number: ClientNumber
+    let links: RouterLinks
+    let session: ClusterSession
+    private let output: RouterOutput
+    private var lookup = CommandLookup()
+    /// Nil until the client uses a command about its connection.
+    private(set) var connection: ConnectionState?
+    private var streamed: StreamedRequest?
+    /// Requests that wait for an earlier one.
+    private var postponed = FirstInFirstOut<(bytes: [UInt8], request: Request, manner: Manner)>()
+    private var postponedBytes = 0
+    /// Whether the client is disconnected after the last reply.
+    private var isEnding = false
+    private(set) var isClosed = false
+    /// Since when any request has been unanswered, or when the last one came; in monotonic milliseconds.
+    private var busySince = 0
+    /// The row of the last command in the table; nil if it is not listed.
+    private var lastRow: Int?
+    private var retryTimer: LoopTimer?
+
+    /// - Parameter isOfFrontend: whether `receiver` is the frontend of `client`, and finds the router by ``ServerGroup/router(of:)``.
+    init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?, isOfFrontend: Bool = false) {
+        (self.group, self.client, context) = (group, client, group.context)
+        links = RouterLinks(group.pool)
+        output = RouterOutput(group.pool, receiver)
+        session = ClusterSession(
+            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.crossSlotBytesMax)
+        let holder = isOfFrontend ? client ?? links.owner : links.owner
+        number = ClientNumber(loop: context.index, holder)
+        busySince = context.loop.nowMilliseconds
+        links.serve(self)
+        group.add(self, of: holder)
+    }
+
+    // MARK: What the client must know
+
+    /// What it keeps for the client. While there is any, it must get all of the client's requests.
+    public var state: RoutedState {
+        var state = connection?.state ?? []
+        if session.isInTransaction { state.insert(.transaction) }
+        if session.isWatching { state.insert(.other) }
+        return state
+    }
+
+    /// Whether it takes more requests. If not, some are unanswered.
+    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.bufferBytes }
+    /// Whether a command is in flight that may block.
+    public var isBlocking: Bool { output.awaitsBlockingCommand }
+    /// Whether the client gets messages, or no replies, so that it is never idle.
+    public var isListening: Bool { connection?.isListening == true }
+    /// Bytes of requests that no link has taken yet.
+    var backlogBytes: Int { session.waitingBytes + postponedBytes }
+    var heldBytes: Int { backlogBytes + session.heldReplyBytes + output.byteCount }
+    var awaitsNothing: Bool { output.isIdle && postponed.isEmpty }
+    var receiver: (any RouterClient)? { output.receiver }
+
+    private var isHeldUp: Bool { isEnding || streamed != nil || connection?.holdsUpRequests == true }
+
+    /// Sets the user, database and protocol of the next requests. Nothing may be in flight if they change.
+    public func adopt(_ state: SessionState) { links.adopt(state.shared) }
+
+    /// Notes a reply that the frontend gives itself, with nothing in flight. Returns whether the client wants it.
+    public func passes(ownReply reply: [UInt8]) -> Bool {
+        if reply.first == UInt8(ascii: "-") { session.abortTransaction() }
+        return connection?.takeSilence() != true
+    }
+
+    /// Whether the client wants no reply to its next command only.
+    public var skipsNextReply: Bool { connection?.silence == .next }
+
+    /// Makes the servers wait for a client that does not read: even for others' replies if it is above its limit.
+    public func clientIsSlow(isOverLimit: Bool) { links.waitForClient(isOverLimit: isOverLimit) }
+    public func clientDrained() { links.clientDrained() }
+
+    /// Tells the client which keys have changed, for another one that has redirected that to it.
+    func invalidate(_ keys: [UInt8]) {
+        connection = connection ?? ConnectionState(self)
+        connection?.invalidate(keys)
+    }
+
+    /// Adds the state that the client has here.
+    func describe(_ client: inout ListedClient) {
+        connection?.describe(&client)
+        client.queuedCount = session.queuedCount
+        client.command = lastRow.flatMap { session.commands.table.name(at: $0) }
+    }
+
+    // MARK: Requests
+
+    /// Takes the requests of `run`, which are all of `bytes`.
+    public func submit(_ bytes: Span<UInt8>, _ run: RequestRun, _ manner: Manner = Manner()) {
+        begin()
+        var (manner, start) = (manner, 0)
+        let hasMore = manner.hasMore
+        for request in run.requests {
+            let end = start &+ request.frame.byteCount
+            manner.hasMore = hasMore || end < bytes.count
+            take(bytes.extracting(start..<end), request, manner)
+            start = end
+        }
+        sent()
+    }
+
+    /// Takes whole requests that the proxy has written itself.
+    func submit(_ bytes: UnsafeRawBufferPointer) {
+        // The loop's own run may be in use further up.
+        let run = RequestRun()
+        run.read(bytes.bindMemory(to: UInt8.self).span, context.kinds)
+        submit(bytes.bindMemory(to: UInt8.self).span, run)
+    }
+
+    private func begin() {
+        if session.unansweredCount == 0 { (busySince, links.mayWrite) = (context.loop.nowMilliseconds, false) }
+        if group.map.hasReplicas, let client { session.reads = group.reads(of: client) }
+    }
+
+    @inline(__always) private func take(_ bytes: Span<UInt8>, _ request: Request, _ manner: Manner) {
+        guard !postponed.isEmpty || isHeldUp || !run(bytes, request, manner) else { return }
+        postponed.append(([UInt8](bytes), request, manner))
+        postponedBytes += bytes.count
+    }
+
+    /// Returns false if the request must wait until the masters have described its command.
+    private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
+        var request = classified
+        let verdict = lookup.verdict(on: &request, bytes, for: self)
+        guard verdict != .awaited else { return false }
+        let kind = request.kind
+        output.expect(bytes, request, isSilent: connection?.silences(bytes, request) == true, isQueued: session.isInTransaction)
+        lastRow = request.row
+        if !manner.isRepeat {
+            pool.tally.count(kind)
+            if let row = request.row { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
+        }
+        (session.isRerun, session.hasMoreInput) = (manner.isRerun, manner.hasMore)
+        if verdict == .keysUnknown {
+            session.refuse(ClusterReply.unknownKeys, afterMilliseconds: 0)
+        } else if !group.map.hasFaults || !injectFault(bytes, request) {
+            if manner.needsOwnLinks { links.useOwn(leavingTraces: false) }
+            let isPlain = (kind == .read || kind == .plain) && connection == nil && !session.isInTransaction && manner.translation == nil
+            if isPlain { send(bytes, request) } else { runUnusual(bytes, request, manner.translation) }
+        }
+        return true
+    }
+
+    private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?) {
+        let kind = request.kind
+        if session.isInTransaction {
+            // It would ask only the pool of the transaction.
+            if kind == .waitsForReplicas, group.map.isAcrossPools, let standIn = ReplicaWait.standIn(for: bytes),
+                let other = Request(in: standIn.span, context.kinds)
+            {
+                return send(standIn.span, other)
+            }
+        } else {
+            if links.state.identity == 0, kind != .read, kind != .plain, kind != .auth, group.spokesman?.access.isKnownToWantPassword() == true {
+                return session.answer(Array("-\(UpstreamPool.wantsPassword)\r\n".utf8))
+            }
+            if connection == nil, ConnectionState.concerns(bytes, request) { connection = ConnectionState(self) }
+            if connection?.take(bytes, request) == true { return }
+        }
+        if let event = ScriptEvent(kind, bytes), pool.keepsClients { context.noteScriptEvent(event, pool) }
+        // A server does not keep the script of an EVAL whose number of keys is wrong.
+        if kind == .eval, CommandKeys.all(of: bytes) != nil { group.evaluates([UInt8](bytes.extracting(request.frame.second))) }
+        guard let translation, !session.isInTransaction else { return send(bytes, request) }
+        let translator = ReplyTranslator(translation, pool) { [group] in group.cursorMark }
+        guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
+            return session.answer(ScanCursor.staleReply)
+        }
+        output.translateLast(by: translator)
+        send(sent.span, other)
+    }
+
+    @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request) {
+        if request.kind != .read, request.kind != .eval, !group.evaluatedScripts.isEmpty {
+            for load in group.scriptLoads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
+        }
+        links.choose(for: bytes, request, isQueued: session.isInTransaction)
+        session.submit(bytes, request, now: context.loop.nowMilliseconds)
+    }
+
+    /// Lets a fault hit the request, if one is due. Returns whether the request must not run.
+    private func injectFault(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+        let facts = { [context, client] in client.flatMap { context.clients[$0] }?.facts(now: context.loop.nowMilliseconds) }
+        let name = request.row.flatMap { session.commands.table.name(at: $0) } ?? ""
+        let fault = group.map.faults?.fault(for: name, draw: session.dice.draw()) { scope in
+            (!scope.isAboutKeys || session.commands.keys(of: bytes)?.contains { scope.includes(bytes.extracting($0), group.map) } == true)
+                && scope.includes(client: facts().map { ($0.user, $0.address) })
+        }
+        guard let fault else { return false }
+        pool.counters.hitsByFault[fault.index, default: 0] += 1
+        switch fault.kind {
+        case .delay: session.delayMilliseconds = fault.delayMilliseconds
+        case .error: session.refuse(FaultPlan.reply, afterMilliseconds: fault.delayMilliseconds)
+        case .reset: endAfterReplies()
+        case .blackhole: _ = session.expect()
+        }
+        return fault.kind != .delay
+    }
+
+    // MARK: Requests in pieces
+
+    /// Returns whether it takes the request that begins with `bytes` in pieces. Nothing may be in flight.
+    ///
+    /// - Parameter byteCount: its least length.
+    public func beginPieces(_ bytes: Span<UInt8>, head: RequestFrame, byteCount: Int) -> Bool {
+        // Its link has none of the state on the client's other links.
+        guard state.isEmpty, hasRoom else { return false }
+        let request = Request(head, in: bytes, context.kinds)
+        streamed = StreamedRequest(bytes, request, byteCount: byteCount, self)
+        guard let streamed else { return false }
+        begin()
+        output.expect(Span(), request, isSilent: false, isQueued: false)
+        pool.tally.count(request.kind)
+        streamed.proceed()
+        sent()
+        return true
+    }
+
+    /// Whether the next piece is wanted. If not, the client is told when it is.
+    public var takesPiece: Bool { streamed?.takesInput ?? true }
+
+    public func pass(piece: UnsafeRawBufferPointer, isLast: Bool) {
+        streamed?.take(piece, isLast: isLast)
+        if isLast { finishStreamed() }
+    }
+
+    /// Takes a large request that is whole, without copying it if it can pass in pieces. Nothing may be in flight.
+    public func submit(large bytes: [UInt8], _ run: RequestRun, _ manner: Manner) {
+        guard let head = run.requests.first?.frame, run.requests.count == 1, !manner.isRepeat,
+            beginPieces(bytes.span, head: head, byteCount: bytes.count)
+        else { return submit(bytes.span, run, manner) }
+        streamed?.pass(whole: bytes)
+    }
+
+    private func finishStreamed() {
+        guard streamed?.finish() == true else { return }
+        streamed = nil
+        if group.map.hasReplicas { session.reads.wrote(at: MonotonicClock.nowMilliseconds()) }
+    }
+
+    // MARK: Waiting
+
+    /// Continues after something has changed that requests may wait for.
+    func proceed() {
+        guard !isClosed else { return }
+        let now = context.loop.nowMilliseconds
+        // Nothing that was held back runs for a client that has left.
+        if session.holdsRequests || lookup.isWaiting || streamed?.needsRetry == true, now - busySince > Self.usualWaitMilliseconds,
+            receiver?.hasEnded != false
+        {
+            return output.disconnect()
+        }
+        session.holdMilliseconds = pool.holdMilliseconds
+        connection?.proceed()
+        session.pump(now: now)
+        connection?.proceed()
+        if let streamed {
+            streamed.proceed()
+            if streamed.takesInput { output.reportRoom() }
+            finishStreamed()
+        }
+        while !isHeldUp, let next = postponed.first, run(next.bytes.span, next.request, next.manner) {
+            postponedBytes -= next.bytes.count
+            postponed.dropFirst()
+        }
+        sent()
+    }
+
+    /// Does the same after a moment, so that what has just failed is not tried again at once.
+    func proceedLater() {
+        guard retryTimer == nil, !isClosed else { return }
+        retryTimer = LoopTimer(context.loop, milliseconds: session.holdsWokenAnswer ? 1 : Self.retryMilliseconds) { [unowned self] in
+            retryTimer = nil
+            proceed()
+        }
+    }
+
+    /// Sends what was submitted, and comes back to what could not be sent.
+    func sent() {
+        session.flush()
+        if session.isWaiting || !postponed.isEmpty || connection?.needsRetry == true || streamed?.needsRetry == true { proceedLater() }
+        if isEnding, session.unansweredCount == 0 { output.disconnect() }
+    }
+
+    /// Continues after replies have arrived.
+    func repliesArrived() {
+        guard !isClosed else { return endUnlessMirrorsWait() }
+        if session.isWaiting || isHeldUp { proceed() }
+        if session.isIdle, state.isEmpty { links.releaseOwn() }
+    }
+
+    func mapChanged(_ map: ClusterMap) {
+        guard !isClosed else { return }
+        let keysMoved = session.map.routes != map.routes
+        session.mapChanged(map, now: context.loop.nowMilliseconds)
+        connection?.mapChanged(keysMoved: keysMoved)
+        proceed()
+    }
+
+    public func masterMayBeReachable() {
+        stopWaiting()
+        proceed()
+    }
+
+    private func stopWaiting() { for pool in context.pools { pool.removeWaiter(self) } }
+
+    public func giveUpWaiting(now: Int) {}
+
+    func sweep(now: Int) {
+        if isClosed { return now - busySince > pool.holdMilliseconds ? end() : () }
+        connection?.sweep()
+        let isNeeded = !awaitsNothing || !session.isIdle || !state.isEmpty || connection?.isNumberKnown == true
+        if !isNeeded, now - busySince > Self.idleMilliseconds, receiver is any FrontConnection { close() }
+    }
+
+    // MARK: The end
+
+    /// Disconnects the client once every request before is answered.
+    func endAfterReplies() { isEnding = true }
+
+    /// Disconnects the client after the replies that are complete.
+    func disconnect() { output.disconnect() }
+
+    /// Forgets the client, which has left or discards its state. Nothing more is run for it.
+    public func close() {
+        guard !isClosed else { return }
+        (isClosed, retryTimer) = (true, nil)
+        output.stop()
+        group.remove(self)
+        streamed.take()?.stop()
+        connection?.stop()
+        endUnlessMirrorsWait()
+    }
+
+    /// Ends once the replies are in that tell what the mirrors get.
+    private func endUnlessMirrorsWait() { if !session.hasCopies || session.holdsRequests || links.mayBeBlocked { end() } }
+
+    func end() {
+        guard links.end() else { return }
+        stopWaiting()
+        // The caller may be the session itself.
+        context.loop.atTurnEnd { [self] in group.ended(self) }
+    }
+}

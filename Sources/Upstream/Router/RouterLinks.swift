@@ -1,0 +1,342 @@
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import Observability
+import RESP
+import Routing
+
+/// The links of a ``Router`` to its nodes. They are shared with other clients, until a command needs links of its own.
+final class RouterLinks: ClusterLinks, FrontConnection {
+    private struct Entry {
+        let node: ClusterMap.Node
+        let link: any NodeLink
+        /// Whether nobody else uses it.
+        let isOwn: Bool
+        let number: Int
+        /// Whether it has another user, database or protocol than the client has now.
+        var isOutdated = false
+        /// Whether it has the client's CLIENT TRACKING, and its CLIENT NO-TOUCH ON.
+        var isTracking = false
+        var isNotTouching = false
+    }
+
+    let pool: UpstreamPool
+    let owner: RequestLedger.Owner
+    private let context: LoopContext
+    /// The group keeps the router until after ``end()``.
+    private unowned(unsafe) var served: Router?
+    private var entries: [Entry] = []
+    private var lastNumber = 0
+    private let replyEnds = ReplyEnds()
+    /// The client's user, as the router's pool numbers it, with its database and protocol.
+    private(set) var state = SessionState()
+    private var usesOwn = false
+    /// Whether the next own link must be a new one: idle links may have ended together with the one that was lost.
+    private var hasLostLink = false
+    /// Whether commands may have left something on the own links, which nobody gets afterwards.
+    private var leavesTraces = false
+    /// Whether scripts were sent over them, and whether in a transaction.
+    private var sentScripts = (any: false, inTransaction: false)
+    /// Whether anything but reads was submitted since the router was idle.
+    var mayWrite = false
+
+    init(_ pool: UpstreamPool) {
+        (self.pool, context) = (pool, pool.context)
+        owner = context.clients.reserve(countsAsClient: false)
+        context.clients.fill(owner, self)
+    }
+
+    func serve(_ router: Router) { served = router }
+
+    var router: Router {
+        guard let served else { preconditionFailure("Cannot use links without their router") }
+        return served
+    }
+
+    private var session: ClusterSession { router.session }
+    private var tracking: RoutedTracking? { router.connection?.activeTracking }
+
+    // MARK: Which links
+
+    /// Decides which links the next request needs.
+    @inline(__always) func choose(for bytes: Span<UInt8>, _ request: Request, isQueued: Bool) {
+        let kind = request.kind
+        if bytes.count > ReturnedRequest.largeBytes { useOwn(leavingTraces: true) }
+        guard kind != .read else { return }
+        mayWrite = true
+        if CommandPlacement(bytes, kind: kind, serverIsPaused: pool.serverIsPaused) != .shared { useOwn(leavingTraces: !kind.leavesLinkClean) }
+        if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || isQueued) }
+    }
+
+    func useOwn(leavingTraces: Bool) { (usesOwn, leavesTraces) = (true, leavesTraces || leavingTraces) }
+
+    /// Returns the own links. Nothing may tie the client to them any longer.
+    func releaseOwn() {
+        guard usesOwn else { return }
+        for entry in entries where entry.isOwn { release(entry) }
+        entries.removeAll(where: \.isOwn)
+        (usesOwn, leavesTraces, sentScripts) = (false, false, (false, false))
+    }
+
+    /// Takes over another state. Own links of the same user stay, because they may watch or track keys.
+    func adopt(_ next: SessionState) {
+        guard !next.agrees(with: state) else { return }
+        let former = exchange(&state, with: next)
+        (session.protocolVersion, session.sender.database) = (next.protocolVersion, next.database)
+        session.sender.credentials = pool.identities.credentials(of: next.identity)
+        for (index, entry) in entries.enumerated() {
+            guard entry.isOwn, entry.link.isReady, !entry.isOutdated, former.identity == next.identity else {
+                entries[index].isOutdated = true
+                continue
+            }
+            leavesTraces = true
+            guard let link = entry.link as? SharedLink else {
+                if next.database != 0 { entries[index].isOutdated = true }
+                if let there = router.group.state(next, at: entry.link.pool) { (entry.link as? NestedRouter)?.adopt(there) }
+                continue
+            }
+            link.listener = owner
+            if next.database != former.database { session.prepare(entry.node, by: CommandWriter.encode("SELECT", String(next.database))) }
+            if next.protocolVersion != former.protocolVersion {
+                session.prepare(entry.node, by: CommandWriter.encode("HELLO", String(next.protocolVersion)))
+            }
+        }
+        router.sent()
+    }
+
+    /// Notes whether the links to `node`, or to all for nil, have the client's CLIENT TRACKING.
+    func setTracking(_ isTracking: Bool, at node: ClusterMap.Node? = nil) {
+        for index in entries.indices where node ?? entries[index].node == entries[index].node { entries[index].isTracking = isTracking }
+    }
+
+    var mayBeBlocked: Bool { entries.contains { $0.isOwn && $0.link.mayBeBlocked } }
+    var blockedLink: UpstreamLink? { entries.lazy.filter(\.isOwn).compactMap(\.link.blockedLink).first }
+
+    func waitForClient(isOverLimit: Bool) { for entry in entries { entry.link.waitForClient(owner, isOverLimit: isOverLimit) } }
+    func clientDrained() { for entry in entries { entry.link.clientDrained(owner) } }
+
+    private func release(_ entry: Entry) {
+        guard entry.isOwn, let link = entry.link as? SharedLink else {
+            return entry.link.clientLeft(owner, awaiting: session.awaitedCount(of: entry.node))
+        }
+        if leavesTraces || tracking != nil || session.isWatching { link.spend() }
+        if sentScripts.any { link.noteScripts(inTransaction: sentScripts.inTransaction) }
+        link.release()
+    }
+
+    /// Gives up all links. Returns false if it has done so before.
+    func end() -> Bool {
+        guard context.clients.remove(owner) else { return false }
+        for entry in exchange(&entries, with: []) { release(entry) }
+        return true
+    }
+
+    private func index(of node: ClusterMap.Node) -> Int? { entries.indices.first { entries[$0].node == node } }
+    private func server(_ node: ClusterMap.Node) -> UpstreamPool? { context.pools.indices.contains(node) ? context.pools[node] : nil }
+
+    // MARK: ClusterLinks
+
+    func canSend(to node: ClusterMap.Node) -> Bool {
+        guard pool.hasRoute, let server = server(node) else { return false }
+        if let index = index(of: node) {
+            let entry = entries[index]
+            if entry.isOwn ? !entry.link.isGone : !usesOwn && entry.link.isAccepting, !entry.isOutdated {
+                if entry.link.isReady, entry.link.hasRoom { return router.connection == nil || prepare(index) }
+                server.addWaiter(router)
+                return false
+            }
+            // A reply on another link could overtake the awaited ones.
+            guard session.awaitedCount(of: node) == 0 else { return false }
+            // It may watch keys.
+            if entry.isOwn { (entry.link as? SharedLink)?.spend() }
+            tracking?.linkWasLost(hasTracked: entry.isTracking)
+            release(entries.remove(at: index))
+        }
+        guard let link = newLink(to: server) else {
+            server.addWaiter(router)
+            return false
+        }
+        server.removeWaiter(router)
+        lastNumber += 1
+        entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber))
+        return link.isReady && canSend(to: node)
+    }
+
+    /// Gives a link the state of the client's connection. Returns false while that is not possible.
+    private func prepare(_ index: Int) -> Bool {
+        let (node, isNotTouching) = (entries[index].node, router.connection?.isNotTouching == true)
+        if exchange(&entries[index].isNotTouching, with: isNotTouching) != isNotTouching {
+            session.prepare(node, by: OwnCommand.encode("CLIENT", ["NO-TOUCH", isNotTouching ? "ON" : "OFF"].map { Array($0.utf8) }))
+        }
+        guard let tracking, !entries[index].isTracking else { return true }
+        guard let requests = tracking.requests(for: node) else { return false }
+        entries[index].isTracking = true
+        for request in requests { session.prepare(node, by: request) }
+        return true
+    }
+
+    private func newLink(to server: UpstreamPool) -> (any NodeLink)? {
+        guard server.hasRoute, let there = router.group.state(state, at: server) else { return nil }
+        if let group = server.cluster { return there.database == 0 ? NestedRouter(group, there, under: self, client: router.client) : nil }
+        guard usesOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
+        let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
+        if link != nil { hasLostLink = false }
+        if tracking != nil || state.protocolVersion == 3 { link?.listener = owner }
+        return link
+    }
+
+    func refusal(by node: ClusterMap.Node) -> [UInt8]? {
+        guard let server = server(node), let there = router.group.state(state, at: server) else { return nil }
+        if usesOwn, there.identity == 0, server.access.refusesWithoutPassword { return Array("-\(UpstreamPool.wantsPassword)\r\n".utf8) }
+        return server.acceptance(of: there, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
+    }
+
+    func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
+    func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
+
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
+        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
+        if link.pool.cluster == nil {
+            link.pool.tally.sentRun(count, reads: mayWrite ? 0 : count)
+            if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: link.pool) }
+        }
+        link.submit(requests, count: count, isTransaction: false, for: owner)
+    }
+
+    func hasWritten(to node: ClusterMap.Node) -> Bool {
+        guard let client = router.client, let server = server(node) else { return false }
+        return context.writes[client].pools.contains(where: (server.cluster?.map.masters ?? [node]).contains)
+    }
+
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { index(of: node).map { entries[$0].link.isBetweenReplies } ?? false }
+
+    func sendWait(_ request: [UInt8], to node: ClusterMap.Node) {
+        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
+        if link.pool.cluster == nil { link.pool.tally.count(.waitsForReplicas) }
+        request.withUnsafeBytes { link.submitWait($0, about: router.client ?? owner, for: owner) }
+    }
+
+    var isMonitored: Bool { router.group.servers.contains(where: \.census.isMonitored) }
+
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
+        router.group.mirror(requests, count: count, of: sender, to: pool, comparison)
+    }
+
+    func comparison(of name: Span<UInt8>, at node: ClusterMap.Node) -> ReplyComparison? {
+        guard let mirror = server(node), !session.commands.table.traits(of: name, second: Span()).flags.contains(.nondeterministic) else {
+            return nil
+        }
+        return ReplyComparison(name) { isSame, comparison in
+            mirror.counters.mirrorCompared += 1
+            guard !isSame else { return }
+            mirror.counters.mirrorDiffering += 1
+            mirror.context.notice("a mirror answers otherwise", ["mirror": "\(mirror.topology.masterName)", "command": "\(comparison.name)"])
+        }
+    }
+
+    func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
+    var restartsScans: Bool { context.settings.failover.restartsScans }
+    func mapIsDoubted() { router.group.mapIsDoubted() }
+    /// A replica does not track keys for the client.
+    var mayAskReplicas: Bool { tracking == nil }
+    func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }
+    func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }
+
+    func transactionRan(at node: ClusterMap.Node) {
+        // A script can make up the result.
+        guard state.identity == 0, !leavesTraces, !sentScripts.any else { return }
+        for trusted in [pool, server(node)] { trusted?.transactions.transactionRan(as: 0) }
+    }
+
+    // MARK: What the nodes answer
+
+    func received(_ bytes: UnsafeRawBufferPointer, ends: [Int], from node: ClusterMap.Node) {
+        session.received(bytes, ends: ends, from: node)
+        noteAnswer(by: node)
+        if !ends.isEmpty { router.repliesArrived() }
+    }
+
+    func failed(at node: ClusterMap.Node, _ failure: RequestFailure) {
+        session.failed(at: node, failure)
+        router.repliesArrived()
+    }
+
+    func received(push message: Span<UInt8>, from node: ClusterMap.Node) {
+        if tracking?.take(message, from: node) != true { session.push(message) }
+    }
+
+    /// The time of the turn may be from before the master ran what it has answered.
+    private func noteAnswer(by node: ClusterMap.Node) {
+        if session.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
+    }
+
+    private func uses(_ link: SharedLink) -> Bool { entries.contains { $0.link === link } }
+
+    var replyTaking: ReplyTaking { .marked(replyEnds) }
+    var hasRepliesOfUsualSize: Bool { true }
+    func receivesLargeReply(from link: SharedLink) { router.receiver?.receivesLargeReply() }
+    func linkGaveUpWaiting(_ link: SharedLink) { router.client.flatMap { context.clients[$0] }?.linkGaveUpWaiting(link) }
+    func receivedPush(_ message: Span<UInt8>, from link: SharedLink) { received(push: message, from: link.pool.index) }
+
+    func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
+        if uses(link) { received(bytes, ends: replyEnds.offsets, from: link.pool.index) }
+    }
+
+    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
+        guard uses(link) else { return }
+        // Nothing runs again for a client that has left.
+        guard !router.isClosed else { return router.end() }
+        session.refused(request, by: error.span, from: link.pool.index, now: context.loop.nowMilliseconds)
+        router.sent()
+    }
+
+    func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+        let settings = session.map.isAcrossPools ? link.pool.settings : pool.settings
+        let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
+        let isClosing = isOfMaster && !settings.keepsClients || link.endedBlocked && requests.first == .unknown && settings.closesBlocked
+        // Those settings are about Redis clients.
+        guard uses(link), isClosing, router.client.flatMap({ context.clients[$0] })?.front == .resp else {
+            return takeBack(requests, replyHasBegun: replyHasBegun, from: link)
+        }
+        pool.counters.unknownOutcomes += requests.count
+        mapIsDoubted()
+        router.disconnect()
+    }
+
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { takeBack(reads, replyHasBegun: false, from: link) }
+
+    private func takeBack(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+        guard let index = entries.firstIndex(where: { $0.link === link }) else { return }
+        let entry = entries.remove(at: index)
+        hasLostLink = true
+        guard !router.isClosed else { return router.end() }
+        // A write may have run although its reply is lost.
+        noteAnswer(by: entry.node)
+        tracking?.linkWasLost(hasTracked: entry.isTracking)
+        session.returned(requests, replyHasBegun: replyHasBegun, from: entry.node, now: context.loop.nowMilliseconds)
+        mapIsDoubted()
+        router.sent()
+    }
+
+    // MARK: In the loop's table
+
+    var hasEnded: Bool { router.receiver?.hasEnded ?? true }
+    var heldBytes: Int { router.heldBytes }
+    func sweep(now: Int) { router.sweep(now: now) }
+    func evict() { if router.isClosed { router.end() } else { router.disconnect() } }
+
+    private var inFlight: [(pool: Int, count: Int)] {
+        entries.filter { !($0.isOwn && $0.link.mayBeBlocked) }.map { ($0.node, session.awaitedCount(of: $0.node)) }
+    }
+
+    var inFlightWhileHeld: Int { inFlight.reduce(0) { $0 + $1.count } }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] {
+        inFlight.filter { !context.pools[$0.pool].hasRoute && context.pools[$0.pool].cluster == nil }
+    }
+}
+
+extension LoopContext {
+    /// Returns the router whose links have the slot of `owner`; nil once it has ended.
+    func router(_ owner: RequestLedger.Owner) -> Router? { (clients[owner] as? RouterLinks)?.router }
+}

@@ -1,0 +1,228 @@
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import RESP
+
+/// Gets what becomes of the requests that it gives to a ``Router``. All bytes are valid during the call only.
+public protocol RouterClient: AnyObject {
+    var replyTaking: ReplyTaking { get }
+    /// Whether it has closed its connection, and waits only for what is in flight.
+    var hasEnded: Bool { get }
+    /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete.
+    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int)
+    /// Receives whole messages that answer nothing, between two replies.
+    func receivedMessages(_ bytes: UnsafeRawBufferPointer)
+    /// The next request has no reply.
+    func requestFailed(_ failure: RequestFailure)
+    /// The rest of the current reply is lost. Returns whether its beginning could be forgotten: then the request is answered anew.
+    func forgetsBegunReply() -> Bool
+    /// The current reply is a large one.
+    func receivesLargeReply()
+    /// The router takes the next piece of a request.
+    func routerTakesPiece()
+    /// The client must be disconnected.
+    func routerDisconnects()
+}
+
+extension RouterClient {
+    public func receivesLargeReply() {}
+    public func routerTakesPiece() {}
+}
+
+/// Collects the answers of a ``Router``, and gives them to its client at the end of the loop's turn, all in one.
+final class RouterOutput: ClusterAnswers, TurnEndWorker {
+    private enum Event {
+        case reply, messages, retraction, room, disconnection
+        case failure(RequestFailure)
+    }
+
+    private struct Awaited {
+        let kind: CommandKind
+        let (blocks, isSilent): (Bool, Bool)
+    }
+
+    /// What few replies need.
+    private struct Treatment {
+        /// The number of requests before this one.
+        let number: Int
+        var translator: ReplyTranslator?
+        /// What the proxy must note if the request succeeds.
+        var effects: [() -> Void] = []
+    }
+
+    private let pool: UpstreamPool
+    private(set) var receiver: (any RouterClient)?
+    private var bytes = ByteBuffer()
+    /// Each with the offset in ``bytes`` at which it happens.
+    private var events: [(end: Int, event: Event)] = []
+    private var isDue = false
+    private var awaited = FirstInFirstOut<Awaited>()
+    private var treatments = FirstInFirstOut<Treatment>()
+    /// The effects of the commands in the open transaction.
+    private var queuedEffects: [() -> Void] = []
+    private var (answeredCount, blockingCount, silentCount) = (0, 0, 0)
+    /// The first byte of the current reply; nil if it has not begun.
+    private var marker: UInt8?
+    /// One request at a time is timed: its number, and when it came.
+    private var timed: (number: Int, since: Int)?
+
+    init(_ pool: UpstreamPool, _ receiver: any RouterClient) { (self.pool, self.receiver) = (pool, receiver) }
+
+    var byteCount: Int { bytes.count }
+    var isIdle: Bool { awaited.isEmpty && events.isEmpty }
+    var awaitsBlockingCommand: Bool { blockingCount > 0 }
+
+    /// Notes the next request.
+    ///
+    /// - Parameters:
+    ///   - isSilent: whether the client wants no reply.
+    ///   - isQueued: whether a transaction is open.
+    @inline(__always) func expect(_ bytes: Span<UInt8>, _ request: Request, isSilent: Bool, isQueued: Bool) {
+        let (kind, number) = (request.kind, answeredCount &+ awaited.count)
+        let blocks = !isQueued && kind.blocks(bytes)
+        awaited.append(Awaited(kind: kind, blocks: blocks, isSilent: isSilent))
+        if blocks { blockingCount += 1 } else if timed == nil { timed = (number, pool.loop.turnStamp) }
+        if isSilent { silentCount += 1 }
+        if kind != .read, kind != .plain { noteEffects(bytes, kind, number, isQueued: isQueued) }
+    }
+
+    private func noteEffects(_ bytes: Span<UInt8>, _ kind: CommandKind, _ number: Int, isQueued: Bool) {
+        switch kind {
+        case .reconfigures:
+            queuedEffects.append { [pool] in for changed in [pool] + (pool.cluster?.masters ?? []) { pool.context.serverReconfigured(changed) } }
+        case .clientPause, .clientUnpause:
+            let milliseconds = RequestArguments.all(of: bytes).dropFirst(2).first.flatMap { Decimal.parseIndex($0) } ?? 0
+            queuedEffects.append { [pool] in pool.context.serverPaused(pool, milliseconds: milliseconds) }
+        case .discard: queuedEffects = []
+        default: break
+        }
+        guard !queuedEffects.isEmpty, !isQueued || kind == .exec else { return }
+        treatments.append(Treatment(number: number, effects: exchange(&queuedEffects, with: [])))
+    }
+
+    /// Lets the reply to the last request be translated.
+    func translateLast(by translator: ReplyTranslator) {
+        treatments.append(Treatment(number: answeredCount + awaited.count - 1, translator: translator))
+    }
+
+    private var treatment: Treatment? { treatments.isEmpty || treatments[0].number != answeredCount ? nil : treatments[0] }
+
+    // MARK: ClusterAnswers
+
+    func answer(_ part: UnsafeRawBufferPointer) {
+        marker = marker ?? part.first
+        guard silentCount == 0 || awaited.first?.isSilent != true else { return }
+        guard let translator = treatment?.translator, !translator.isDone else { return append(part) }
+        translator.translated(part)?.withUnsafeBytes(append)
+    }
+
+    func answerEnded(_ failure: RequestFailure?) { endAnswer(at: bytes.count, failure) }
+
+    func answer(_ run: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>) {
+        let (isPlain, shift) = (treatments.isEmpty && silentCount == 0, bytes.count &- start)
+        var next = start
+        for end in ends {
+            if isPlain { marker = marker ?? (next < end ? run[next] : nil) } else { answer(UnsafeRawBufferPointer(rebasing: run[next..<end])) }
+            endAnswer(at: isPlain ? end &+ shift : bytes.count, nil)
+            next = end
+        }
+        if isPlain { append(UnsafeRawBufferPointer(rebasing: run[start..<next])) }
+    }
+
+    func push(_ message: UnsafeRawBufferPointer) {
+        append(message)
+        if case .messages? = events.last?.event { events[events.count - 1].end = bytes.count } else { add(.messages) }
+    }
+
+    func retractAnswer() -> Bool {
+        // A client that takes replies together has passed the beginning on.
+        guard let taking = receiver?.replyTaking, taking.isSingly || taking.ends != nil else {
+            disconnect()
+            return false
+        }
+        marker = nil
+        treatment?.translator?.restart()
+        add(.retraction)
+        return true
+    }
+
+    private func endAnswer(at end: Int, _ failure: RequestFailure?) {
+        guard !awaited.isEmpty else { return }
+        let (request, isError) = (awaited.removeFirst(), failure != nil || marker == UInt8(ascii: "-"))
+        if isError { pool.tally.countError(request.kind) }
+        if request.blocks { blockingCount -= 1 }
+        if request.isSilent { silentCount -= 1 }
+        if let effects = treatment?.effects {
+            treatments.dropFirst()
+            if !isError { for effect in effects { effect() } }
+        }
+        if let since = timed?.since, timed?.number == answeredCount {
+            pool.latencies.record(pool.loop.turnStamp &- since)
+            timed = nil
+        }
+        (answeredCount, marker) = (answeredCount &+ 1, nil)
+        add(request.isSilent ? .reply : failure.map(Event.failure) ?? .reply, at: end)
+    }
+
+    // MARK: Delivery
+
+    func reportRoom() { add(.room) }
+    func disconnect() { add(.disconnection) }
+    func stop() { receiver = nil }
+
+    private func append(_ part: UnsafeRawBufferPointer) {
+        guard receiver != nil else { return }
+        bytes.append(part, &pool.loop.outputReserve)
+        becomeDue()
+    }
+
+    private func add(_ event: Event, at end: Int? = nil) {
+        guard receiver != nil else { return }
+        events.append((end ?? bytes.count, event))
+        becomeDue()
+    }
+
+    private func becomeDue() { if !exchange(&isDue, with: true) { pool.loop.atTurnEnd(self) } }
+
+    func turnEnds() {
+        isDue = false
+        // The client may submit requests meanwhile, whose answers come later.
+        var due = bytes.takeAll()
+        var happened = exchange(&events, with: [])
+        deliver(due.readable, happened.span)
+        due.consume(due.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
+        due.returnMemory(to: &pool.loop.outputReserve)
+        happened.removeAll(keepingCapacity: true)
+        if events.isEmpty { events = happened }
+    }
+
+    private func deliver(_ all: UnsafeRawBufferPointer, _ events: Span<(end: Int, event: Event)>) {
+        var (start, index) = (0, 0)
+        while index < events.count, let receiver {
+            let (first, taking) = (index, receiver.replyTaking)
+            while case .reply = events[first].event, !taking.isSingly, index + 1 < events.count, case .reply = events[index + 1].event { index += 1 }
+            let part = UnsafeRawBufferPointer(rebasing: all[start..<events[index].end])
+            switch events[index].event {
+            case .reply:
+                taking.ends?.offsets = (first...index).map { events[$0].end - start }
+                receiver.receivedRouted(part, completing: index - first + 1)
+            case .messages: receiver.receivedMessages(part)
+            case .failure(let failure): receiver.requestFailed(failure)
+            case .retraction: if !receiver.forgetsBegunReply() { receiver.routerDisconnects() }
+            case .disconnection: receiver.routerDisconnects()
+            case .room:
+                deliverBeginning(part, to: receiver)
+                receiver.routerTakesPiece()
+            }
+            (start, index) = (events[index].end, index + 1)
+        }
+        if let receiver { deliverBeginning(UnsafeRawBufferPointer(rebasing: all[start...]), to: receiver) }
+    }
+
+    private func deliverBeginning(_ part: UnsafeRawBufferPointer, to receiver: any RouterClient) {
+        guard !part.isEmpty else { return }
+        receiver.replyTaking.ends?.offsets = []
+        receiver.receivedRouted(part, completing: 0)
+    }
+}

@@ -1,0 +1,195 @@
+import Bytes
+import Cluster
+import EventLoop
+import Forwarding
+import RESP
+import Routing
+
+/// The servers behind one pool on one loop: the nodes of a Redis Cluster, the pools of routes, or a master with its replicas. Each has a pool
+/// of its own; the group's pool has no links.
+public final class ServerGroup: MasterWaiter {
+    // Not counted, for the sake of speed: both outlive it.
+    unowned(unsafe) let pool: UpstreamPool
+    unowned(unsafe) let context: LoopContext
+    /// The masters and their slots. The nodes' numbers are those of their pools.
+    public private(set) var map = ClusterMap.empty
+    /// Whether faults are injected into the answers.
+    public var hasFaults: Bool { map.faults != nil }
+    var routeTally = RouteTally()
+    /// By the keys of their links' owners, until they have ended.
+    private var routers: [UInt64: Router] = [:]
+    /// The open ones, by the slot of the client or of their links.
+    private var routersBySlot: [(generation: UInt32, router: Router)?] = []
+    /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
+    private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
+    /// What each client has read and written, by its slot in the loop's table.
+    private var reads: [(generation: UInt32, history: ReadHistory)?] = []
+    /// The scripts that this loop has seen in an EVAL.
+    private var seenScripts = ScriptCache(bytesMax: 8 << 20)
+    /// Those of all loops that the other masters may not have.
+    var evaluatedScripts = EvaluatedScripts()
+
+    init(_ pool: UpstreamPool, _ context: LoopContext) {
+        self.pool = pool
+        self.context = context
+    }
+
+    // MARK: Routers
+
+    /// Returns the router of a frontend's client; nil if it has none now.
+    @inline(__always) public func router(of client: RequestLedger.Owner) -> Router? {
+        guard Int(client.slot) < routersBySlot.count, let known = routersBySlot[Int(client.slot)] else { return nil }
+        return known.generation == client.generation ? known.router : nil
+    }
+
+    func router(numbered number: ClientNumber) -> Router? {
+        number.slot < routersBySlot.count && routersBySlot[number.slot]?.router.number == number ? routersBySlot[number.slot]?.router : nil
+    }
+
+    func add(_ router: Router, of holder: RequestLedger.Owner) {
+        while routersBySlot.count <= Int(holder.slot) { routersBySlot.append(nil) }
+        routersBySlot[Int(holder.slot)] = (holder.generation, router)
+        routers[router.links.owner.key] = router
+    }
+
+    func remove(_ router: Router) {
+        for holder in [router.client, router.links.owner] {
+            if let holder, self.router(of: holder) === router { routersBySlot[Int(holder.slot)] = nil }
+        }
+    }
+
+    func ended(_ router: Router) { routers[router.links.owner.key] = nil }
+
+    /// Returns what the frontend knows of `client`, with what its router keeps.
+    func listing(of client: any FrontConnection) -> ListedClient? {
+        guard var listed = client.listing(now: context.loop.nowMilliseconds) else { return nil }
+        ClientNumber(listed.id).flatMap(router(numbered:))?.describe(&listed)
+        return listed
+    }
+
+    // MARK: Who speaks for all
+
+    var masters: [UpstreamPool] { map.masters.filter(context.pools.indices.contains).map { context.pools[$0] } }
+    /// The same, with the masters of a Redis Cluster in place of its pool.
+    var servers: [UpstreamPool] { masters.flatMap { $0.cluster?.servers ?? [$0] } }
+
+    /// The server that decides about logins and databases: the first of several pools, or any master of a cluster that is there.
+    var spokesman: UpstreamPool? {
+        let first = map.isAcrossPools ? masters.first : masters.first(where: \.isServing) ?? masters.first
+        return first?.cluster.map(\.spokesman) ?? first
+    }
+
+    /// The first server that answers. It is asked what must not wait for a pool that the client may never use.
+    var answeringServer: UpstreamPool? { servers.first(where: \.isAnswering) }
+
+    /// Returns `state` as `server` knows it, because each pool numbers its users; nil if it has too many.
+    func state(_ state: SessionState, at server: UpstreamPool) -> SessionState? {
+        guard let login = pool.identities.credentials(of: state.identity) else { return state.identity <= 0 ? state : nil }
+        return server.identity(user: login.user, password: login.password).map { state.named(as: SessionState(identity: $0)) }
+    }
+
+    /// Lets the clients that wait at the group's pool try again when those of `server` do.
+    func follow(_ server: UpstreamPool) { server.addWaiter(self) }
+
+    public func masterMayBeReachable() {
+        for pool in context.pools { pool.removeWaiter(self) }
+        pool.wakeWaiters()
+    }
+
+    public func giveUpWaiting(now: Int) {}
+
+    /// Returns a master's reply to HELLO, as that of one server, or the error for the client. Nil while a link is opened to ask for it.
+    public func greeting(for state: SessionState) -> ReplyValue? {
+        guard let server = answeringServer ?? spokesman, let there = self.state(state, at: server) else { return nil }
+        guard var pairs = (server.greetings.told(protocolVersion: 2) ?? server.greetings.told(protocolVersion: 3))?.elements else {
+            let answer = server.acceptance(of: SessionState(identity: there.identity), slot: 0)
+            if answer.link == nil { follow(server) }
+            return answer.link == nil ? answer.refusal.map(ReplyValue.error) : .error("ERR unknown command 'HELLO'")
+        }
+        for index in stride(from: 0, to: pairs.count - 1, by: 2) {
+            if let text = ["mode": "standalone", "role": "master"][pairs[index].text] { pairs[index + 1] = .bulkString(Array(text.utf8)) }
+        }
+        return .map(pairs)
+    }
+
+    // MARK: What all clients share
+
+    func reads(of client: RequestLedger.Owner) -> ReadHistory {
+        let slot = Int(client.slot)
+        while reads.count <= slot { reads.append(nil) }
+        if let known = reads[slot], known.generation == client.generation { return known.history }
+        let history = ReadHistory()
+        reads[slot] = (client.generation, history)
+        return history
+    }
+
+    /// Notes on all loops that a script is sent by EVAL.
+    func evaluates(_ script: [UInt8]) {
+        guard map.masters.count > 1, seenScripts.insert(script) else { return }
+        let (sha1, index) = (Digests.sha1(script.span), pool.index)
+        evaluatedScripts.insert(script, sha1: sha1)
+        context.tellOthers { if $0.pools.indices.contains(index) { $0.pools[index].cluster?.evaluatedScripts.insert(script, sha1: sha1) } }
+    }
+
+    /// Returns what loads the ``EvaluatedScripts`` into all masters that an EVALSHA or SCRIPT EXISTS names.
+    func scriptLoads(for bytes: Span<UInt8>, _ request: Request) -> [[UInt8]] {
+        let asks = request.row.flatMap(CommandTable.standard.name) == "script|exists"
+        guard asks || request.kind.callsScript else { return [] }
+        let digests = asks ? Array(RequestArguments.all(of: bytes).dropFirst(2)) : [[UInt8](bytes.extracting(request.frame.second))]
+        return digests.compactMap { evaluatedScripts.take($0) }.map { OwnCommand.encode("SCRIPT", [Array("LOAD".utf8), $0]) }
+    }
+
+    /// Notes a change to the scripts, for this loop and for masters to come.
+    func noteScriptEvent(_ event: ScriptEvent) {
+        if case .flushed = event {
+            seenScripts.removeAll()
+            evaluatedScripts = EvaluatedScripts()
+        }
+        for master in masters { _ = master.scripts.note(event) }
+    }
+
+    /// Sends `count` requests to the mirror `node`.
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
+        guard context.pools.indices.contains(node) else { return }
+        let mirror = context.pools[node]
+        guard let identity = sender.credentials.map({ mirror.identity(user: $0.user, password: $0.password) }) ?? 0 else {
+            mirror.counters.mirrorDropped += count
+            return
+        }
+        if mirrors[node]?[identity] == nil {
+            // The pool bounds its users, and so the links.
+            for (former, link) in mirrors[node] ?? [:] where !mirror.identities.isKnown(former) {
+                link.stop()
+                mirrors[node]?[former] = nil
+            }
+            let known = (masters + [pool]).flatMap(\.scripts.known)
+            mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity, scripts: known)
+        }
+        mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
+    }
+
+    /// The mark of cursors. A scan outlives no master, so the addresses of all stand for them.
+    var cursorMark: ScanCursor.Mark { ScanCursor.mark(of: masters.flatMap(\.masterAddresses).joined(separator: " ").utf8) }
+
+    /// Takes over a new map.
+    public func mapChanged(_ map: ClusterMap) {
+        let former = Set(self.map.masters)
+        let mirrored = map.routes?.mirrors ?? []
+        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) { context.pools[node].term.masterChanged() }
+        for (node, links) in mirrors where !mirrored.contains(node) {
+            for link in links.values { link.stop() }
+            mirrors[node] = nil
+        }
+        self.map = map
+        routeTally.routesChanged(map.routes)
+        for cache in pool.caches { cache.mastersChanged() }
+        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) {
+            context.pools[node].scripts.adopt(pool.scripts)
+        }
+        for router in Array(routers.values) { router.mapChanged(map) }
+        pool.wakeWaiters()
+    }
+
+    /// Asks for a new map, because a node has refused what the current one gives it.
+    public func mapIsDoubted() { context.events?.linkFailed(pool) }
+}

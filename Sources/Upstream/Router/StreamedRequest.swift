@@ -1,0 +1,230 @@
+import Bytes
+import Cache
+import Cluster
+import Forwarding
+import RESP
+import Routing
+
+/// A request with one key that is too large to hold. It passes in pieces to the master of its key, over a link for itself.
+///
+///     connecting ──▶ locating, at a node of a Redis Cluster ──▶ sending ──▶ over: the rest of the request is skipped
+///         ▲                  │ redirected
+///         └──────────────────┘
+///
+/// It cannot be sent twice. So a node is first asked for the key, and a refusal after that is final.
+final class StreamedRequest: UpstreamLinkOwner {
+    /// Bytes of a whole request that are sent at a time.
+    private static let sliceBytes = 512 << 10
+
+    private enum Outcome {
+        case reply([UInt8])
+        case failed(RequestFailure)
+    }
+
+    private enum Phase {
+        case connecting, locating, sending
+        case over(Outcome)
+    }
+
+    /// The place of its answer in the session.
+    private let place: Int
+    private unowned let router: Router
+    /// As the client knows it, and as the server does.
+    private let key: (full: [UInt8], short: [UInt8])
+    /// The request up to the end of its key as the server gets it, and how many of the client's bytes that replaces.
+    private var head: (bytes: [UInt8], replacedCount: Int)?
+    private var phase = Phase.connecting
+    private var link: UpstreamLink?
+    /// What is left of the request, if it is whole already.
+    private var rest: ArraySlice<UInt8> = []
+    private var framer = ReplyFramer(nestingDepthMax: 128)
+    private var reply: [UInt8] = []
+    /// The node that a redirection has named, and whether the slot is only on its way there.
+    private var redirection: (node: ClusterMap.Node, isAsking: Bool)?
+    private var skippedReplyCount = 0
+    private var waitingSince: Int?
+    private var isReadWhole = false
+
+    /// Returns nil if the incomplete request that begins with `bytes` is to be read whole.
+    init?(_ bytes: Span<UInt8>, _ request: Request, byteCount: Int, _ router: Router) {
+        let (map, context, frame) = (router.group.map, router.context, request.frame)
+        guard byteCount >= ClientSession.routedInPiecesBytes, !map.hasFaults, !frame.second.isEmpty, request.kind == .plain, let row = request.row,
+            map.commands.hasOneKey(at: row, argumentCount: frame.argumentCount)
+        else { return nil }
+        let key = bytes.extracting(frame.second)
+        let route = Plan(key: key, row: row, map)?.route(in: map)
+        // A mirror needs the whole request, unless that is more than it would take anyway.
+        guard route?.mirrors.isEmpty != false || byteCount > context.settings.mirrorBufferBytes else { return nil }
+        for mirror in route?.mirrors ?? [] where context.pools.indices.contains(mirror.pool) {
+            context.pools[mirror.pool].counters.mirrorDropped += 1
+        }
+        router.group.routeTally.count(bytes, frame, at: row, map.commands)
+
+        let full = [UInt8](key)
+        self.key = (full, Array(full.dropFirst(route?.removesPrefix == true ? route?.prefix.count ?? 0 : 0)))
+        var rewritten = [UInt8](bytes.extracting(0..<(frame.name.upperBound + 2)))
+        self.key.short.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &rewritten) }
+        head = (rewritten, frame.second.upperBound + 2)
+        self.router = router
+        place = router.session.expect()
+    }
+
+    /// Answers it if the whole request is read and its fate is known. Returns whether it has.
+    func finish() -> Bool {
+        guard isReadWhole, case .over(let outcome) = phase else { return false }
+        switch outcome {
+        case .reply(let reply): router.session.complete(place, reply)
+        case .failed(let failure): router.session.fail(place, failure)
+        }
+        return true
+    }
+
+    /// Whether nothing tells when ``proceed()`` can go on.
+    var needsRetry: Bool { if case .connecting = phase { link == nil } else { false } }
+
+    var takesInput: Bool {
+        switch phase {
+        case .connecting, .locating: false
+        case .sending: !isReadWhole && link.map { $0.unsentBytes <= $0.pool.bufferBytes } == true
+        case .over: !isReadWhole
+        }
+    }
+
+    /// Sends or skips the next bytes of the request. The first ones must reach beyond its key.
+    func take(_ bytes: UnsafeRawBufferPointer, isLast: Bool) {
+        isReadWhole = isLast
+        guard case .sending = phase, let link else { return }
+        let head = head.take()
+        if let head { link.send(head.bytes) }
+        link.sendSlice(UnsafeRawBufferPointer(rebasing: bytes[(head?.replacedCount ?? 0)...]))
+    }
+
+    /// Sends a request that is whole already, a slice at a time.
+    func pass(whole bytes: [UInt8]) {
+        rest = bytes[...]
+        proceed()
+    }
+
+    /// Opens the link once everything before the request is answered and there is a master, or sends more of a whole request.
+    func proceed() {
+        if needsRetry, router.session.unansweredCount <= 1 { connect() }
+        while !rest.isEmpty, takesInput {
+            let slice = rest.prefix((head?.replacedCount ?? 0) + Self.sliceBytes)
+            rest = slice.count < rest.count ? rest.dropFirst(slice.count) : []
+            slice.withUnsafeBytes { take($0, isLast: rest.isEmpty) }
+        }
+    }
+
+    /// The group with the master of the key, and the key there. A pool behind routes may be a Redis Cluster.
+    private var home: (group: ServerGroup, key: [UInt8]) {
+        let full = key.full
+        let inner = router.group.map.master(of: full.span).flatMap {
+            router.context.pools.indices.contains($0) ? router.context.pools[$0].cluster : nil
+        }
+        return inner.map { ($0, key.short) } ?? (router.group, full)
+    }
+
+    private func connect() {
+        let (context, (group, name)) = (router.context, home)
+        let since = waitingSince ?? context.loop.nowMilliseconds
+        waitingSince = since
+        guard context.loop.nowMilliseconds - since <= group.map.holdMilliseconds ?? group.pool.holdMilliseconds else {
+            return end(.failed(router.session.noMaster))
+        }
+        let master = group.map.master(of: name.span)
+        guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
+        guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
+        guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
+        link = context.pools[node].link(carrying: state, mayCallScripts: false, for: self)
+        // Redis keeps the memory for a large request as long as the connection.
+        link?.isSpent = true
+        if let link, link.isReady { begin(on: link) }
+    }
+
+    /// Ends the link of a client that has left. A whole request still runs.
+    func stop() { if isReadWhole { link.take()?.release() } else { link.take()?.discard() } }
+
+    private func begin(on link: UpstreamLink) {
+        guard link.pool.settings.isClusterNode else { return beginSending(on: link) }
+        phase = .locating
+        sendAsking(on: link)
+        link.send(OwnCommand.encode("EXISTS", [key.short]))
+    }
+
+    private func beginSending(on link: UpstreamLink) {
+        phase = .sending
+        sendAsking(on: link)
+        link.pool.tally.sentRun(1, reads: 0)
+        if let client = router.client { router.context.writes[client].wrote(to: link.pool.master) }
+        outdateCache()
+    }
+
+    private func outdateCache() { if router.context.watchedKeys != nil { KeyVersions.shared.changed(.any) } }
+
+    private func sendAsking(on link: UpstreamLink) {
+        guard redirection?.isAsking == true else { return }
+        link.send(OwnCommand.encode("ASKING"))
+        skippedReplyCount += 1
+    }
+
+    private func answered(_ reply: [UInt8], on link: UpstreamLink) {
+        let isRefusal = link.pool.settings.isClusterNode ? NotMasterReply.isOfClusterNode(reply.span) : NotMasterReply.matches(reply.span)
+        if isRefusal { home.group.mapIsDoubted() }
+        guard case .locating = phase else {
+            if isRefusal, !link.pool.settings.isClusterNode {
+                router.context.masterDenied(link.pool, isReadOnly: NotMasterReply.isReadOnly(reply.span))
+            }
+            return end(isRefusal ? .failed(router.session.noMaster) : .reply(reply))
+        }
+        guard isRefusal else { return beginSending(on: link) }
+        switch Redirection(reply.span) {
+        case .moved(_, let host, let port):
+            redirection = home.group.map.node(host: host, port: port, asked: link.pool.index).map { ($0, false) }
+        case .ask(_, let host, let port): redirection = home.group.map.node(host: host, port: port, asked: link.pool.index).map { ($0, true) }
+        case .tryAgain, .unavailable, nil: redirection = nil
+        }
+        self.link.take()?.release()
+        phase = .connecting
+    }
+
+    private func end(_ outcome: Outcome) {
+        link.take()?.discard()
+        phase = .over(outcome)
+        outdateCache()
+    }
+
+    // MARK: UpstreamLinkOwner
+
+    func linkBecameReady(_ link: UpstreamLink) {
+        begin(on: link)
+        router.proceed()
+    }
+
+    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+        // A node that redirects is not asked again at once.
+        defer { if needsRetry { router.proceedLater() } else { router.proceed() } }
+        var start = 0
+        while start < bytes.count, link === self.link {
+            switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: start) {
+            case .incomplete: return reply.append(contentsOf: bytes[start...])
+            case .malformed: return end(.failed(.unknown))
+            case .reply(_, let next):
+                let whole = exchange(&reply, with: []) + bytes[start..<next]
+                start = next
+                if skippedReplyCount > 0 { skippedReplyCount -= 1 } else { answered(whole, on: link) }
+            }
+        }
+    }
+
+    func linkDrained(_ link: UpstreamLink) { router.proceed() }
+
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
+        (self.link, redirection, skippedReplyCount, reply, framer) = (nil, nil, 0, [], ReplyFramer(nestingDepthMax: 128))
+        switch (phase, reason) {
+        case (.sending, _): end(.failed(isReadWhole && link.unsentBytes == 0 ? .unknown : .cutShort))
+        case (_, .handshake(.refused(let words))), (_, .handshake(.authentication(let words))): end(.reply(Array("-\(words)\r\n".utf8)))
+        default: phase = .connecting
+        }
+        router.proceedLater()
+    }
+}
