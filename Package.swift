@@ -65,7 +65,7 @@ let package = Package(
         .target(
             name: "Upstream",
             dependencies: [
-                "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
+                "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
                 "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],

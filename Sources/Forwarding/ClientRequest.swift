@@ -67,15 +67,6 @@ struct ClientRequest {
     /// Whether it may be forwarded in pieces. No valid request whose arguments are checked is that long.
     var mayBeLong: Bool { !kind.isReadWhole && kind != .quit && kind != .reset && kind != .sentinelHello && kind != .scan }
 
-    /// Returns whether it may use a shared link.
-    func isShareable(serverIsPaused: Bool) -> Bool {
-        switch kind {
-        case .readBlocksWhenTold: !blocks
-        case .blocksWhenTold: !blocks && !serverIsPaused
-        default: kind.isShareable(serverIsPaused: serverIsPaused)
-        }
-    }
-
     /// The database that a SELECT chooses; nil if Redis would refuse it.
     var database: Int? { argumentCount == 2 ? Decimal.parseIndex(arguments[1]).flatMap { (0..<1 << 20).contains($0) ? $0 : nil } : nil }
 

@@ -268,7 +268,7 @@ public struct ClientSession: ~Copyable {
             if let run = rules.run {
                 if let encoded = request.encoded { run.read(encoded.span, rules.kinds) } else { run.set(Request(frame, in: rest, rules.kinds)) }
             }
-            if request.isShareable(serverIsPaused: serverIsPaused), largeCountdown == 0 {
+            if request.kind.isShareable(blocks: request.blocks, serverIsPaused: serverIsPaused), largeCountdown == 0 {
                 let reads = request.kind.commandClass == .read ? 1 : 0
                 return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
             }

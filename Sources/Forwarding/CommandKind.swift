@@ -110,14 +110,21 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// Returns whether a client without its own link may send it over a shared one. EXEC, DISCARD and UNWATCH have an effect only
     /// after MULTI or WATCH; otherwise they are refused or do nothing.
     ///
-    /// - Parameter serverIsPaused: whether writes are blocked, so that other clients must not wait for one.
-    public func isShareable(serverIsPaused: Bool) -> Bool {
+    /// - Parameters:
+    ///   - blocks: whether the request may block, as far as its arguments are known.
+    ///   - serverIsPaused: whether writes are blocked, so that other clients must not wait for one.
+    public func isShareable(blocks: Bool = true, serverIsPaused: Bool) -> Bool {
         switch self {
         case .read: true
         case .plain, .exec, .discard, .unwatch: !serverIsPaused
+        case .readBlocksWhenTold: !blocks
+        case .blocksWhenTold: !blocks && !serverIsPaused
         default: false
         }
     }
+
+    /// Whether a link is clean after this command alone. The steps of a transaction leave it so only together.
+    public var leavesLinkCleanAlone: Bool { leavesLinkClean && self != .multi && self != .watch }
 
     /// Whether it always goes over the client's own link unchanged, whatever its arguments.
     var needsOwnLinkAsItIs: Bool {
@@ -207,9 +214,6 @@ public final class CommandKinds {
         // PUBLISH is plain on all other channels.
         return second.spells(SentinelChannel.hello) ? .sentinelHello : .plain
     }
-
-    /// Returns whether the kind of the command at `place` also depends on its second argument, as for PUBLISH.
-    public func dependsOnSecond(_ place: Int) -> Bool { kinds[place] == .sentinelHello || kinds[place] == .unknown }
 
     @inline(never) private func kindOfUnlisted(_ name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         if ASCII.equalsIgnoringCase(name, "POST") || ASCII.equalsIgnoringCase(name, "Host:") { return .crossProtocol }

@@ -114,8 +114,21 @@ struct HelloRequest: Equatable {
 }
 
 /// The kinds of subscriptions.
-enum SubscriptionKind: Int, Equatable {
+public enum SubscriptionKind: Int, CaseIterable, Sendable {
     case channel, pattern, shard
+
+    /// The name of the command that begins or ends such a subscription.
+    public func command(isNew: Bool) -> String { ["", "p", "s"][rawValue] + (isNew ? "subscribe" : "unsubscribe") }
+
+    /// Returns which subscriptions a command begins or ends; nil for any other command.
+    public static func change(by kind: CommandKind) -> (kind: Self, isNew: Bool)? {
+        switch kind {
+        case .subscribe, .unsubscribe: (.channel, kind == .subscribe)
+        case .psubscribe, .punsubscribe: (.pattern, kind == .psubscribe)
+        case .ssubscribe, .sunsubscribe: (.shard, kind == .ssubscribe)
+        default: nil
+        }
+    }
 }
 
 /// The awaited replies on one link, oldest first. Equal ones in a row share an entry.
@@ -137,17 +150,14 @@ struct ExpectationQueue {
 
     /// Adds what is expected for a request that may change the state of its connection.
     mutating func append(_ kind: CommandKind, _ argumentCount: Int, _ arguments: [[UInt8]]) {
+        if let (topics, isNew) = SubscriptionKind.change(by: kind) {
+            return append(isNew ? .subscribe(topics, count: argumentCount - 1) : .unsubscribe(topics, count: argumentCount - 1))
+        }
         let second = arguments.count > 1 ? arguments[1] : []
         let third = arguments.count > 2 ? arguments[2] : []
         let isOn = ASCII.equalsIgnoringCase(third, "ON")
         switch kind {
         case .monitor: append(.monitor)
-        case .subscribe: append(.subscribe(.channel, count: argumentCount - 1))
-        case .psubscribe: append(.subscribe(.pattern, count: argumentCount - 1))
-        case .ssubscribe: append(.subscribe(.shard, count: argumentCount - 1))
-        case .unsubscribe: append(.unsubscribe(.channel, count: argumentCount - 1))
-        case .punsubscribe: append(.unsubscribe(.pattern, count: argumentCount - 1))
-        case .sunsubscribe: append(.unsubscribe(.shard, count: argumentCount - 1))
         case .hello: append(.hello(HelloRequest(arguments)))
         case .auth where arguments.count == 2: append(.credentials(user: nil, password: second))
         case .auth where arguments.count == 3: append(.credentials(user: second, password: third))

@@ -31,7 +31,7 @@ package final class GatewayTrial: StreamCarrier {
             end()
         }
         // Webdis reads the command of a POST from its body.
-        let method = context.gatewayRules.isWebdis ? "GET" : "POST"
+        let method = http.rules[0].isWebdis ? "GET" : "POST"
         let credentials = login.isEmpty ? "" : "Authorization: Basic \(login)\r\n"
         let request = Array("\(method) \(path) HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n\(credentials)\r\n".utf8)
         request.withUnsafeBytes { _ = socket?.receive(carried: $0) }

@@ -10,7 +10,7 @@ import WebSocket
 
 /// One HTTP client's socket, or one stream of HTTP/2: requests are read, begun and answered in the order sent.
 ///
-///     input ──HTTPIntake──▶ backlog ──CommandSender──▶ in flight ──ReplyAssembly──▶ Responder ──▶ socket
+///     input ──HTTPIntake──▶ backlog ──CommandRunner──▶ in flight ──ReplyAssembly──▶ Responder ──▶ socket
 ///
 /// Pipelined commands are sent together if they are for the same database on a shared link. A command that needs its own link or
 /// another database, or that the gateway answers itself, waits until everything before it is answered.
@@ -40,7 +40,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var inFlight = FirstInFirstOut<ReplyPresentation>()
     private var intake = HTTPIntake()
     private var flags = Flags<Flag>()
-    var sending = CommandSender.State()
+    var sending = CommandRunner.State()
     /// Replies of usual size since the last large one, as far as they are counted.
     var usualReplies: UInt8 = 0
     private var serviceNumber: UInt16
@@ -61,14 +61,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             connection = StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self)
         }
         // Low enough to report the end of every wait, even while memory is short.
-        connection?.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
+        connection?.watermarkBytes = min(pool.settings.linkBufferBytes, MemoryBounds.smallBytes)
         connection?.gatherInput()
     }
 
     var context: LoopContext { http.context }
     var service: Int { Int(serviceNumber) }
     /// The gateway's current rules.
-    var rules: GatewayRules { context.services[service].gatewayRules }
+    var rules: GatewayRules { http.rules[service] }
     /// The client's socket; nil once its service has ended.
     var socket: StreamSocket? { flags[.hasLeft] ? nil : connection }
     /// Nil unless it serves a stream of HTTP/2.
@@ -77,7 +77,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var hasEnded: Bool { flags[.hasEnded] }
     var stream: HTTPStream? { unfinished?.stream }
     var webSocket: WebSocketSession? { unfinished?.webSocket }
-    var sender: CommandSender { CommandSender(client: self) }
+    var sender: CommandRunner { CommandRunner(client: self) }
     var responder: Responder { Responder(client: self) }
 
     /// The unfinished work, created if there is none.
@@ -250,7 +250,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             return leave()
         }
         // While something is waiting, some more input is read, so that the client's end is noticed.
-        let readsOn = (stream != nil || isBlocked || isHeld ? inputCount <= pool.bufferBytes : hasRoom) && unfinished?.memorySince == nil
+        let readsOn = (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 
@@ -363,7 +363,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         sender.dropLink(closingRouter: true)
         let former = pool
-        (serviceNumber, pool, sending) = (UInt16(clamping: index), context.services[index].pool, CommandSender.State())
+        (serviceNumber, pool, sending) = (UInt16(clamping: index), context.services[index].pool, CommandRunner.State())
         if front != nil { context.moveClient(from: former, to: pool) }
         return true
     }

@@ -32,11 +32,14 @@ package final class HTTPLoopState {
     var scratch: [UInt8] = []
     /// The largest capacity of ``scratch`` that is kept.
     static let scratchRetainedBytes = 1 << 20
-    package let archives: ChannelArchives
+    package private(set) lazy var archives = ChannelArchives(self)
+    var hubs = ChannelHubs()
+    /// Those of each of the loop's services.
+    package var rules: [GatewayRules] = []
 
     package init(_ context: LoopContext) {
         self.context = context
-        (archives, meter, pipelineMax) = (ChannelArchives(context), RequestMeter(context), context.settings.http.maxPipeline)
+        (meter, pipelineMax) = (RequestMeter(context), context.settings.http.maxPipeline)
     }
 
     /// Creates the connection of an accepted client.
@@ -59,7 +62,7 @@ package final class HTTPLoopState {
     /// Handles a request that nobody has sent, so that the code for the first client is in memory before it connects: the end of
     /// the startup has released those pages as well (``StartupPages``).
     package func warmUpPages() {
-        let rules = context.gatewayRules
+        let rules = rules[0]
         var parser = RequestHeadParser(limits: rules.limits)
         let request = Array("GET /GET/key HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8)
         _ = parser.parse(request.span)

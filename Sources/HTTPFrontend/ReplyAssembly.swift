@@ -71,7 +71,7 @@ final class ReplyAssembly {
             let (count, start) = shown.batch?.beginResults(in: part.readable.bindMemory(to: UInt8.self).span)
         else { return }
         for _ in 1..<count { client.inFlight.append(shown) }
-        results = (ReplyFramer(nestingDepthMax: client.pool.nestingDepthMax), count)
+        results = (ReplyFramer(nestingDepthMax: client.pool.settings.nestingDepthMax), count)
         let begun = part.takeAll()
         takeResults(UnsafeRawBufferPointer(rebasing: begun.readable[start...]))
     }

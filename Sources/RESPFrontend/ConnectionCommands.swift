@@ -64,7 +64,7 @@ struct ConnectionCommands {
         }
         guard let facts else { return sender.refuseIfOverdue(1) }
         client.session.greeted(version, name: name)
-        pool.expects(client.session.state)
+        pool.idle.expect(client.session.state)
         guard name == nil || OwnLink.showName(of: client) else { return .waits }
         client.knowsNumber = true
         return finish(with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value)))
@@ -92,13 +92,13 @@ struct ConnectionCommands {
         }
         let result: StepResult
         // The pools of the servers have their own, which can change while the client stays.
-        switch pool.isOwn(user: user, password: password) ? .simpleString("OK") : state.login?.poll() {
+        switch pool.users.isOwn(user: user, password: password) ? .simpleString("OK") : state.login?.poll() {
         case nil: result = sender.refuseIfOverdue(1)
         case .error(let text):
             noteRefusalByRedis(user: user)
             result = finish(with: Array("-\(text)\r\n".utf8))
         default:
-            guard let identity = pool.identity(user: user, password: password) else {
+            guard let identity = pool.users.identity(user: user, password: password) else {
                 state.login = nil
                 return finish(with: Array("-ERR too many users are logged in at this proxy\r\n".utf8))
             }

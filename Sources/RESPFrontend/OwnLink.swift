@@ -22,7 +22,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Becomes the client's own link if `open` returns one.
     @discardableResult private init?(for client: RESPConnection, showsName: Bool = false, open: (OwnLink) -> UpstreamLink?) {
         (self.client, self.showsName) = (client, showsName)
-        replies = client.pool.ownReplies.take(nestingDepthMax: client.pool.nestingDepthMax)
+        replies = client.pool.ownReplies.take(nestingDepthMax: client.pool.settings.nestingDepthMax)
         link = open(self)
         guard link != nil else { return nil }
         client.own = self
@@ -59,7 +59,8 @@ final class OwnLink: UpstreamLinkOwner {
             }
             link.prepare(state, preparation)
         } else {
-            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { client.pool.link(carrying: wanted, for: $0) }) != nil else {
+            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { client.pool.links.link(carrying: wanted, for: $0) }) != nil
+            else {
                 return false
             }
         }
@@ -83,7 +84,7 @@ final class OwnLink: UpstreamLinkOwner {
         if client.session.needsLinkForLogin {
             return SessionState(identity: pool.access.refusesWithoutPassword || client.session.state.identity == refused ? refused : 0)
         }
-        if client.session.state.identity == 0, pool.access.refusesWithoutPassword, !pool.hasOwnLinkReady {
+        if client.session.state.identity == 0, pool.access.refusesWithoutPassword, !pool.idle.holdsOwn {
             if pool.sharedLinks.freesLink(identity: 0) { return nil }
             client.session.state.identity = refused
         }
@@ -114,7 +115,7 @@ final class OwnLink: UpstreamLinkOwner {
             return false
         }
         guard let own = client.own, own.takesRequests else { return false }
-        guard let replies = client.session.restorationReplies(nestingDepthMax: client.pool.nestingDepthMax) else { return true }
+        guard let replies = client.session.restorationReplies(nestingDepthMax: client.pool.settings.nestingDepthMax) else { return true }
         own.replies.restoration = RestoringLink(replies)
         own.link?.send(client.session.restorationRequests)
         return false
@@ -224,12 +225,12 @@ final class OwnLink: UpstreamLinkOwner {
                 case .unreadable: client.session.repliesUnreadable()
                 case .reply, .incomplete: break
                 }
-                if replies.partialBytes > pool.largeReplyBytes { client.session.sawLargeReply() }
+                if replies.partialBytes > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
                 return RepliesRead(passed: bytes.count)
             }
             let reply = span.extracting(start..<end)
             if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
-            if reply.count > pool.largeReplyBytes { client.session.sawLargeReply() }
+            if reply.count > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
             var replacement: [UInt8]?
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
@@ -269,7 +270,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Handles a login that Redis has accepted.
     private func authenticated(_ user: [UInt8]?, _ password: [UInt8], on link: UpstreamLink) {
-        guard let identity = pool.identity(user: user, password: password) else {
+        guard let identity = pool.users.identity(user: user, password: password) else {
             // The client stays on this link, which must get the state that it had before.
             let state = client.session.state
             if let preparation = LinkPreparation(from: link.carried.named(as: state), to: state) { link.prepare(state, preparation) }
@@ -298,7 +299,7 @@ final class OwnLink: UpstreamLinkOwner {
             // The client keeps a link whose id it knows, and one that shows its name, unless that is spent.
             if !client.session.keepsLink, !showsName || link?.isSpent == true, let link = forget() {
                 // Otherwise an unrequested message is still arriving.
-                if replies.isClean { pool.recycle(link) } else { link.release() }
+                if replies.isClean { pool.idle.takeBack(link) } else { link.release() }
                 pool.ownReplies.recycle(replies)
             }
         } else if client.session.isPinned, !client.hasPendingRequests {
@@ -313,7 +314,7 @@ final class OwnLink: UpstreamLinkOwner {
         let outcome = restoring.replies.received(bytes, messages: &messages)
         if !messages.isEmpty { client.answer(messages) }
         switch outcome {
-        case .restoring: if restoring.replies.partialBytes > pool.largeReplyBytes { client.leave() }
+        case .restoring: if restoring.replies.partialBytes > pool.settings.largeReplyBytes { client.leave() }
         case .refused:
             context.log.warning("a client is closed: what it had subscribed to, or settled, the new master would not have")
             client.leave()
@@ -333,7 +334,7 @@ final class OwnLink: UpstreamLinkOwner {
     func link(_ link: UpstreamLink, spliced count: Int) {
         client.noteSpliced(count)
         replies.skip(count)
-        if replies.partialBytes > pool.largeReplyBytes { client.session.sawLargeReply() }
+        if replies.partialBytes > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
     }
 
     // MARK: The end
@@ -355,7 +356,7 @@ final class OwnLink: UpstreamLinkOwner {
     func drop() {
         noteTraces()
         guard let link = forget() else { return }
-        if showsName, client.session.isOwnLinkClean, link.isReady, replies.isClean { pool.recycle(link) } else { link.release() }
+        if showsName, client.session.isOwnLinkClean, link.isReady, replies.isClean { pool.idle.takeBack(link) } else { link.release() }
     }
 
     /// The client does not notice the link's end if it had neither state nor requests there.
@@ -368,7 +369,7 @@ final class OwnLink: UpstreamLinkOwner {
             case .fenced: (true, true)
             case .handshake, .unreachable: (false, false)
             }
-        if wasReady, pool.keepsClients, !client.session.keepsLink || !pool.settings.endsKnownClients {
+        if wasReady, pool.settings.keepsClients, !client.session.keepsLink || !pool.settings.endsKnownClients {
             return lost(unsentBytes: link.unsentBytes, closedBy: isFenced ? nil : link.generation)
         }
         forget()
@@ -404,7 +405,7 @@ final class OwnLink: UpstreamLinkOwner {
     ///
     /// - Parameter firstRanNot: whether the server said that it did not run the first request in flight.
     private func lost(unsentBytes: Int, firstRanNot: Bool = false, closedBy generation: UInt64? = nil) {
-        guard pool.keepsClients else { return client.leave() }
+        guard pool.settings.keepsClients else { return client.leave() }
         client.session.timePassed(now: context.loop.nowMilliseconds)
         let (awaited, wasBlocked) = (client.session.awaitedCount, client.session.isBlocking)
         let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
@@ -430,10 +431,10 @@ final class OwnLink: UpstreamLinkOwner {
         let state = client.session.state
         return switch reason {
         // These states are temporary, and the link is opened again later.
-        case .handshake(.refused(let words)) where words.hasPrefix("LOADING") || pool.findsIntroducer(state, words): nil
+        case .handshake(.refused(let words)) where words.hasPrefix("LOADING") || pool.users.findsIntroducer(state, words): nil
         case .handshake(.refused(let words)) where words.hasPrefix("BUSY") && !survivesRefusal: nil
         case .handshake(.refused(let words)): words
-        case .handshake(.full) where state.identity == SessionState.unauthenticated && !client.session.needsLinkForLogin: UpstreamPool.wantsPassword
+        case .handshake(.full) where state.identity == SessionState.unauthenticated && !client.session.needsLinkForLogin: RedisUsers.wantsPassword
         case .handshake(.authentication(let words)) where state.identity != 0: words
         default: nil
         }

@@ -52,7 +52,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         access = ClientAccess(pool)
         let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
-        socket.watermarkBytes = min(pool.bufferBytes, MemoryBounds.smallBytes)
+        socket.watermarkBytes = min(pool.settings.linkBufferBytes, MemoryBounds.smallBytes)
         socket.gatherInput()
         connection = socket
     }
@@ -105,7 +105,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Lets the client choose a service by the server name of TLS, where the port has none.
     func streamOpened(_ socket: StreamSocket) {
-        guard service == 0, let name = socket.serverName, let number = context.serviceNumber(serverName: name) else { return }
+        guard service == 0, let name = socket.serverName, let number = context.choosable.number(name) else { return }
         guard let index = context.service(chosen: number) else {
             socket.send(Array("-ERR the service \(name) is gone, or has no password and so needs a port of its own; see listen.address\r\n".utf8))
             return leave()
@@ -162,7 +162,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard let socket, !hasEnded else { return }
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
         let waiting = pendingBytes
-        let isFull = waiting > pool.bufferBytes && waiting > session.inputBytesMin || (own?.unsentBytes ?? 0) > pool.bufferBytes
+        let isFull =
+            waiting > pool.settings.linkBufferBytes && waiting > session.inputBytesMin || (own?.unsentBytes ?? 0) > pool.settings.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
@@ -271,7 +272,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         rates.chargeSent(to: owner, upTo: sentCount, now: now)
         rates.sentBefore = sentCount
         let allowance = rates.allowance(
-            of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.userHash(of: identity) }, now: now)
+            of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.users.hash(of: identity) }, now: now)
         if allowance == 0, let refusal = session.refuseNext(bytes, from: start, with: LocalReply.tooManyCommands, routed) {
             if case .answer = refusal { context.refusedForRate() }
             return refusal
@@ -295,15 +296,15 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Notes a login that Redis has accepted.
     func loggedIn(as identity: Int) {
-        pool.shown(identity, by: session.state.identity)
-        pool.identityChanged(from: heldIdentity, to: max(0, identity))
+        pool.users.note(session.state.identity, before: identity)
+        pool.users.clientChanged(from: heldIdentity, to: max(0, identity))
         session.state.identity = identity
     }
 
     /// Discards the client's links and state, as if it had just connected.
     func forgetAll() {
         dropLinks()
-        pool.identityChanged(from: heldIdentity, to: 0)
+        pool.users.clientChanged(from: heldIdentity, to: 0)
         session.forgotAll()
         access = ClientAccess()
     }
@@ -366,7 +367,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
-        guard !pool.keepsClients || replyHasBegun else { return readsHandedOver(requests, from: link) }
+        guard !pool.settings.keepsClients || replyHasBegun else { return readsHandedOver(requests, from: link) }
         session.sharedLinkLost(requests.count)
         pool.counters.unknownOutcomes += requests.count
         leave()
@@ -490,7 +491,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard let socket else { return nil }
         var facts = ClientFacts(
             front: "RESP", address: socket.peer.map { "\($0)" } ?? "", idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
-        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), pool.userName(session.state.identity))
+        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), pool.users.name(of: session.state.identity))
         (facts.database, facts.isWaiting) = (session.state.database, isWaiting)
         return facts
     }
@@ -499,7 +500,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard slowPath?.isKilled != true, let facts = facts(now: now) else { return nil }
         var client = ListedClient(id: number.value)
         (client.address, client.localAddress, client.name) = (facts.address, socket?.localAddress.map { "\($0)" } ?? "", facts.name)
-        client.user = facts.user.isEmpty ? pool.ownUserName : facts.user
+        client.user = facts.user.isEmpty ? pool.users.ownName : facts.user
         (client.ageSeconds, client.idleSeconds) = (connectedAt.milliseconds(until: now) / 1000, facts.idleMilliseconds / 1000)
         (client.database, client.protocolVersion, client.isBlocked) = (session.state.database, session.state.protocolVersion, isBlocking)
         (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingBytes, bufferedBytes, heldBytes)
@@ -560,7 +561,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         slowPath?.login = nil
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
-        pool.identityChanged(from: heldIdentity, to: 0)
+        pool.users.clientChanged(from: heldIdentity, to: 0)
         defer { flags[.hasLeft] = true }
         return socket
     }

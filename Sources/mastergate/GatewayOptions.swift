@@ -3,70 +3,34 @@ import Settings
 
 /// Flags for the behaviour and the access rules of the HTTP gateway.
 struct GatewayOptions: ParsableArguments {
-    @Option(.httpDialect) var httpDialect: String?
-    @Option(.httpDatabase) var httpDatabase: String?
-    @Option(.httpDefaultRoot) var httpDefaultRoot: String?
-    @Option(.httpWebSockets) var httpWebSockets: String?
-    @Option(.httpWebSocketMaxMessage) var httpWebSocketMaxMessage: String?
-    @Option(.httpMaxBatch) var httpMaxBatch: String?
-    @Option(.httpCORSOrigins) var httpCORSOrigins: [String]
-    @Option(.httpJSONP) var httpJSONP: String?
-    @Option(.httpHosts) var httpHosts: [String]
-    @Option(.httpReadOnlyGet) var httpReadOnlyGet: String?
-    @Option(.httpETagMax) var httpETagMax: String?
-    @Option(.httpCompressionMin) var httpCompressionMin: String?
-    @Option(.httpErrorStatus) var httpErrorStatus: String?
-    @Option(.httpCacheTTL) var httpCacheTTL: String?
-    @Option(.httpTokens) var httpTokens: String?
-    @Option(.httpBasePath) var httpBasePath: String?
-    @Option(.httpHealth) var httpHealth: String?
-    @Option(.httpChannelHistory) var httpChannelHistory: String?
-    @Option(.httpChannelHistoryTime) var httpChannelHistoryTime: String?
-    @Option(.httpChannelHistoryMemory) var httpChannelHistoryMemory: String?
-    @Option(.httpACL) var httpACL: [String]
-    @Option(.httpACLDefault) var httpACLDefault: String?
-    @Option(.httpToken) var httpToken: String?
-    @Option(.httpReadOnlyToken) var httpReadOnlyToken: String?
-    @Option(.httpHeartbeat) var httpHeartbeat: String?
-    @Option(.httpSubscriptionLinks) var httpSubscriptionLinks: String?
-    @Option(.httpTrustedProxies) var httpTrustedProxies: [String]
-    @Option(.httpForwardedHeader) var httpForwardedHeader: String?
-    @Option(.httpProxyProtocol) var httpProxyProtocol: String?
-    @Option(.httpProxyProtocolFrom) var httpProxyProtocolFrom: [String]
-
-    /// The given flags with their values.
-    var given: [(flag: String, value: String)] {
-        var flags = GivenFlags()
-        flags.add(.httpDialect, httpDialect)
-        flags.add(.httpDatabase, httpDatabase)
-        flags.add(.httpDefaultRoot, httpDefaultRoot)
-        flags.add(.httpWebSockets, httpWebSockets)
-        flags.add(.httpWebSocketMaxMessage, httpWebSocketMaxMessage)
-        flags.add(.httpMaxBatch, httpMaxBatch)
-        flags.add(.httpCORSOrigins, httpCORSOrigins)
-        flags.add(.httpJSONP, httpJSONP)
-        flags.add(.httpHosts, httpHosts)
-        flags.add(.httpReadOnlyGet, httpReadOnlyGet)
-        flags.add(.httpETagMax, httpETagMax)
-        flags.add(.httpCompressionMin, httpCompressionMin)
-        flags.add(.httpErrorStatus, httpErrorStatus)
-        flags.add(.httpCacheTTL, httpCacheTTL)
-        flags.add(.httpTokens, httpTokens)
-        flags.add(.httpBasePath, httpBasePath)
-        flags.add(.httpHealth, httpHealth)
-        flags.add(.httpChannelHistory, httpChannelHistory)
-        flags.add(.httpChannelHistoryTime, httpChannelHistoryTime)
-        flags.add(.httpChannelHistoryMemory, httpChannelHistoryMemory)
-        flags.add(.httpACL, httpACL)
-        flags.add(.httpACLDefault, httpACLDefault)
-        flags.add(.httpToken, httpToken)
-        flags.add(.httpReadOnlyToken, httpReadOnlyToken)
-        flags.add(.httpHeartbeat, httpHeartbeat)
-        flags.add(.httpSubscriptionLinks, httpSubscriptionLinks)
-        flags.add(.httpTrustedProxies, httpTrustedProxies)
-        flags.add(.httpForwardedHeader, httpForwardedHeader)
-        flags.add(.httpProxyProtocol, httpProxyProtocol)
-        flags.add(.httpProxyProtocolFrom, httpProxyProtocolFrom)
-        return flags.all
-    }
+    @Option(.httpDialect) var httpDialect: GivenFlag?
+    @Option(.httpDatabase) var httpDatabase: GivenFlag?
+    @Option(.httpDefaultRoot) var httpDefaultRoot: GivenFlag?
+    @Option(.httpWebSockets) var httpWebSockets: GivenFlag?
+    @Option(.httpWebSocketMaxMessage) var httpWebSocketMaxMessage: GivenFlag?
+    @Option(.httpMaxBatch) var httpMaxBatch: GivenFlag?
+    @Option(.httpCORSOrigins) var httpCORSOrigins: [GivenFlag]
+    @Option(.httpJSONP) var httpJSONP: GivenFlag?
+    @Option(.httpHosts) var httpHosts: [GivenFlag]
+    @Option(.httpReadOnlyGet) var httpReadOnlyGet: GivenFlag?
+    @Option(.httpETagMax) var httpETagMax: GivenFlag?
+    @Option(.httpCompressionMin) var httpCompressionMin: GivenFlag?
+    @Option(.httpErrorStatus) var httpErrorStatus: GivenFlag?
+    @Option(.httpCacheTTL) var httpCacheTTL: GivenFlag?
+    @Option(.httpTokens) var httpTokens: GivenFlag?
+    @Option(.httpBasePath) var httpBasePath: GivenFlag?
+    @Option(.httpHealth) var httpHealth: GivenFlag?
+    @Option(.httpChannelHistory) var httpChannelHistory: GivenFlag?
+    @Option(.httpChannelHistoryTime) var httpChannelHistoryTime: GivenFlag?
+    @Option(.httpChannelHistoryMemory) var httpChannelHistoryMemory: GivenFlag?
+    @Option(.httpACL) var httpACL: [GivenFlag]
+    @Option(.httpACLDefault) var httpACLDefault: GivenFlag?
+    @Option(.httpToken) var httpToken: GivenFlag?
+    @Option(.httpReadOnlyToken) var httpReadOnlyToken: GivenFlag?
+    @Option(.httpHeartbeat) var httpHeartbeat: GivenFlag?
+    @Option(.httpSubscriptionLinks) var httpSubscriptionLinks: GivenFlag?
+    @Option(.httpTrustedProxies) var httpTrustedProxies: [GivenFlag]
+    @Option(.httpForwardedHeader) var httpForwardedHeader: GivenFlag?
+    @Option(.httpProxyProtocol) var httpProxyProtocol: GivenFlag?
+    @Option(.httpProxyProtocolFrom) var httpProxyProtocolFrom: [GivenFlag]
 }

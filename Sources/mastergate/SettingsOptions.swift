@@ -17,23 +17,21 @@ struct SettingsOptions: ParsableArguments {
     @OptionGroup(title: "The process") var process: ProcessOptions
 
     /// The given flags, without their dashes, with their values.
-    var given: [(flag: String, value: String)] { upstream.given + front.given + gateway.given + process.given }
+    var given: [(flag: String, value: String)] {
+        let options = ([upstream, front, gateway, process] as [Any]).flatMap { Mirror(reflecting: $0).children.map(\.value) }
+        return options.flatMap { option in
+            (option as? Option<[GivenFlag]>)?.wrappedValue ?? (option as? Option<GivenFlag?>)?.wrappedValue.map { [$0] } ?? []
+        }.map { ($0.flag, $0.value) }
+    }
 
     /// Where these options say that the settings are.
     var source: SettingsSource { SettingsSource(config: config, webdisConfig: webdisConfig, given: given) }
 }
 
-/// Collects the flags that were given.
-struct GivenFlags {
-    private(set) var all: [(flag: String, value: String)] = []
-
-    mutating func add(_ key: SettingKey, _ value: String?) {
-        if let value { all.append((key.flag, value)) }
-    }
-
-    mutating func add(_ key: SettingKey, _ values: [String]) {
-        for value in values { all.append((key.flag, value)) }
-    }
+/// A setting's flag on the command line.
+struct GivenFlag: Sendable {
+    let flag: String
+    let value: String
 }
 
 extension ArgumentHelp {
@@ -44,17 +42,20 @@ extension SettingKey {
     fileprivate var names: NameSpecification { NameSpecification(flags.map { .customLong($0) }) }
 }
 
-extension Option where Value == String? {
+extension Option where Value == GivenFlag? {
     /// Creates the flag of a setting. If it is repeated, the last value counts.
-    init(_ key: SettingKey) { self.init(name: key.names, help: ArgumentHelp(key)) }
+    init(_ key: SettingKey) {
+        self.init(name: key.names, help: ArgumentHelp(key)) { [flag = key.flag] in GivenFlag(flag: flag, value: $0) }
+    }
 }
 
-extension Option where Value == [String] {
+extension Option where Value == [GivenFlag] {
     /// Creates the flag of a list. If it is repeated, the values add up.
     init(_ key: SettingKey) {
         // The value may begin with a minus sign if it is a rule.
         self.init(
             wrappedValue: [], name: key.names, parsing: key.type == .rules ? .unconditionalSingleValue : .singleValue,
-            help: ArgumentHelp(key))
+            help: ArgumentHelp(key)
+        ) { [flag = key.flag] in GivenFlag(flag: flag, value: $0) }
     }
 }

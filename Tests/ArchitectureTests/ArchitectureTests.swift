@@ -27,7 +27,7 @@ import Testing
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
-            "Logs", "EventLoop", "Gateway", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
             "Bytes", "Logging",
         ],
         "RESPFrontend": [

@@ -47,8 +47,9 @@ enum ForwardingBenchmarks {
         return Benchmark(name, isAllocationFree: true) { stopwatch in
             let kinds = CommandKinds.standard
             stopwatch.measure {
-                let placement = CommandPlacement(input.hidden.span, name: frame.name, second: frame.second, kinds: kinds)
-                keep(placement == .shared ? 1 : 0)
+                let request = input.hidden.span
+                let kind = kinds.kind(of: request.extracting(frame.name), second: request.extracting(frame.second))
+                keep(kind.isShareable(blocks: kind.blocks(request), serverIsPaused: false) ? 1 : 0)
             }
         }
     }

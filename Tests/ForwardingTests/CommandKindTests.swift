@@ -10,11 +10,12 @@ import Testing
         return CommandKinds.standard.kind(of: name.span, second: second.span)
     }
 
-    private func placement(_ line: String) -> CommandPlacement? {
-        let input = request(line)
-        var scanner = RequestScanner()
-        guard case .complete(let frame) = scanner.scan(input.span, limits: RESPLimits()) else { return nil }
-        return CommandPlacement(input.span, name: frame.name, second: frame.second, kinds: .standard)
+    enum Placement { case shared, exclusive, last }
+
+    private func placement(_ line: String, serverIsPaused: Bool = false) -> Placement {
+        let kind = kind(line)
+        if kind.isShareable(blocks: kind.blocks(request(line).span), serverIsPaused: serverIsPaused) { return .shared }
+        return kind.leavesLinkCleanAlone ? .exclusive : .last
     }
 
     @Test(
@@ -33,7 +34,7 @@ import Testing
     func kinds(line: String, expected: CommandKind) {
         #expect(kind(line) == expected)
         #expect(kind(line.lowercased()) == expected)
-        #expect(placement(line) == .last)
+        #expect(placement(line) == ([.exec, .discard, .unwatch].contains(expected) ? .shared : .last))
     }
 
     @Test(
@@ -54,12 +55,8 @@ import Testing
 
     @Test("while the server pauses writes, only reads are shared")
     func paused() {
-        for (line, expected) in [("GET k", CommandPlacement.shared), ("SET k v", .exclusive), ("PUBLISH c m", .exclusive)] {
-            let input = request(line)
-            var scanner = RequestScanner()
-            guard case .complete(let frame) = scanner.scan(input.span, limits: RESPLimits()) else { return }
-            #expect(CommandPlacement(input.span, name: frame.name, second: frame.second, kinds: .standard, serverIsPaused: true) == expected)
-        }
+        for line in ["GET k", "XREAD STREAMS s 0"] { #expect(placement(line, serverIsPaused: true) == .shared) }
+        for line in ["SET k v", "PUBLISH c m", "XREADGROUP GROUP g c STREAMS s >"] { #expect(placement(line, serverIsPaused: true) == .exclusive) }
     }
 
     @Test("INFO runs on its own link to correct the client count, and the link can be used again afterwards", arguments: ["INFO", "info server"])
@@ -95,14 +92,14 @@ import Testing
     @Test(
         "commands that may block run on their own link",
         arguments: [
-            ("BLPOP a 0", CommandPlacement.exclusive), ("brpop a 0", .exclusive), ("BLMOVE a b LEFT RIGHT 0", .exclusive),
+            ("BLPOP a 0", Placement.exclusive), ("brpop a 0", .exclusive), ("BLMOVE a b LEFT RIGHT 0", .exclusive),
             ("BZPOPMIN a 0", .exclusive), ("WAIT 1 0", .exclusive),
             ("WAITAOF 1 1 0", .exclusive), ("BLMPOP 0 1 a LEFT", .exclusive), ("XREAD BLOCK 0 STREAMS s $", .exclusive),
             ("XREAD COUNT 1 block 5 STREAMS s 0", .exclusive),
             ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", .exclusive), ("XREAD STREAMS s 0", .shared), ("XREADGROUP GROUP g c STREAMS s >", .shared),
             ("LPOP a", .shared), ("GET k", .shared), ("SET k v", .shared), ("NOSUCH x", .last),
         ])
-    func blocking(line: String, expected: CommandPlacement) { #expect(placement(line) == expected) }
+    func blocking(line: String, expected: Placement) { #expect(placement(line) == expected) }
 
     @Test("an unknown subcommand makes the command unknown, in every container")
     func unlistedSubcommands() {

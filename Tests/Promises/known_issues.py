@@ -25,12 +25,9 @@ class Issue:
     valkey: bool = True
 
 
-# Behind these, what does not go verbatim to one server goes to a server that Mastergate emulates.
-EMULATED = ("cluster", "routes", "replica_reads", "mirror")
 DIRECT = ("single", "sentinels", "cache")
 
 ISSUES = [
-    Issue("large_result_of_a_transaction_*", ("mirror",), "the whole result tells what the mirror gets", "memory has grown"),
     Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
 ]
 

@@ -108,10 +108,6 @@ class Cell:
     def key(self, name="key", shard=None):
         return f"{(shard or self.home).prefix}{self.name}:{name}"
 
-    def needs_a_used_link(self):
-        if self.protocol == HTTP and self.scene.topology.name in known_issues.EMULATED:
-            pytest.skip("here a script or transaction over HTTP gets a new link, so it cannot be sent to a frozen master")
-
     def long_key(self):
         return self.key("x" * PADDING)
 

@@ -60,6 +60,17 @@ def test_user_has_only_its_own_rights(cell):
     expect_equal(cell.stored(cell.key()), "value", "the value")
 
 
+@promise(CALM, RESP, state=["name", "watch", "tracking"])
+def test_next_user_has_none_of_the_former_ones_rights(cell, state):
+    client = log_in(cell, cell.gate(), WRITER)
+    client.must(*{"name": ["CLIENT", "SETNAME", cell.name], "watch": ["WATCH", cell.key()], "tracking": ["CLIENT", "TRACKING", "ON"]}[state])
+    client.must("SET", cell.key(), "value")
+    client.must("HELLO", 3, "AUTH", *READER)
+    reply = client.call("SET", cell.key(), "overwritten")
+    expect(is_error(reply, "NOPERM"), f"SET: {reply}")
+    expect_equal(cell.stored(cell.key()), "value", "the value")
+
+
 @promise(CALM, [RESP2], kilobytes=["600", "9000"])
 def test_large_request_runs_as_the_clients_user(cell, kilobytes):
     """It takes a link of its own, right after the login has had one."""

@@ -23,6 +23,20 @@ def test_large_request_needs_little_memory(cell):
     expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
 
 
+@promise(CALM, RESP, command=["GET", "GETDEL"])
+def test_large_reply_needs_little_memory(cell, command):
+    cell.home.master.direct.must("SET", cell.key(), b"x" * SIZE)
+    cell.home.settle()
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    before = gate.peak_memory()
+    length = len(client.call(command, cell.key()))
+    growth = gate.peak_memory() - before
+    cell.home.master.direct.must("DEL", cell.key())
+    expect_equal(length, SIZE, "the length of the value")
+    expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
+
+
 @promise(CALM, [RESP2])
 def test_large_request_keeps_its_place(cell):
     client = cell.connect()

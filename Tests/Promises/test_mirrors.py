@@ -1,6 +1,6 @@
 """A mirror can run what it gets."""
 
-from clients import RESP2
+from clients import RESP2, is_error
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from stages import CALM
@@ -34,6 +34,20 @@ def test_mirror_gets_a_push_before_the_pop_that_it_wakes(cell):
     worker.must("SET", cell.key("done"), 1)
     expect(eventually(lambda: cell.stored(cell.key("done"), mirror)), "the mirror does not get the last write")
     expect_equal(mirror.master.direct.must("LRANGE", cell.key(), 0, -1), [], "the jobs at the mirror")
+
+
+@promise(CALM, where=lambda layout: layout.has_mirror)
+def test_mirror_gets_what_ran_however_large_the_reply(cell):
+    client, mirror, value = cell.connect(), cell.layout.mirror, "x" * (1 << 20)
+    client.must("SET", cell.key(), value)
+    # Only the master refuses to count it.
+    cell.home.master.direct.must("SET", cell.key("word"), "word")
+    results = client.transaction(["GET", cell.key()], ["INCR", cell.key("word")], ["GET", cell.key()], ["INCR", cell.key("count")])
+    expect(results[0] == results[2] == value and is_error(results[1], "ERR") and results[3] == 1, f"the results: {results[1::2]}")
+    expect(client.call("GETDEL", cell.key()) == value, "GETDEL returns another value")
+    client.must("SET", cell.key("done"), 1)
+    expect(eventually(lambda: cell.stored(cell.key("done"), mirror)), "the mirror does not get the last write")
+    expect_equal([cell.stored(cell.key(name), mirror) for name in ("key", "word", "count")], [None, None, "1"], "the keys at the mirror")
 
 
 def blocked_count(information):

@@ -58,7 +58,6 @@ def test_watch_is_not_forgotten(cell):
 
 @promise(CRASH)
 def test_transaction_on_its_way_is_not_run_again(cell):
-    cell.needs_a_used_link()
     client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
     assert client.transaction(*increments(keys)) == [1, 1]
     yield Moment.FROZEN
@@ -72,7 +71,6 @@ def test_transaction_on_its_way_is_not_run_again(cell):
 
 @promise(LOST_REPLIES)
 def test_transaction_without_a_reply_runs_once(cell):
-    cell.needs_a_used_link()
     client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
     assert client.transaction(*increments(keys)) == [1, 1]
     yield Moment.FROZEN

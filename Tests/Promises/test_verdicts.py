@@ -95,8 +95,6 @@ def test_repeated_request_waits_for_the_new_master(cell, request):
 
 @promise(LOST_REPLIES, write=WRITES)
 def test_write_without_a_reply_runs_once(cell, write):
-    if write == "script":
-        cell.needs_a_used_link()
     # On a shared link, the write could be held back behind that of another client.
     client, key = cell.connect(cell.own_gate()), cell.long_key()
     client.must(*WRITES[write](key))

@@ -76,10 +76,10 @@ extension ClusterSession {
     public var holdsWokenAnswer: Bool { delayedCount > 0 && copies.first.map { $0.mayBlock && gathered[$0.place]?.isComplete == true } == true }
 
     /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
-    func sendCopies(of answer: GatheredAnswer) {
-        while let copy = copies.first, copy.place <= answer.place {
+    func sendCopies(at place: Int, after answer: GatheredAnswer) {
+        while let copy = copies.first, copy.place <= place {
             copies.dropFirst()
-            guard copy.place == answer.place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
+            guard copy.place == place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
             let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools, commands) : nil
             for mirror in copy.mirrors {
                 let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty

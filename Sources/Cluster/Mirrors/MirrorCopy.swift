@@ -33,6 +33,9 @@ public struct MirrorCopy {
     /// Whether the request may be woken by another client's write.
     var mayBlock = false
 
+    /// Whether a ``ReplyOutline`` does not tell enough.
+    var needsWholeReply: Bool { mayBlock || !comparedName.isEmpty && mirrors.contains(where: \.comparesReplies) }
+
     /// Returns what has run according to `answer`; nil if nothing has, or nobody can tell.
     func requests(after answer: GatheredAnswer) -> (bytes: [UInt8], count: Int)? {
         switch content {

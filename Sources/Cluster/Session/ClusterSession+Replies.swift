@@ -22,7 +22,7 @@ extension ClusterSession {
 
     /// Passes on all replies in one piece whose turn it is. Returns their number.
     private func passOnRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
-        guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
+        guard pushes.isEmpty, refusedSlots.isEmpty, outline == nil else { return 0 }
         var count = 0
         while index + count < ends.count, let next = lane.awaited.first, next.place == head {
             lane.awaited.dropFirst()
@@ -53,7 +53,7 @@ extension ClusterSession {
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
-        if !isEnd, next.place == head, !units.isEmpty { passResultInParts(bytes, lane) }
+        if !isEnd, next.place == head, !gathered.isEmpty { stopGatheringIfLarge(lane) }
         if next.place < head {
             if isEnd { lane.awaited.dropFirst() }
         } else if let answer = gathered[next.place] {
@@ -66,7 +66,9 @@ extension ClusterSession {
         } else if next.place == head {
             answers.answer(bytes)
             isReplyBegun = !isEnd
+            outline?.read(bytes.bindMemory(to: UInt8.self).span)
             guard isEnd else { return }
+            if let outline = outline.take() { sendCopies(at: head, after: outline.answer) }
             answers.answerEnded(nil)
             lane.awaited.dropFirst()
             advance()
@@ -80,6 +82,19 @@ extension ClusterSession {
                 lane.awaited.first = next
             }
         }
+    }
+
+    /// Lets the reply whose turn it is pass in parts if it is large, reaches the client unchanged, and nothing else needs the whole of it.
+    private func stopGatheringIfLarge(_ lane: ReplyLane) {
+        guard let beginning = gathered[head]?.largeBeginning, units[head].map({ !$0.isTrial && $0.names.isEmpty }) != false, delayedCount == 0,
+            refusedScripts[head] == nil, !silentPlaces.contains(head), !waiting.contains(where: { $0.follows == head }),
+            !copies.all.contains(where: { $0.place == head && $0.needsWholeReply }), let index = nodes.firstIndex(of: lane.node)
+        else { return }
+        // An EXEC must not be sent again without its transaction.
+        if units[head] != nil { lane.awaited.first?.isRerun = true }
+        if copies.first?.place == head { outline = ReplyOutline(beginning.span, isOfTransaction: units[head] != nil) }
+        (units[head], gathered[head], places.first, isReplyBegun) = (nil, nil, Int16(index), true)
+        beginning.withUnsafeBytes { answers.answer($0) }
     }
 
     func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
@@ -119,7 +134,7 @@ extension ClusterSession {
                 // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
                 guard answer.isComplete, !isHeldBack(answer) else { return }
                 gathered[head] = nil
-                if !copies.isEmpty { sendCopies(of: answer) }
+                if !copies.isEmpty { sendCopies(at: head, after: answer) }
                 if !units.isEmpty { units[head] = nil }
                 if !patience.isEmpty { patience[head] = nil }
                 if silentPlaces.isEmpty || silentPlaces.remove(head) == nil { answer.pass(to: answers) }
@@ -238,7 +253,7 @@ extension ClusterSession {
         guard let next = lane.awaited.first, next.place >= head else { return true }
         if next.place == head, isReplyBegun {
             guard answers.retractAnswer() else { return false }
-            isReplyBegun = false
+            (isReplyBegun, outline) = (false, nil)
         }
         gathered[next.place]?.restart(max(0, Int(next.part)))
         lane.dropPartialReply()

@@ -8,10 +8,10 @@ extension ClusterSession {
         switch route {
         case .firstArgument, .keys:
             guard let slot = slot(of: request, traits) else { return answer(ClusterReply.crossRoute) }
-            send(request, name, slot: slot, pools)
+            send(request, name, slot: slot)
             if slot != ClusterMap.noSlot { mirror(request, name, traits, split: nil, pools) }
         case .split(let merge):
-            guard split(request, name, traits, ReplyMerge(merge), pools) else { return }
+            guard split(request, name, traits, ReplyMerge(merge)) else { return }
             mirror(request, name, traits, split: traits.keyStep, pools)
         case .refused where pools.pools.count == 1:
             sendToOneMaster(request)
@@ -32,40 +32,15 @@ extension ClusterSession {
         }
     }
 
-    private func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int, _ pools: KeyRoutes) {
+    func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int) {
         guard slot != ClusterMap.noSlot else { return answer(ClusterReply.noRoute) }
         guard slot >= 0 else { return sendToOneMaster(request) }
-        guard pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) else { return send(request, slot: slot) }
+        guard let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) else {
+            return send(request, slot: slot)
+        }
         guard RoutedKeys.namesKeys(name) else { return send(short.span, slot: slot) }
         let place = expectGathered(.named(RoutedKeys.names(in: request, pools, commands)))
         wait(WaitingRequest(place: place, slot: slot, request: short, target: .owner))
-    }
-
-    /// Returns false if the command was refused.
-    private func split(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ pools: KeyRoutes) -> Bool {
-        if !pools.comparesReplies, splitAtOnce(request, traits, merge) { return true }
-        let arguments = RequestArguments.all(of: request)
-        guard (arguments.count - 1) % traits.keyStep == 0 else {
-            answer(ClusterReply.wrongArgumentCount(arguments[0]))
-            return false
-        }
-        let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
-        guard parts.allSatisfy({ $0.slot >= 0 }) else {
-            answer(ClusterReply.noRoute)
-            return false
-        }
-        guard parts.count > 1 else {
-            send(request, name, slot: parts[0].slot, pools)
-            return true
-        }
-        let place = expectGathered(
-            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
-        for (index, part) in parts.enumerated() {
-            let whole = part.request
-            let short = pools.removesPrefixes ? RoutedKeys.shortened(whole.span, pools, commands) : nil
-            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
-        }
-        return true
     }
 
     /// Asks all pools for their keys.

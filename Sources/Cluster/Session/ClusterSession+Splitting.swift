@@ -2,10 +2,38 @@ import Bytes
 import RESP
 import Routing
 
-/// Commands with several keys that can be sent at once. This is the usual case, and copies nothing twice.
+/// Commands with several keys.
 extension ClusterSession {
-    /// Sends one command for each slot, if nothing is in the way of any. Returns false if nothing was done.
-    func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
+    /// Sends one command for each slot. Returns false if the command was refused.
+    func split(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
+        if map.routes?.comparesReplies != true, splitAtOnce(request, traits, merge) { return true }
+        let arguments = RequestArguments.all(of: request)
+        guard (arguments.count - 1) % traits.keyStep == 0 else {
+            answer(ClusterReply.wrongArgumentCount(arguments[0]))
+            return false
+        }
+        let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
+        guard parts.allSatisfy({ $0.slot >= 0 }) else {
+            answer(ClusterReply.noRoute)
+            return false
+        }
+        guard parts.count > 1 else {
+            send(request, name, slot: parts[0].slot)
+            return true
+        }
+        let place = expectGathered(
+            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
+        for (index, part) in parts.enumerated() {
+            let whole = part.request
+            let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(whole.span, $0, commands) : nil }
+            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
+        }
+        return true
+    }
+
+    /// Sends one command for each slot, if nothing is in the way of any: the usual case, which copies nothing twice. Returns false if
+    /// nothing was done.
+    private func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
         KeyGroups.withEmpty { split(request, traits, merge, into: &$0) }
     }
 

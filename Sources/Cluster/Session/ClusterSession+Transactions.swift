@@ -146,19 +146,6 @@ extension ClusterSession {
         transaction?.isAborted = true
     }
 
-    /// Stops gathering the reply whose turn it is if `bytes` begin the result of a transaction that nothing else needs. It may be large.
-    func passResultInParts(_ bytes: UnsafeRawBufferPointer, _ lane: ReplyLane) {
-        guard let unit = units[head], !unit.isTrial, unit.names.isEmpty, gathered[head]?.hasBegun == false, bytes.first == UInt8(ascii: "*"),
-            copies.isEmpty, delayedCount == 0, !silentPlaces.contains(head), !waiting.contains(where: { $0.follows == head }),
-            let index = nodes.firstIndex(of: lane.node)
-        else { return }
-        units[head] = nil
-        gathered[head] = nil
-        places.first = Int16(index)
-        // An EXEC must not be sent again without its transaction.
-        lane.awaited.first?.isRerun = true
-    }
-
     /// Lets what follows a transaction go to the other masters, or drops it if the transaction did not run.
     func settleFollowers(of answer: GatheredAnswer) {
         let followers = waiting.filter { $0.follows == answer.place }

@@ -47,6 +47,8 @@ public final class ClusterSession {
     }
     /// Whether a part of the reply at ``head`` was passed on.
     var isReplyBegun = false
+    /// What the mirrors must know of that reply; nil if they get nothing of its request.
+    var outline: ReplyOutline?
     /// Messages that came meanwhile.
     var pushes: [UInt8] = []
     /// Places of the proxy's own requests, whose replies the client does not get.
@@ -169,7 +171,7 @@ public final class ClusterSession {
         case .keys:
             guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
             if slot >= 0 { send(request, slot: slot) } else { sendToOneMaster(request) }
-        case .split(let merge): split(request, traits, ReplyMerge(merge))
+        case .split(let merge): _ = split(request, name, traits, ReplyMerge(merge))
         case .everyMaster, .everyNode, .everyServing:
             var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route))
             waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
@@ -256,19 +258,6 @@ public final class ClusterSession {
     /// Returns whether all masters would answer the command alike.
     private static func isForAnyMaster(_ name: Span<UInt8>) -> Bool {
         ASCII.equalsIgnoringCase(name, "PING") || ASCII.equalsIgnoringCase(name, "ECHO") || ASCII.equalsIgnoringCase(name, "TIME")
-    }
-
-    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) {
-        if splitAtOnce(request, traits, merge) { return }
-        let arguments = RequestArguments.all(of: request)
-        guard (arguments.count - 1) % traits.keyStep == 0 else { return answer(ClusterReply.wrongArgumentCount(arguments[0])) }
-        let parts = CommandSplit(arguments, step: traits.keyStep).parts
-        guard parts.count > 1 else { return send(request, slot: parts[0].slot) }
-        let place = expectGathered(
-            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
-        for (index, part) in parts.enumerated() {
-            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: part.request, target: .owner))
-        }
     }
 
     private func readAcrossSlots(_ request: Span<UInt8>) {

@@ -42,8 +42,11 @@ final class GatheredAnswer {
     }
 
     var heldBytes: Int { replies.byteCount }
-    /// Whether a byte of the first reply has come.
-    var hasBegun: Bool { !replies[0].isEmpty }
+    /// What has come of the only reply, if that is large, no error, and reaches the client unchanged.
+    var largeBeginning: [UInt8]? {
+        let isVerbatim = replies.count == 1 && merge == .succeeded && bytesMax == .max && !isComplete
+        return isVerbatim && replies.byteCount > 16 << 10 && !isError(0) ? Array(replies[0]) : nil
+    }
     var hasFailed: Bool { failure != nil }
     var isComplete: Bool { missingCount <= 0 }
 

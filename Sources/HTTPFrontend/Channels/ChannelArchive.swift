@@ -51,7 +51,8 @@ final class ChannelArchive: ChannelListener {
         }
     }
 
-    private unowned let context: LoopContext
+    private unowned let http: HTTPLoopState
+    private var context: LoopContext { http.context }
     private let pool: UpstreamPool
     private let hub: ChannelHub
     private var history: ChannelHistory
@@ -67,11 +68,11 @@ final class ChannelArchive: ChannelListener {
     private var clients: [ArchiveListener.Key: Client] = [:]
     private var timer: LoopTimer?
 
-    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int, _ settings: Settings.Gateway) {
-        self.context = context
+    init(_ pool: UpstreamPool, _ http: HTTPLoopState, identity: Int, _ settings: Settings.Gateway) {
+        self.http = http
         self.pool = pool
         serversID = pool.serversID
-        hub = ChannelHub(pool, context, identity: identity)
+        hub = ChannelHub(pool, http.context, identity: identity)
         history = Self.newHistory(settings)
         idleMilliseconds = settings.channelHistoryMilliseconds
         idleBytesMax = settings.channelHistoryBytes
@@ -163,7 +164,7 @@ final class ChannelArchive: ChannelListener {
     private func begin(_ client: Client) {
         client.hasBegun = true
         forgetFormerServers()
-        let rules = context.gatewayRules
+        let rules = http.rules[0]
         var output: [UInt8] = []
         let known = number(client.listener.lastEventID)
         let first = known ?? history.lastNumber
@@ -200,7 +201,7 @@ final class ChannelArchive: ChannelListener {
             } else {
                 var made: [UInt8] = []
                 for (index, id) in ids.enumerated() {
-                    messages.withMessage(index) { client.events.append($0, id: id, context.gatewayRules, to: &made) }
+                    messages.withMessage(index) { client.events.append($0, id: id, http.rules[0], to: &made) }
                 }
                 bytes = made
                 renderings.append((client.events, bytes))

@@ -16,24 +16,25 @@ package final class ChannelArchives {
 
     /// Reaches the archives of the first loop.
     package var onFirstLoop: Post?
-    private unowned let context: LoopContext
+    private unowned let http: HTTPLoopState
     private var archives: [Key: ChannelArchive] = [:]
     /// The archive of each client.
     private var places: [ArchiveListener.Key: ChannelArchive] = [:]
 
-    init(_ context: LoopContext) { self.context = context }
+    init(_ http: HTTPLoopState) { self.http = http }
 
     /// Adds a client that subscribes as `user`. It is notified if that is not possible.
     func add(_ listener: ArchiveListener, pool index: Int, as user: RedisUser?) {
+        let context = http.context
         guard let pool = context.pools.indices.contains(index) ? context.pools[index] : nil,
-            let identity = user.map({ pool.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) }) ?? 0
+            let identity = user.map({ pool.users.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) }) ?? 0
         else {
             return listener.post { ($0.clients[listener.key.owner] as? HTTPConnection)?.stream?.subscriptionsLost() }
         }
         let key = Key(pool: index, identity: identity)
         let archive =
             archives[key]
-            ?? ChannelArchive(pool, context, identity: identity, context.settings.http.gateway)
+            ?? ChannelArchive(pool, http, identity: identity, context.settings.http.gateway)
         archives[key] = archive
         places[listener.key] = archive
         archive.add(listener)

@@ -73,7 +73,7 @@ final class HTTPStream: ChannelListener {
         if context.settings.http.gateway.channelHistoryCount > 0, events.isServerSent, connection.http.archives.onFirstLoop != nil {
             return listenByArchive(topics)
         }
-        let hub = connection.pool.channels.next(identity: identity)
+        let hub = connection.http.hubs.next(at: connection.pool, identity: identity)
         (source, missing) = (.channels(hub, topics), Set(topics))
         hub.add(self, topics)
     }

@@ -51,7 +51,7 @@ final class HTTP2Connection: StreamSocketDelegate {
     init?(_ http: HTTPLoopState, _ service: Int, _ socket: StreamSocket, _ owner: RequestLedger.Owner, isDraining: Bool) {
         let context = http.context
         var limits = HTTP2Limits()
-        (limits.streamsMax, limits.head) = (context.settings.http.maxStreams, context.services[service].gatewayRules.limits)
+        (limits.streamsMax, limits.head) = (context.settings.http.maxStreams, http.rules[service].limits)
         guard let session = HTTP2Session(limits) else { return nil }
         self.http = http
         self.service = service

@@ -48,7 +48,7 @@ final class WebSocketSubscriptions: ChannelListener {
         if subscription.isSubscribe, hub == nil {
             var identity = 0
             if let isDone = connection.sender.waitOrRefusal(forListening: command.presentation, &identity) { return isDone }
-            (hub, hubUser) = (connection.pool.channels.next(identity: identity), user)
+            (hub, hubUser) = (connection.http.hubs.next(at: connection.pool, identity: identity), user)
         }
         let named = RequestArguments.all(of: command.arguments.span).dropFirst().map { ChannelTopic(isPattern: subscription.isPattern, name: $0) }
         connection.context.counters.countHTTPCommands(1)

@@ -93,21 +93,33 @@ final class Worker {
                 doubtCounts.append(0)
             }
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
-            context.pools[index].keepCaches(of: pool.caches)
+            PoolCaches.keep(pool.caches, at: context.pools[index])
         }
         context.awaitsDocuments = plan.awaitsDocuments
         let former = context.services
-        context.services = plan.services.enumerated().map { index, service in
+        let formerRules = http.rules
+        (context.services, http.rules) = ([], [])
+        for (index, service) in plan.services.enumerated() {
             // Only ports without a name lead to the first service.
-            makeService(service, names: index == 0 ? plan.named.ofHTTP : nil)
+            context.services.append(makeService(service, names: index == 0 ? plan.named.ofHTTP : nil))
         }
         var (gone, chosen): ([Int], [Int: Int]) = ([], [:])
         for (index, service) in former.enumerated() where index >= plan.services.count {
             let number = plan.named.all.firstIndex { $0.name == service.chosenName }
-            if let number { chosen[number] = index } else { gone.append(index) }
+            if let number {
+                chosen[number] = index
+            } else {
+                gone.append(index)
+                http.rules.append(formerRules[index])
+            }
             context.services.append(number.flatMap { makeService(plan, named: $0) } ?? service)
         }
-        context.choosable = ChoosableServices(serverNames: plan.named.ofRESP, indices: chosen) { [unowned self] in makeService(plan, named: $0) }
+        context.choosable = ChoosableServices(indices: chosen) { name in
+            let bytes = Array(name.utf8)
+            return plan.named.ofRESP.service(of: bytes.span)
+        } make: { [unowned self] in
+            makeService(plan, named: $0)
+        }
         let moved = former.indices.filter { former[$0].pool !== context.services[$0].pool || gone.contains($0) }
         for client in clients where moved.contains(client.service) || plan.pools[client.pool.index].isGone { client.drain() }
     }
@@ -118,17 +130,18 @@ final class Worker {
         return makeService(service, names: plan.named.ofHTTP, number: number, chosenName: name)
     }
 
+    /// Returns the loop's next service, and gives the gateway its rules for it.
     private func makeService(_ service: LoopPlan.Service, names: ServiceNames?, number: Int? = nil, chosenName: String? = nil) -> LoopService {
-        LoopService(
+        let (settings, credentials) = (context.settings, service.credentials)
+        http.rules.append(
+            GatewayRules(settings.http, credentials: credentials, names: names, service: number, notesSender: settings.client.limitsRates))
+        return LoopService(
             pool: context.pools[service.pool],
             sessionRules: SessionRules(
                 context.settings, credentials: service.credentials, context.kinds(forClientsOf: context.pools[service.pool]),
                 context.pools[service.pool].tally,
                 context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions,
                 context.pools[service.pool].shortScripts, run: context.pools[service.pool].cluster == nil ? nil : context.run),
-            gatewayRules: GatewayRules(
-                context.settings.http, credentials: service.credentials, names: names, service: number,
-                notesSender: context.settings.client.limitsRates),
             cache: service.cache, chosenName: chosenName)
     }
 
@@ -146,9 +159,9 @@ final class Worker {
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
         loop.splice(from: settings.spliceBytesMin)
         context.checkMemory()
-        let former = context.services
+        let former = http.rules
         apply(plan)
-        let changed = former.indices.filter { !context.services[$0].gatewayRules.hasSameRights(as: former[$0].gatewayRules) }
+        let changed = former.indices.filter { !http.rules[$0].hasSameRights(as: former[$0]) }
         if !changed.isEmpty { for client in clients where changed.contains(client.service) { client.gatewayRulesChanged() } }
         http.settingsChanged()
         acceptor?.admission = Acceptor.Admission(settings)

@@ -95,7 +95,7 @@ public struct Dispatcher {
         let isAdopted = known?.links.state.agrees(with: client.state) == true
         guard client.inFlight == 0 || link == nil && isAdopted && !flags[.isAloneAtRouter] else { return .awaitsReplies }
         if client.identity == SessionState.unauthenticated {
-            return pool.access.verdictOnNewcomers() == .served ? .accessChanged : .refused(UpstreamPool.wantsPassword)
+            return pool.access.verdictOnNewcomers() == .served ? .accessChanged : .refused(RedisUsers.wantsPassword)
         }
         // What belongs to a transaction waits in the router, so that none of it is refused alone.
         guard pool.hasRoute || known?.state.isEmpty == false else { return client.inFlight > 0 ? .awaitsReplies : .awaitsLink }
@@ -241,12 +241,12 @@ public struct Dispatcher {
             if !pool.hasRoute { pool.counters.clientsHeld += 1 }
         }
         if wait != .link { wait = awaited }
-        pool.addWaiter(waiter)
+        pool.waiters.add(waiter)
     }
 
     public mutating func stopWaiting(at pool: UpstreamPool, _ waiter: any MasterWaiter) {
         wait = .none
-        pool.removeWaiter(waiter)
+        pool.waiters.remove(waiter)
     }
 
     /// Returns whether the client has waited so long for a link that its requests are refused.

@@ -5,7 +5,7 @@ import Routing
 extension ServerGroup {
     /// Returns whether `client` may use the links of the servers at all. Each pool numbers its users on its own, and with
     /// `failover.connections: close` a lost link of a replica would disconnect the client.
-    func lendsServerLinks(to client: Dispatcher.Client) -> Bool { client.identity == 0 && pool.hasRoute && pool.keepsClients }
+    func lendsServerLinks(to client: Dispatcher.Client) -> Bool { client.identity == 0 && pool.hasRoute && pool.settings.keepsClients }
 
     /// Returns nil if a ``Router`` must decide.
     ///

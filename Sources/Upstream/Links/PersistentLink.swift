@@ -27,9 +27,9 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     /// Receives each message or reply. The bytes are valid during the call only.
     public var received: (Span<UInt8>) -> Void = { _ in }
     /// Called after ``received``, once for all messages that came together.
-    var readingEnded: () -> Void = {}
+    public var readingEnded: () -> Void = {}
     /// Called when the link was lost. Another one is being opened.
-    var lost: () -> Void = {}
+    public var lost: () -> Void = {}
     /// Called before ``lost`` if the server has refused the user.
     var loginRefused: () -> Void = {}
     /// Called when there was no master for too long. Nothing more arrives before the next ``start()``.
@@ -42,7 +42,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     /// Whether ``send(_:)`` sends now.
-    var isReady: Bool { link?.isReady ?? (router != nil) }
+    public var isReady: Bool { link?.isReady ?? (router != nil) }
 
     /// The link's id at the server, once it is settled.
     var serverID: Int? { isReady ? link?.serverID ?? router?.number.value : nil }
@@ -90,19 +90,19 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
 
     private func connect() {
         if let group = pool.cluster { return connect(to: group) }
-        link = pool.link(carrying: state, mayCallScripts: false, for: self)
+        link = pool.links.link(carrying: state, mayCallScripts: false, for: self)
         guard let link else { return wait() }
         if link.isReady { linkBecameReady(link) }
     }
 
     private func wait() {
         if waitingSince == nil { waitingSince = context.loop.nowMilliseconds }
-        pool.addWaiter(self)
+        pool.waiters.add(self)
     }
 
     private func stopWaiting() {
         waitingSince = nil
-        pool.removeWaiter(self)
+        pool.waiters.remove(self)
     }
 
     // MARK: The link
@@ -143,8 +143,6 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     private func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects() } }
-
-    public func linkDrained(_ link: UpstreamLink) {}
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         guard link === self.link else { return }

@@ -1,27 +1,36 @@
 import Forwarding
 import RESP
 
-/// One request of the pool itself, on a link of its own.
+/// Requests of the pool itself, on a link of their own.
 final class ServerQuestion: UpstreamLinkOwner {
-    private let request: [UInt8]
-    /// Called once, with the link and the answer, or with nil if the link is lost before.
+    private let requests: [UInt8]
+    private var repliesLeft: Int
+    /// Called once, with the link and the last answer, or with nil if the link is lost before.
     private let done: ((link: UpstreamLink, answer: ReplyValue)?) -> Void
+    /// Whether lists are skipped: on a link that a client has used, they are messages that answer nothing.
+    var skipsLists = false
     private var replies = ReplyStream(bytesMax: 64 << 10)
 
-    init(_ request: [UInt8], done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void) {
-        self.request = request
-        self.done = done
+    init(_ requests: [UInt8], count: Int = 1, done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void) {
+        (self.requests, repliesLeft, self.done) = (count == 1 ? OwnCommand.respelled(requests) : requests, count, done)
     }
 
-    func linkBecameReady(_ link: UpstreamLink) { link.ask(request) }
-    func linkDrained(_ link: UpstreamLink) {}
+    /// Asks on a link that is ready.
+    func ask(on link: UpstreamLink) {
+        link.lend(to: self)
+        link.send(requests)
+    }
+
+    func linkBecameReady(_ link: UpstreamLink) { link.send(requests) }
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { done(nil) }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         replies.append(bytes)
         do {
-            guard let answer = try replies.next() else { return }
-            done((link, answer))
+            while let answer = try replies.next() {
+                if !skipsLists || answer.elements == nil { repliesLeft -= 1 }
+                if repliesLeft == 0 { return done((link, answer)) }
+            }
         } catch {
             link.abandon("unreadable reply: \(error.kind)")
         }

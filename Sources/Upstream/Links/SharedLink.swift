@@ -54,7 +54,7 @@ extension SharedLinkUser {
 /// When the link is lost or disowned, unanswered requests are returned to their owners (``ReturnedRequest``).
 ///
 /// It is never paused for one client while others wait for their replies, except for the moment that
-/// ``UpstreamPool/outputGraceMilliseconds`` grants to all such clients together. It is retired first, so that no others join.
+/// ``UpstreamSettings/outputGraceMilliseconds`` grants to all such clients together. It is retired first, so that no others join.
 public final class SharedLink: UpstreamLinkOwner {
     /// Reply size from which on no new clients join the link, in bytes.
     private static let retiringReplyBytes = 1 << 20
@@ -85,26 +85,26 @@ public final class SharedLink: UpstreamLinkOwner {
     private(set) var isRetired = false
     private var hasScripts: Bool
     /// When its first large reply arrived; nil again once it no longer keeps others waiting.
-    var heldUpSince: Int?
+    private var heldUpSince: Int?
     /// Nil unless the beginning of a reply is awaited that must be translated.
     private var translator: ReplyTranslator?
     /// Whether it has ended while its next reply was that of a command that may block.
     private(set) var endedBlocked = false
     /// A large request until it is answered, and how much of it was given to the link.
-    var large: (bytes: [UInt8], sentBytes: Int)?
+    private var large: (bytes: [UInt8], sentBytes: Int)?
     /// When a request was last sent with no other in flight.
-    var busySince = 0
+    private var busySince = 0
     /// When the oldest unanswered request was sent, or the reply before it arrived.
-    var waitingSince = 0
+    private var waitingSince = 0
     /// The generation of the route, if it was the server that closed the link.
     private var closedByServer: UInt64?
     /// The only user of the link, if the server sends it messages that answer nothing.
     var listener: RequestLedger.Owner? { didSet { session.reportsPushes = listener != nil } }
     /// When reading was paused for a client.
-    var pausedSince: Int?
+    private var pausedSince: Int?
     /// How long other clients have waited in total for clients that did not read.
-    var patienceSpentMilliseconds = 0
-    var fullOwner: RequestLedger.Owner?
+    private var patienceSpentMilliseconds = 0
+    private var fullOwner: RequestLedger.Owner?
     /// One request at a time is timed: when it was sent, and how many replies are left up to its own.
     private var timedSince = 0
     private var timedRepliesLeft = 0
@@ -133,9 +133,9 @@ public final class SharedLink: UpstreamLinkOwner {
         clients = context.clients
         self.state = state
         session = SharedLinkSession(
-            kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.nestingDepthMax, discardedBytesMax: pool.largeReplyBytes)
+            kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.settings.nestingDepthMax, discardedBytesMax: pool.settings.largeReplyBytes)
         waitingSince = loop.nowMilliseconds
-        link = pool.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
+        link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
         if link == nil { return nil }
         if translation == .cursor { link?.identifyServer() }
     }
@@ -154,7 +154,9 @@ public final class SharedLink: UpstreamLinkOwner {
     }
 
     /// Whether more may be submitted before earlier requests have been sent.
-    public var hasRoom: Bool { (link?.unsentBytes ?? 0) <= pool.bufferBytes && session.ledger.keptBytes <= pool.linkMemoryBytes }
+    public var hasRoom: Bool {
+        (link?.unsentBytes ?? 0) <= pool.settings.linkBufferBytes && session.ledger.keptBytes <= pool.settings.linkMemoryBytes
+    }
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
     ///
@@ -228,7 +230,7 @@ public final class SharedLink: UpstreamLinkOwner {
         guard let link else { return }
         self.link = nil
         if hasScripts, session.hasError { link.mayOweReplies = true }
-        if session.isBetweenReplies, link.isReady { pool.recycle(link) } else { link.release() }
+        if session.isBetweenReplies, link.isReady { pool.idle.takeBack(link) } else { link.release() }
     }
 
     public func giveUpIfOverdue(now: Int, limit: Int) {
@@ -243,7 +245,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     // MARK: Replies
 
-    public func linkBecameReady(_ link: UpstreamLink) { pool.wakeWaiters() }
+    public func linkBecameReady(_ link: UpstreamLink) { pool.waiters.wake() }
 
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
@@ -254,8 +256,8 @@ public final class SharedLink: UpstreamLinkOwner {
         }
         let span = bytes.bindMemory(to: UInt8.self).span
         waitingSince = loop.nowMilliseconds
-        let isFull = session.ledger.keptBytes > pool.linkMemoryBytes
-        defer { if isFull, session.ledger.keptBytes <= pool.linkMemoryBytes { pool.wakeWaiters() } }
+        let isFull = session.ledger.keptBytes > pool.settings.linkMemoryBytes
+        defer { if isFull, session.ledger.keptBytes <= pool.settings.linkMemoryBytes { pool.waiters.wake() } }
         var start = 0
         while start < bytes.count {
             let user = session.ledger.next.flatMap { clients[$0] }
@@ -268,7 +270,7 @@ public final class SharedLink: UpstreamLinkOwner {
             case .replies(let count, let end, let next):
                 if count > 0 { noteAnswered(count) }
                 if end > start { user?.received(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), completing: count, from: self) }
-                if end == next, session.partialBytes > pool.largeReplyBytes { noteLargeReply(user) }
+                if end == next, session.partialBytes > pool.settings.largeReplyBytes { noteLargeReply(user) }
                 start = next
             case .lacksReplicas(let owner, let request, let next):
                 noteAnswered(1)
@@ -331,7 +333,7 @@ public final class SharedLink: UpstreamLinkOwner {
         timedSince = 0
     }
 
-    func noteLargeReply(_ user: (any SharedLinkUser)?) {
+    private func noteLargeReply(_ user: (any SharedLinkUser)?) {
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         if heldUpSince == nil { heldUpSince = loop.nowMilliseconds }
         user?.receivesLargeReply(from: self)
@@ -346,7 +348,7 @@ public final class SharedLink: UpstreamLinkOwner {
     }
 
     public func linkDrained(_ link: UpstreamLink) {
-        guard largeBytesLeft > 0 else { return pool.wakeWaiters() }
+        guard largeBytesLeft > 0 else { return pool.waiters.wake() }
         if context.isTurnLong { context.postpone { [weak self] in self?.sendSlice() } } else { sendSlice() }
     }
 
@@ -358,13 +360,13 @@ public final class SharedLink: UpstreamLinkOwner {
             closedByServer = link.generation
             pool.distrustServer()
             if session.ledger.count > NewcomerWindow.usualMax { newcomers.lostBusyLink(now: loop.nowMilliseconds) }
-            if session.isBetweenReplies { pool.serverClosedIdleLink(after: loop.nowMilliseconds - waitingSince) }
+            if session.isBetweenReplies { pool.idle.serverClosedLink(after: loop.nowMilliseconds - waitingSince) }
         }
         returnRequests(unsentBytes: unsentBytes(of: link))
         // It may have awaited nothing but messages.
         listener.flatMap { clients[$0] }?.requestsReturned([], replyHasBegun: false, from: self)
         pool.sharedLinks.retired(self)
-        if isAnswer { pool.wakeWaiters() }
+        if isAnswer { pool.waiters.wake() }
     }
 
     // MARK: Requests that are returned
@@ -401,5 +403,160 @@ public final class SharedLink: UpstreamLinkOwner {
         timedSince = 0
         if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted() } }
         for lost in all { clients[lost.owner]?.requestsReturned(lost.requests, replyHasBegun: lost.replyHasBegun, from: self) }
+    }
+
+    // MARK: Large requests, which would hold up the loop if copied at once
+
+    /// Bytes that are sent at a time.
+    private static let sliceBytes = 512 << 10
+
+    /// Sends `count` large requests, a slice at a time. The link must be ready, and used by `owner` only.
+    public func submitLarge(_ requests: [UInt8], count: Int, for owner: RequestLedger.Owner) {
+        (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds)
+        if let watched = context.watchedKeys { requests.withUnsafeBytes { noteWrites($0, count: count, watched) } }
+        session.ledger.adopt(owner, requests, count: count, at: waitingSince)
+        large = (requests, 0)
+        sendSlice()
+    }
+
+    private func sendSlice() {
+        guard let link, let (bytes, sentBytes) = large, sentBytes < bytes.count, !session.isDisowned else { return }
+        let end = min(bytes.count, sentBytes + Self.sliceBytes)
+        large = (bytes, end)
+        waitingSince = loop.nowMilliseconds
+        bytes.withUnsafeBytes { link.sendSlice(UnsafeRawBufferPointer(rebasing: $0[sentBytes..<end])) }
+    }
+
+    /// Bytes of a large request that the link has not received yet.
+    private var largeBytesLeft: Int { large.map { $0.bytes.count - $0.sentBytes } ?? 0 }
+
+    /// Returns the bytes of requests that have not reached the kernel.
+    private func unsentBytes(of link: UpstreamLink) -> Int { link.unsentBytes + largeBytesLeft }
+
+    /// Ends a large request that was answered. If its last byte was not sent by then, no other client gets the link.
+    private func endLarge() {
+        guard let bytes = large?.bytes, session.ledger.isEmpty else { return }
+        if largeBytesLeft > 0 { spend() }
+        large = nil
+        context.discard(bytes)
+    }
+
+    // MARK: Large strings that go to their client unread
+
+    private var nextUser: (any SharedLinkUser)? { session.ledger.next.flatMap { context.clients[$0] } }
+
+    public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? {
+        SpliceTarget(translation == nil ? nextUser?.socketForSplicing(from: self) : nil, byteCount: session.skippableBytes)
+    }
+
+    public func link(_ link: UpstreamLink, spliced count: Int) {
+        waitingSince = loop.nowMilliseconds
+        session.skip(count)
+        let user = nextUser
+        user?.noteSpliced(count)
+        if session.partialBytes > pool.settings.largeReplyBytes { noteLargeReply(user) }
+    }
+
+    // MARK: Clients that read more slowly than Redis answers
+
+    /// Handles a client with more unsent output than is comfortable: the link accepts no new clients, and pauses until the client
+    /// has read if no others are waiting, or if it is above its limit.
+    public func waitForClient(_ owner: RequestLedger.Owner, isOverLimit: Bool) {
+        if isOverLimit || session.ledger.isOnly(owner) { waitFor(owner) } else { retire() }
+    }
+
+    /// Pauses the link for a client whose unsent output exceeds its limit: only briefly if others are waiting, and not at all if
+    /// it awaits no more replies.
+    private func waitFor(_ owner: RequestLedger.Owner) {
+        guard session.ledger.awaits(owner) else { return }
+        retire()
+        guard pausedSince == nil else { return }
+        // Others have waited long enough for slow clients, and do not wait for another one.
+        if patienceSpentMilliseconds > pool.settings.outputGraceMilliseconds, !session.ledger.isOnly(owner) {
+            context.clients[owner]?.linkGaveUpWaiting(self)
+            return
+        }
+        pausedSince = loop.nowMilliseconds
+        fullOwner = owner
+        link?.pauseReading()
+    }
+
+    /// Resumes the link after the client has read its output.
+    public func clientDrained(_ owner: RequestLedger.Owner) {
+        guard fullOwner == owner else { return }
+        endPause()
+    }
+
+    /// Notes that a client has left while awaiting `count` replies. If these are many, no new client should wait for them.
+    public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
+        clientDrained(owner)
+        if isDedicated { return release() }
+        if count > NewcomerWindow.usualMax { retire() }
+    }
+
+    /// Gives up on a client that others have waited for too long.
+    func giveUpOnSlowClient(now: Int) {
+        guard let pausedSince, let owner = fullOwner, !session.ledger.isOnly(owner),
+            patienceSpentMilliseconds + now - pausedSince > pool.settings.outputGraceMilliseconds
+        else { return }
+        endPause()
+        context.clients[owner]?.linkGaveUpWaiting(self)
+    }
+
+    private func endPause() {
+        waitingSince = loop.nowMilliseconds
+        if let pausedSince, let fullOwner, !session.ledger.isOnly(fullOwner) { patienceSpentMilliseconds += waitingSince - pausedSince }
+        pausedSince = nil
+        fullOwner = nil
+        link?.resumeReading()
+    }
+
+    // MARK: Requests that another client's command holds up
+
+    /// How long known clients wait behind large replies of others, in milliseconds.
+    private static let largeReplyPatienceMilliseconds = 50
+
+    /// Returns the reads that wait for another client's command, to run on another link, where the server answers. Returns
+    /// whether they wait for a write.
+    func handOverReads() -> Bool {
+        // What is held back, such as the reply to MULTI, has not reached its client.
+        guard session.partialBytes == 0, !session.isDisowned else { return false }
+        let isWrite = [.plain, .multi].contains(session.nextKind)
+        handOverReads { _ in true }
+        return isWrite
+    }
+
+    /// Returns the `count` requests in flight of `owner`, all of them reads, whose replies nobody gets any longer.
+    func takeBackReads(of owner: RequestLedger.Owner, count: Int) -> [ReturnedRequest] {
+        if let reads = session.ledger.handOverReads(context.kinds, where: { $0 == owner }).first { return reads.requests.map(ReturnedRequest.resend) }
+        // Their replies will come, so the client must not get this link again.
+        retire()
+        return Array(repeating: .unknown, count: count)
+    }
+
+    private func handOverReads(where isWanted: (RequestLedger.Owner) -> Bool) {
+        for (owner, requests) in session.ledger.handOverReads(context.kinds, where: isWanted) {
+            context.clients[owner]?.readsHandedOver(requests.map(ReturnedRequest.resend), from: self)
+        }
+    }
+
+    /// If large replies hold up other clients, closes the link to new ones, and moves the reads of clients with replies of usual
+    /// size to another link.
+    func relieveKnownClients(now: Int) {
+        guard let heldUpSince else { return }
+        guard let next = session.ledger.next, !session.ledger.isOnly(next) else {
+            self.heldUpSince = nil
+            return
+        }
+        guard now - heldUpSince > Self.largeReplyPatienceMilliseconds, !session.isDisowned, isReady else { return }
+        self.heldUpSince = nil
+        retire()
+        handOverReads { $0 != next && context.clients[$0]?.hasRepliesOfUsualSize == true }
+    }
+
+    /// Closes a retired link on which only reads of clients that have left are in flight.
+    func closeIfAbandoned() {
+        guard isRetired, !session.isDisowned, session.ledger.isAbandoned(context.kinds, { context.clients[$0] != nil }) else { return }
+        release()
     }
 }

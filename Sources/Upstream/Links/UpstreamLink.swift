@@ -83,7 +83,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         let socket =
             pool.inMemoryTransport?(self) ?? pool.promotions.take(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
-        socket.watermarkBytes = pool.bufferBytes
+        socket.watermarkBytes = pool.settings.linkBufferBytes
         self.socket = socket
         startSettleDeadline("\(route.address)")
     }
@@ -165,7 +165,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     private func startSettleDeadline(_ name: @escaping @autoclosure () -> String) {
-        settleDeadline = LoopTimer(pool.loop, milliseconds: pool.settleTimeoutMilliseconds) { [unowned self] in
+        settleDeadline = LoopTimer(pool.loop, milliseconds: pool.settings.connectTimeoutMilliseconds) { [unowned self] in
             end(.unreachable("\(name()) did not settle in time"))
         }
     }
@@ -278,6 +278,38 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
     }
 
+    /// Sends at the end of the turn. The link must be ready.
+    public func send(_ bytes: UnsafeRawBufferPointer) {
+        precondition(isReady, "Cannot send on a link that is not settled")
+        if trail != nil { trail?.note(bytes) }
+        socket?.send(bytes)
+    }
+
+    /// Sends a slice at the end of the turn. The owner is notified once it has been sent.
+    func sendSlice(_ bytes: UnsafeRawBufferPointer) {
+        send(bytes)
+        socket?.reportWhenSent()
+    }
+
+    /// Sends at once if nothing is waiting. The link must be ready.
+    public func sendNow(_ bytes: UnsafeRawBufferPointer) {
+        precondition(isReady, "Cannot send on a link that is not settled")
+        if trail != nil { trail?.note(bytes) }
+        socket?.sendNow(bytes)
+    }
+
+    /// Sends at the end of the turn. The link must be ready.
+    public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
+
+    /// Sets the library that the server shows for the link, if the server can. Nothing may be in flight.
+    public func show(_ wanted: ClientLibrary?) {
+        guard library !== wanted, isReady, wanted == nil || pool.greetings.showsLibraries else { return }
+        let (requests, count) = ClientLibrary.requests(from: library, to: wanted)
+        library = wanted
+        repliesToDiscard += count
+        socket?.send(requests)
+    }
+
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? {
         isReady && repliesToDiscard == 0 && wait == nil ? owner?.spliceTarget(of: self) : nil
     }
@@ -293,8 +325,7 @@ public final class UpstreamLink: StreamSocketDelegate {
             idleSince = pool.loop.nowMilliseconds
             if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
             if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
-            pool.linkSettled(self)
-            pool.settlingEnded(inSuccess: true)
+            pool.links.settled(self)
             becomeReady()
         case .failed(let failure): end(.handshake(failure))
         }
@@ -302,7 +333,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Discards the replies to the proxy's own requests, and delivers what follows them.
     private func discardReplies(_ bytes: UnsafeRawBufferPointer) {
-        var framer = discardFramer ?? ReplyFramer(nestingDepthMax: pool.nestingDepthMax)
+        var framer = discardFramer ?? ReplyFramer(nestingDepthMax: pool.settings.nestingDepthMax)
         let span = bytes.bindMemory(to: UInt8.self).span
         var start = 0
         while repliesToDiscard > 0, start < bytes.count {
@@ -356,7 +387,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         forget()
         guard let owner else { return }
         self.owner = nil
-        pool.linkEnded(self, reason)
+        pool.links.ended(self, reason)
         owner.linkClosed(self, reason: reason)
     }
 
@@ -365,12 +396,11 @@ public final class UpstreamLink: StreamSocketDelegate {
     private func forget() {
         let wasSettling = isSettling
         phase = .over
-        if wasSettling { pool.settlingEnded(inSuccess: false) }
         settleDeadline = nil
         if let knownID { pool.context.forgetLinkID(knownID.id, as: knownID.number, pool: pool.index) }
         knownID = nil
         unsentAtEnd = unsentBytes
         socket = nil
-        pool.forget(self)
+        pool.links.forget(self, wasSettling: wasSettling)
     }
 }

@@ -22,6 +22,7 @@ public protocol UpstreamLinkOwner: AnyObject {
 extension UpstreamLinkOwner {
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? { nil }
     public func link(_ link: UpstreamLink, spliced count: Int) {}
+    public func linkDrained(_ link: UpstreamLink) {}
     public var hasOnlyBlockingCommand: Bool { false }
 }
 

@@ -93,10 +93,3 @@ extension LoopContext {
     /// Applies the limits of the settings.
     package func limitRates(_ table: RateTable) { rates = ClientRates(settings.client, table) }
 }
-
-extension UpstreamPool {
-    /// Returns the hash of a user's name; 0 for the proxy's own.
-    public func userHash(of identity: Int) -> UInt64 {
-        identities.credentials(of: identity)?.user.map { $0.withUnsafeBytes { SipHash.hash($0).0 } } ?? 0
-    }
-}

@@ -1,7 +1,6 @@
 import Cache
 import EventLoop
 import Forwarding
-import Gateway
 import Logging
 import Logs
 import Observability
@@ -93,9 +92,6 @@ public final class LoopContext {
         notices = LoopNotices(log, loopIndex: index)
         checkMemory()
     }
-
-    /// The gateway's rules for the first service.
-    public var gatewayRules: GatewayRules { services[0].gatewayRules }
 
     /// Returns the kinds of commands for the Redis clients of `pool`, whose master is asked about those that are unknown.
     package func kinds(forClientsOf pool: UpstreamPool) -> CommandKinds {

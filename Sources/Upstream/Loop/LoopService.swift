@@ -1,38 +1,35 @@
 import Cache
 import Forwarding
-import Gateway
 
 /// A service that clients of one loop connect to: the master for their commands, and the rules.
 public struct LoopService {
     public let pool: UpstreamPool
     public let sessionRules: SessionRules
-    public let gatewayRules: GatewayRules
     let hotKeys: HotKeys?
     /// The name by which clients have chosen it; nil for the service of a port.
     package let chosenName: String?
 
-    package init(pool: UpstreamPool, sessionRules: SessionRules, gatewayRules: GatewayRules, cache: CachedKeys?, chosenName: String? = nil) {
+    package init(pool: UpstreamPool, sessionRules: SessionRules, cache: CachedKeys?, chosenName: String? = nil) {
         self.pool = pool
         self.sessionRules = sessionRules
-        self.gatewayRules = gatewayRules
-        hotKeys = pool.caches.first { $0.keys == cache }
+        hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName
     }
 }
 
 /// The services that clients of a loop can choose by name, at ports without a name.
 public struct ChoosableServices {
-    /// By the server name of TLS, over Redis's protocol.
-    let serverNames: ServiceNames
+    /// Returns the number of the service that goes by a server name of TLS, over Redis's protocol; nil if none does.
+    package let number: (_ serverName: String) -> Int?
     /// Makes a service by its number in the names; returns nil if there is none.
     let make: (Int) -> LoopService?
     /// The indices of those that were chosen, by their numbers.
     var indices: [Int: Int]
 
     package init(
-        serverNames: ServiceNames = ServiceNames([]), indices: [Int: Int] = [:], make: @escaping (Int) -> LoopService? = { _ in nil }
+        indices: [Int: Int] = [:], number: @escaping (String) -> Int? = { _ in nil }, make: @escaping (Int) -> LoopService? = { _ in nil }
     ) {
-        (self.serverNames, self.indices, self.make) = (serverNames, indices, make)
+        (self.number, self.indices, self.make) = (number, indices, make)
     }
 }
 
@@ -49,12 +46,6 @@ extension LoopContext {
         choosable.indices[number] = services.count
         services.append(made)
         return services.count - 1
-    }
-
-    /// Returns the number of the service that goes by a server name of TLS; nil if none does.
-    package func serviceNumber(serverName: String) -> Int? {
-        let name = Array(serverName.utf8)
-        return choosable.serverNames.service(of: name.span)
     }
 
     /// Counts a client for another master.

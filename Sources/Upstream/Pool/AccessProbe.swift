@@ -36,12 +36,12 @@ final class AccessProbe: UpstreamLinkOwner {
     /// Checks access, unless a check is in progress.
     func check(now: Int) {
         guard let link else {
-            self.link = pool.newLink(carrying: SessionState(), isForAccessCheck: true, for: self)
+            self.link = pool.links.open(carrying: SessionState(), isForAccessCheck: true, for: self)
             return
         }
         guard newcomer == nil else { return }
-        if wasRefused, !pool.isServerFull {
-            newcomer = pool.newLink(carrying: SessionState(), isForAccessCheck: true, for: self)
+        if wasRefused, !pool.links.isServerFull {
+            newcomer = pool.links.open(carrying: SessionState(), isForAccessCheck: true, for: self)
             return
         }
         ask(link, now)
@@ -50,7 +50,7 @@ final class AccessProbe: UpstreamLinkOwner {
     private func ask(_ link: UpstreamLink, _ now: Int) {
         guard link.isReady, !link.isHeld else { return }
         if let askedAt {
-            if now - askedAt > pool.settleTimeoutMilliseconds { link.abandon("no reply to AUTH") }
+            if now - askedAt > pool.settings.connectTimeoutMilliseconds { link.abandon("no reply to AUTH") }
             return
         }
         askedAt = now
@@ -60,7 +60,7 @@ final class AccessProbe: UpstreamLinkOwner {
 
     /// Uses the connection before the server closes it for being idle: there may be no room for another one.
     func keepAlive(now: Int) {
-        guard pool.idleMillisecondsMax < .max, let link, now - link.idleSince > pool.idleMillisecondsMax else { return }
+        guard pool.idle.millisecondsMax < .max, let link, now - link.idleSince > pool.idle.millisecondsMax else { return }
         ask(link, now)
     }
 
@@ -78,8 +78,6 @@ final class AccessProbe: UpstreamLinkOwner {
         (self.link, newcomer) = (link, nil)
         former?.release()
     }
-
-    func linkDrained(_ link: UpstreamLink) {}
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         replies.append(bytes)
@@ -100,7 +98,7 @@ final class AccessProbe: UpstreamLinkOwner {
                 forget()
                 link.release()
             }
-            pool.wakeLater()
+            pool.waiters.wakeLater()
         } catch {
             link.abandon("unreadable reply: \(error.kind)")
         }
@@ -111,7 +109,7 @@ final class AccessProbe: UpstreamLinkOwner {
             newcomer = nil
             return
         }
-        if case .lost = reason, askedAt == nil { pool.serverClosedIdleLink(after: pool.loop.nowMilliseconds - link.idleSince) }
+        if case .lost = reason, askedAt == nil { pool.idle.serverClosedLink(after: pool.loop.nowMilliseconds - link.idleSince) }
         forget()
     }
 }

@@ -43,14 +43,14 @@ public final class DedicatedLinks {
 
     func rerunLinkEnded() {
         rerunLinkCount -= 1
-        pool.wakeLater()
+        pool.waiters.wakeLater()
     }
 
     /// Returns a link for a client with a name, so that CLIENT LIST shows it; nil if too many are used for names, or if there is
     /// no room for another one. The server shows the name once the link is ready.
     public func namedLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
-        guard namedLinkCount < pool.settings.namedLinksMax, pool.linkCount < pool.settings.linksMax,
-            let link = pool.link(carrying: state, confirmsName: true, for: owner)
+        guard namedLinkCount < pool.settings.namedLinksMax, pool.links.all.count < pool.settings.linksMax,
+            let link = pool.links.link(carrying: state, confirmsName: true, for: owner)
         else { return nil }
         namedLinkCount += 1
         return link

@@ -50,11 +50,11 @@ public final class Greetings {
             if let answered {
                 if answered.answer.elements != nil { facts[protocolVersion]?.told = answered.answer }
                 facts[protocolVersion]?.at = askedAt
-                pool.recycle(answered.link)
+                pool.idle.takeBack(answered.link)
             }
-            pool.wakeLater()
+            pool.waiters.wakeLater()
         }
-        guard let link = pool.link(carrying: SessionState(database: state.database, protocolVersion: protocolVersion), for: question) else {
+        guard let link = pool.links.link(carrying: SessionState(database: state.database, protocolVersion: protocolVersion), for: question) else {
             return true
         }
         (known.isAsking, known.mayHaveChanged) = (true, false)

@@ -1,41 +1,42 @@
 import EventLoop
 import Forwarding
+import RESP
 
 /// Settled links that are ready for clients that need their own: some at all times, and more for a while after use.
-final class IdleLinks: UpstreamLinkOwner {
-    /// Number of links that are always kept ready.
-    var warmCount: Int
-    /// How long other links are kept after use.
-    var timeoutMilliseconds: Int
-    /// Called when an idle link is lost.
-    var wasLost: ((UpstreamLink, LinkEnd) -> Void)?
+public final class IdleLinks: UpstreamLinkOwner {
+    /// Redis counts its `timeout` in seconds, so a link that was closed sooner had another reason.
+    private static let serverTimeoutMillisecondsMin = 900
+
+    private unowned let pool: UpstreamPool
+    /// Links are closed before the server does so, because a request sent at that moment would be lost. The limit is learned from the first
+    /// link that it closes: the user may not be allowed to run CONFIG GET.
+    private(set) var millisecondsMax = Int.max
     /// The most recently used link is the last.
     private var links: [UpstreamLink] = []
     private var demand = LinkDemand()
     /// The next idle link, while it is being opened.
-    var settling: UpstreamLink?
+    private var settling: UpstreamLink?
 
-    init(warmCount: Int, timeoutMilliseconds: Int) {
-        self.warmCount = warmCount
-        self.timeoutMilliseconds = timeoutMilliseconds
-    }
+    init(_ pool: UpstreamPool) { self.pool = pool }
 
     var count: Int { links.count }
+    private var warmCount: Int { pool.settings.warmLinks }
 
-    /// The state of the next link to open; nil if there are enough.
-    var missing: SessionState? {
-        guard settling == nil else { return nil }
-        return demand.first { count(carrying: $0) < countWanted(of: $0) }
+    /// Opens another link if there are too few, one at a time.
+    func warmUp() {
+        guard pool.hasRoute, !pool.census.isMonitored, settling == nil else { return }
+        guard let missing = demand.first(where: { count(carrying: $0) < countWanted(of: $0) }) else { return }
+        if missing.identity != 0 || pool.access.mayServeOwnUser { settling = pool.links.open(carrying: missing, for: self) }
     }
 
     private func countWanted(of state: SessionState) -> Int { demand.count(of: state, most: (warmCount + 1) / 2) }
     private func count(carrying state: SessionState) -> Int { links.count { $0.carried.shared == state } }
 
     /// Notes that clients need links with `state`.
-    func expect(_ state: SessionState) { demand.expect(state) }
+    public func expect(_ state: SessionState) { demand.expect(state) }
 
     /// Whether an idle link has the proxy's own identity.
-    var holdsOwn: Bool { links.contains { $0.carried.identity == 0 && !$0.isHeld } }
+    public var holdsOwn: Bool { links.contains { $0.carried.identity == 0 && !$0.isHeld } }
 
     /// Removes and returns a link with the user of `state`, preferably one that already has that state.
     func take(carrying state: SessionState) -> UpstreamLink? {
@@ -59,12 +60,65 @@ final class IdleLinks: UpstreamLinkOwner {
         links.lastIndex { $0.isReady && $0.unsentBytes == 0 && $0.carried.identity == 0 }.map { links.remove(at: $0) }
     }
 
-    func add(_ link: UpstreamLink) { links.append(link) }
+    /// Takes back a link with nothing in flight, and without state except for ``UpstreamLink/carried``.
+    public func takeBack(_ link: UpstreamLink) {
+        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.release() }
+        // Reading may be paused because of its last client.
+        link.resumeReading()
+        if link.mayOweReplies { return takeBackIfInStep(link) }
+        if pool.settings.checksLinks, !pool.census.isMonitored { keepIfClean(link) } else { keep(link) }
+    }
+
+    /// Asks Redis whether the link is clean (`redis.check_links`). If not, it is logged with the last commands on it, and closed.
+    private func keepIfClean(_ link: UpstreamLink) {
+        let expected = CleanLink(user: link.shownUser, state: link.carried)
+        let question = ServerQuestion(CommandWriter.encode("CLIENT", "INFO")) { [unowned self] answered in
+            guard let (link, answer) = answered else { return }
+            // Its user may not be allowed to ask.
+            guard let text = answer.text.map({ Array($0.utf8) }) else { return keep(link) }
+            let differences = expected.differences(from: text.span)
+            guard !differences.isEmpty else { return keep(link) }
+            pool.counters.linksUnclean += 1
+            pool.context.foundUncleanLink(differences, link.trail?.names ?? [])
+            link.release()
+        }
+        question.skipsLists = true
+        question.ask(on: link)
+    }
+
+    /// Takes the link back if its next reply answers its next request: a word that no client could know.
+    private func takeBackIfInStep(_ link: UpstreamLink) {
+        link.mayOweReplies = false
+        let word = String(UInt64.random(in: 0 ... .max))
+        // A reply that was made up may never end.
+        let deadline = LoopTimer(pool.loop, milliseconds: pool.settings.connectTimeoutMilliseconds) { [weak link] in link?.discard() }
+        let question = ServerQuestion(CommandWriter.encode("PING", word)) { [unowned self] answered in
+            deadline.cancel()
+            guard let (link, answer) = answered else { return }
+            if answer.text == word { takeBack(link) } else { link.discard() }
+        }
+        question.ask(on: link)
+    }
+
+    private func keep(_ link: UpstreamLink) {
+        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.release() }
+        // A user that may not name connections could not remove the name, and the next client would see it.
+        guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.release() }
+        // CLIENT LIST must not show a client that has left.
+        link.show(nil)
+        if !link.carried.name.isEmpty, let preparation = LinkPreparation(from: link.carried, to: link.carried.shared) {
+            link.lend(to: self, link.carried.shared, preparation)
+        } else {
+            link.lend(to: self)
+        }
+        link.idleSince = pool.loop.nowMilliseconds
+        links.append(link)
+    }
 
     func removeAll() {
         demand = LinkDemand()
         links = []
-        settling = nil
+        (settling, millisecondsMax) = (nil, .max)
     }
 
     /// Closes the oldest link to make room for another.
@@ -78,16 +132,18 @@ final class IdleLinks: UpstreamLinkOwner {
         if settling?.isSpent == true { settling.take()?.release() }
     }
 
-    /// Closes links that were not used since `limit`, in monotonic milliseconds.
-    func release(unusedSince limit: Int) {
-        while let index = links.firstIndex(where: { $0.isReady && $0.idleSince < limit }) { links.remove(at: index).release() }
+    /// Notes that the server has closed a link that was idle for this long.
+    func serverClosedLink(after milliseconds: Int) {
+        // The server checks its clients only now and then, so it is late.
+        if milliseconds >= Self.serverTimeoutMillisecondsMin { millisecondsMax = min(millisecondsMax, milliseconds / 2) }
     }
 
-    /// Closes surplus links that were idle for longer than the timeout.
+    /// Closes surplus links that were idle for longer than the timeout, and those that the server may be about to close.
     func sweep(now: Int) {
+        while let index = links.firstIndex(where: { $0.isReady && now - $0.idleSince > millisecondsMax }) { links.remove(at: index).release() }
         while links.count > warmCount {
             let surplus = links.firstIndex { link in
-                now - link.idleSince > timeoutMilliseconds
+                now - link.idleSince > pool.settings.idleLinkTimeoutMilliseconds
                     && count(carrying: link.carried.shared) > countWanted(of: link.carried)
             }
             guard let surplus else { return }
@@ -95,15 +151,14 @@ final class IdleLinks: UpstreamLinkOwner {
         }
     }
 
-    func linkBecameReady(_ link: UpstreamLink) {
+    public func linkBecameReady(_ link: UpstreamLink) {
         settling = nil
         links.append(link)
     }
 
-    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) { link.abandon("bytes that nobody asked for") }
-    func linkDrained(_ link: UpstreamLink) {}
+    public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) { link.abandon("bytes that nobody asked for") }
 
-    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
+    public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         if settling === link {
             settling = nil
             // If the server refuses a state for good, it is not tried again until a client needs it. A busy server may accept it
@@ -112,7 +167,8 @@ final class IdleLinks: UpstreamLinkOwner {
                 demand.forget(link.carried)
             }
         } else {
-            wasLost?(link, reason)
+            if case .lost = reason { serverClosedLink(after: pool.loop.nowMilliseconds - link.idleSince) }
+            pool.loop.atTurnEnd { [self] in warmUp() }
         }
         links.removeAll { $0 === link }
     }

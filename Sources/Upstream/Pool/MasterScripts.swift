@@ -2,72 +2,26 @@ import EventLoop
 import Forwarding
 import RESP
 
-/// Loads the known scripts into a new master, over a link of its own, before clients may call them there.
-final class ScriptLoader: UpstreamLinkOwner {
-    private static let limitMilliseconds = 1000
-
-    private let requests: [UInt8]
-    private var repliesLeft: Int
-    private var framer: ReplyFramer
-    private let startedAt: Int
-    private var done: ((UpstreamLink?) -> Void)?
-
-    /// - Parameter done: called with the link once all replies have arrived, or with nil if the link is lost.
-    init(_ cache: ScriptCache, nestingDepthMax: Int, now: Int, _ done: @escaping (UpstreamLink?) -> Void) {
-        requests = cache.requests
-        repliesLeft = cache.scripts.count
-        framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
-        startedAt = now
-        self.done = done
-    }
-
-    /// Returns whether loading takes longer than clients should wait.
-    func isOverdue(now: Int) -> Bool { now - startedAt > Self.limitMilliseconds }
-
-    func linkBecameReady(_ link: UpstreamLink) { link.send(requests) }
-
-    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
-        let span = bytes.bindMemory(to: UInt8.self).span
-        var start = 0
-        while start < bytes.count {
-            switch framer.advance(span, from: start) {
-            case .incomplete: return
-            case .malformed: return link.abandon("unreadable reply to SCRIPT LOAD")
-            case .reply(_, let end):
-                repliesLeft -= 1
-                start = end
-            }
-        }
-        if repliesLeft == 0 { end(link) }
-    }
-
-    func linkDrained(_ link: UpstreamLink) {}
-    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { end(nil) }
-
-    private func end(_ link: UpstreamLink?) {
-        let done = done
-        self.done = nil
-        done?(link)
-    }
-}
-
 /// The scripts of a pool's master: those to load into the next one, and whether short ones may share its links.
 public final class MasterScripts {
+    /// How long clients wait for the scripts to be loaded.
+    private static let loadingMillisecondsMax = 1000
+
     private unowned let pool: UpstreamPool
     private var cache: ScriptCache
     /// The generation of the master that has them; 0 before the first master.
     private var generation: UInt64 = 0
-    private var loader: ScriptLoader?
+    private var loadingSince: Int?
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
-        cache = ScriptCache(bytesMax: pool.keepsClients ? pool.settings.scriptMemoryBytes : 0)
+        cache = ScriptCache(bytesMax: pool.settings.keepsClients ? pool.settings.scriptMemoryBytes : 0)
     }
 
     var known: [[UInt8]] { cache.scripts }
 
     /// Whether the scripts are being loaded, so that none may be called yet.
-    var isLoading: Bool { loader != nil }
+    var isLoading: Bool { loadingSince != nil }
 
     /// Notes a change to the server's scripts. Returns whether it is new.
     func note(_ event: ScriptEvent) -> Bool {
@@ -96,26 +50,25 @@ public final class MasterScripts {
     func load() {
         guard let current = pool.route?.generation, pool.cluster == nil else { return }
         let now = pool.loop.nowMilliseconds
-        if let loader, loader.isOverdue(now: now) {
+        if let loadingSince, now - loadingSince > Self.loadingMillisecondsMax {
             // Clients do not wait any longer. EVALSHA returns NOSCRIPT then, which they can handle.
-            generation = current
-            self.loader = nil
+            (generation, self.loadingSince) = (current, nil)
         }
-        guard generation != current, loader == nil else { return }
+        guard generation != current, !isLoading else { return }
         guard generation != 0, !cache.isEmpty else {
             generation = current
             return
         }
-        let loader = ScriptLoader(cache, nestingDepthMax: pool.nestingDepthMax, now: now) { [unowned self] link in
-            self.loader = nil
-            if let link {
+        let loader = ServerQuestion(cache.requests, count: cache.scripts.count) { [unowned self] answered in
+            loadingSince = nil
+            if let link = answered?.link {
                 generation = current
                 link.mayOweReplies = true
-                pool.recycle(link)
+                pool.idle.takeBack(link)
             }
-            pool.wakeWaiters()
+            pool.waiters.wake()
         }
-        if pool.newLink(carrying: SessionState(), for: loader) != nil { self.loader = loader }
+        if pool.links.open(carrying: SessionState(), for: loader) != nil { loadingSince = now }
     }
 
     // MARK: Scripts on shared links
@@ -151,7 +104,7 @@ public final class MasterScripts {
                 pool.context.notice("scripts keep connections of their own: the server has not shown that it is free of CVE-2025-67733", [:])
             }
         }
-        guard let link = pool.link(carrying: SessionState(identity: identity), for: question) else { return }
+        guard let link = pool.links.link(carrying: SessionState(identity: identity), for: question) else { return }
         shortScripts.server = .asked
         if link.isReady { question.linkBecameReady(link) }
     }

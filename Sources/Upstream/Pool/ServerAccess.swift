@@ -32,7 +32,7 @@ public final class ServerAccess {
         observed.noteNewcomer(at: pool.loop.nowMilliseconds)
         let verdict = observed.verdict(now: pool.loop.nowMilliseconds)
         // The first client makes the probe connect, because there may be no room for its connection later.
-        if verdict == .unknown || verdict == .served && !probe.hasLink && !pool.isServerFull { probe.check(now: pool.loop.nowMilliseconds) }
+        if verdict == .unknown || verdict == .served && !probe.hasLink && !pool.links.isServerFull { probe.check(now: pool.loop.nowMilliseconds) }
         return verdict
     }
 

@@ -38,7 +38,7 @@ public enum SharedLinkAnswer {
     public var refusal: String? {
         switch self {
         case .refused(let text): text
-        case .accessChanged: UpstreamPool.wantsPassword
+        case .accessChanged: RedisUsers.wantsPassword
         case .ready, .waiting, .exhausted: nil
         }
     }

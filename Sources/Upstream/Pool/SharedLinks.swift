@@ -40,7 +40,7 @@ public final class SharedLinks {
         if let link = groups[index].links[place], !link.isGone { return link.isAccepting ? .ready(link) : .waiting }
         if pool.access.hasChanged(for: wanted.identity) { return .accessChanged }
         // Redis's answer is known without a link.
-        if pool.isServerFull, wanted.identity == SessionState.unauthenticated { return .refused(UpstreamPool.wantsPassword) }
+        if pool.links.isServerFull, wanted.identity == SessionState.unauthenticated { return .refused(RedisUsers.wantsPassword) }
         var carried = wanted
         carried.name = pool.settings.sharedLinkName
         groups[index].links[place] = SharedLink(pool, pool.context, state: carried, isForNewcomers: groups[index].isForNewcomers)
@@ -101,7 +101,7 @@ public final class SharedLinks {
         if link.state.identity == 0, pool.access.refusesWithoutPassword, case .authentication = failure { return true }
         switch failure {
         case .passwordMustComeFirst, .servedWithoutPassword: return true
-        case .refused(let words) where pool.findsIntroducer(link.state, words): return true
+        case .refused(let words) where pool.users.findsIntroducer(link.state, words): return true
         case .refused(let words): text = words
         // The operator must fix the proxy's own credentials. A client's are the client's problem.
         case .authentication(let words) where link.state.identity != 0: text = words
@@ -126,7 +126,7 @@ public final class SharedLinks {
     }
 
     /// Closes the links on which nothing was sent or received since `limit`, in monotonic milliseconds.
-    func release(unusedSince limit: Int) {
+    private func release(unusedSince limit: Int) {
         for group in groups {
             for case let link? in group.links where link.isUnused(since: limit) {
                 link.release()
@@ -153,6 +153,7 @@ public final class SharedLinks {
         for link in retiredLinks { maintain(link, now: now) }
         if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
         dropLinksOfNewcomers()
+        if pool.idle.millisecondsMax < .max { release(unusedSince: now - pool.idle.millisecondsMax) }
     }
 
     private func maintain(_ link: SharedLink, now: Int) {
@@ -179,14 +180,13 @@ public final class SharedLinks {
         let question = ServerQuestion(CommandWriter.encode("PING")) { [unowned self] answered in
             isAskingServer = false
             guard let answered else { return }
-            pool.recycle(answered.link)
+            pool.idle.takeBack(answered.link)
             let now = pool.loop.nowMilliseconds
             var isBehindWrite = false
             for link in retiredLinks where link.isStalled(now: now) { if link.handOverReads() { isBehindWrite = true } }
             if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
-            pool.wakeWaiters()
+            pool.waiters.wake()
         }
-        link.lend(to: question)
-        question.linkBecameReady(link)
+        question.ask(on: link)
     }
 }

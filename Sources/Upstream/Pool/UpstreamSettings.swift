@@ -10,7 +10,7 @@ public struct UpstreamSettings: Sendable {
     var connectTimeoutMilliseconds: Int
     var userTimeoutMilliseconds: Int
     public internal(set) var commandTimeoutMilliseconds: Int
-    var linkBufferBytes: Int
+    public var linkBufferBytes: Int
     var crossSlotBytesMax: Int
     var sharedScriptMicroseconds: Int
     public var linksMax: Int
@@ -23,10 +23,10 @@ public struct UpstreamSettings: Sendable {
     var namedLinksMax: Int
     /// How long idle links beyond ``warmLinks`` are kept.
     var idleLinkTimeoutMilliseconds: Int
-    var largeReplyBytes: Int
+    public var largeReplyBytes: Int
     var outputGraceMilliseconds: Int
     /// Whether clients stay connected when a link is lost with their commands in flight.
-    var keepsClients: Bool
+    public var keepsClients: Bool
     /// Whether a client that knows its link's id is disconnected with that link. Without sentinels, the proxy cannot tell whether
     /// CLIENT KILL was the reason.
     public internal(set) var endsKnownClients: Bool
@@ -39,10 +39,10 @@ public struct UpstreamSettings: Sendable {
     var linkMemoryBytes: Int
     /// Memory for the scripts of the next master, in bytes.
     var scriptMemoryBytes: Int
-    var nestingDepthMax: Int
+    public var nestingDepthMax: Int
     var keepAliveMilliseconds: Int
     /// Links for the subscriptions of HTTP and WebSocket clients.
-    var subscriptionLinks: Int
+    public var subscriptionLinks: Int
     /// Whether clients are told that Redis refuses the proxy's own password, as Webdis does.
     var tellsOfRefusedPassword: Bool
     /// Whether INFO counts clients in place of links.

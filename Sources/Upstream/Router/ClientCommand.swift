@@ -114,10 +114,10 @@ final class ClientCommand {
                 let id = blocked.serverID
             else { return answered(.integer(0)) }
             let question = ServerQuestion(CommandWriter.encode("CLIENT", "UNBLOCK", String(id), isError ? "ERROR" : "TIMEOUT")) { result in
-                if let link = result?.link { link.pool.recycle(link) }
+                if let link = result?.link { link.pool.idle.takeBack(link) }
                 answered(result?.answer ?? .integer(0))
             }
-            guard let link = blocked.pool.link(carrying: SessionState(), for: question) else { return answered(.integer(0)) }
+            guard let link = blocked.pool.links.link(carrying: SessionState(), for: question) else { return answered(.integer(0)) }
             if link.isReady { question.linkBecameReady(link) }
         }
         if !isAsked { answer = .integer(0) }

@@ -14,7 +14,7 @@ import Routing
 ///
 /// Source: https://redis.io/docs/latest/develop/interact/pubsub/
 final class ClusterSubscriptions {
-    enum Kind: Int { case channel, pattern, shard }
+    typealias Kind = SubscriptionKind
 
     struct Topic: Hashable {
         let kind: Kind
@@ -74,16 +74,6 @@ final class ClusterSubscriptions {
     /// Whether the masters have not confirmed the last request.
     var awaitsConfirmation: Bool { !requests.isEmpty }
 
-    /// Returns which subscriptions a command begins or ends; nil for any other command.
-    static func change(of kind: CommandKind) -> (kind: Kind, isNew: Bool)? {
-        switch kind {
-        case .subscribe, .unsubscribe: (.channel, kind == .subscribe)
-        case .psubscribe, .punsubscribe: (.pattern, kind == .psubscribe)
-        case .ssubscribe, .sunsubscribe: (.shard, kind == .ssubscribe)
-        default: nil
-        }
-    }
-
     private func count(like kind: Kind) -> Int { topics.count { ($0.topic.kind == .shard) == (kind == .shard) } }
 
     /// Adds what the client listens to.
@@ -142,14 +132,9 @@ final class ClusterSubscriptions {
         (home, nextHome) = (nil, nil)
     }
 
-    private static func words(_ kind: Kind) -> String { ["subscribe", "psubscribe", "ssubscribe"][kind.rawValue] }
-    private static func words(_ kind: Kind, isNew: Bool) -> String {
-        isNew ? words(kind) : ["unsubscribe", "punsubscribe", "sunsubscribe"][kind.rawValue]
-    }
-
     private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
         var output: [UInt8] = []
-        CommandWriter.append([Array(Self.words(topic.kind, isNew: isNew).utf8), serverTopic(topic, at: node).name], to: &output)
+        CommandWriter.append([Array(topic.kind.command(isNew: isNew).utf8), serverTopic(topic, at: node).name], to: &output)
         return output
     }
 
@@ -163,7 +148,7 @@ final class ClusterSubscriptions {
 
     private func reply(_ topic: Topic, isNew: Bool, isNameless: Bool = false) -> [UInt8] {
         var output = Array((router.session.protocolVersion == 3 ? ">3\r\n" : "*3\r\n").utf8)
-        let word = ReplyValue.bulkString(Array(Self.words(topic.kind, isNew: isNew).utf8))
+        let word = ReplyValue.bulkString(Array(topic.kind.command(isNew: isNew).utf8))
         for value in [word, isNameless ? .null : .bulkString(topic.name), .integer(Int64(count(like: topic.kind)))] {
             ReplyWriter.append(value, protocolVersion: router.session.protocolVersion, to: &output)
         }
@@ -320,13 +305,12 @@ final class ClusterSubscriptions {
 
     private func confirmed(_ word: Span<UInt8>, _ name: Span<UInt8>, _ node: ClusterMap.Node) {
         let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
-        let kinds = [Kind.channel, .pattern, .shard]
-        guard let kind = kinds.first(where: { Self.words($0, isNew: true) == said || Self.words($0, isNew: false) == said }) else { return }
+        guard let kind = Kind.allCases.first(where: { $0.command(isNew: true) == said || $0.command(isNew: false) == said }) else { return }
         let heard = Topic(kind: kind, name: [UInt8](name))
         let indices = topics.indices.filter { serverTopic(topics[$0].topic, at: node) == heard }
         guard !indices.isEmpty else { return }
         for index in indices {
-            if Self.words(kind, isNew: true) == said {
+            if kind.command(isNew: true) == said {
                 topics[index].confirmed.insert(node)
             } else {
                 topics[index].confirmed.remove(node)

@@ -49,7 +49,7 @@ final class ConnectionState {
         switch request.kind {
         case .clientID, .clientNoEvict, .clientNoTouch, .clientReply, .clientTracking, .namesClient, .monitor: return true
         case .spending: return CommandTable.standard.name(at: row).map(["client|list", "client|info"].contains) == true
-        default: return ClusterSubscriptions.change(of: request.kind) != nil
+        default: return SubscriptionKind.change(by: request.kind) != nil
         }
     }
 
@@ -61,7 +61,7 @@ final class ConnectionState {
 
     /// Does the same for a request of the router. What confirms a subscription is a message.
     func silences(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
-        guard takeSilence(), ClusterSubscriptions.change(of: request.kind) == nil else { return false }
+        guard takeSilence(), SubscriptionKind.change(by: request.kind) == nil else { return false }
         return request.kind != .clientReply || !CommandWord.equals(RequestArguments.all(of: bytes).last ?? [], "ON")
     }
 
@@ -75,7 +75,7 @@ final class ConnectionState {
         guard Self.concerns(bytes, request) else { return tracking.decidesCaching(bytes, request) }
         let arguments = RequestArguments.all(of: bytes)
         let says = { (word: StaticString) in CommandWord.equals(arguments.last ?? [], word) }
-        if let (kind, isNew) = ClusterSubscriptions.change(of: request.kind) {
+        if let (kind, isNew) = SubscriptionKind.change(by: request.kind) {
             (isNew ? subscriptions.subscribe : subscriptions.unsubscribe)(kind, Array(arguments.dropFirst()), session.expect())
             return true
         }
@@ -113,7 +113,7 @@ final class ConnectionState {
     /// Returns the reply to PING, or Redis's error for a command that a subscribed client may not call with version 2 of the protocol. Nil if
     /// it may, or if a server has to refuse it for another reason.
     private func replyWhileSubscribed(_ bytes: Span<UInt8>, _ request: Request) -> [UInt8]? {
-        guard ClusterSubscriptions.change(of: request.kind) == nil, let row = request.row, let name = CommandTable.standard.name(at: row),
+        guard SubscriptionKind.change(by: request.kind) == nil, let row = request.row, let name = CommandTable.standard.name(at: row),
             CommandTable.standard[row].accepts(argumentCount: request.frame.argumentCount)
         else { return nil }
         guard name == "ping" else {

@@ -25,13 +25,13 @@ public final class MasterQuestion {
         var request: [UInt8] = []
         CommandWriter.append(arguments, to: &request)
         let question = ServerQuestion(request) { [weak self, isLogin = state == nil] result in
-            if let link = result?.link { if isLogin { link.discard() } else { master.recycle(link) } }
+            if let link = result?.link { if isLogin { link.discard() } else { master.idle.takeBack(link) } }
             guard let self else { return }
             (isAsking, answer) = (false, result?.answer)
             // A lost master is not tried again at once.
             if answer != nil { answered() }
         }
-        guard let link = master.link(carrying: there, for: question) else {
+        guard let link = master.links.link(carrying: there, for: question) else {
             group.follow(master)
             return nil
         }

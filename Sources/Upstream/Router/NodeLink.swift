@@ -70,7 +70,7 @@ final class NestedRouter: NodeLink, RouterClient {
 
     func receivedMessages(_ bytes: UnsafeRawBufferPointer) {
         let span = bytes.bindMemory(to: UInt8.self).span
-        var (framer, start) = (ReplyFramer(nestingDepthMax: pool.nestingDepthMax), 0)
+        var (framer, start) = (ReplyFramer(nestingDepthMax: pool.settings.nestingDepthMax), 0)
         while start < span.count, case .reply(_, let end) = framer.advance(span, from: start) {
             outer.received(push: span.extracting(start..<end), from: pool.index)
             start = end

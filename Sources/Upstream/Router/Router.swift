@@ -67,7 +67,7 @@ public final class Router: MasterWaiter {
         links = RouterLinks(group.pool)
         output = RouterOutput(group.pool, receiver)
         session = ClusterSession(
-            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.crossSlotBytesMax)
+            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.settings.crossSlotBytesMax)
         let holder = isOfFrontend ? client ?? links.owner : links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
@@ -86,7 +86,7 @@ public final class Router: MasterWaiter {
     }
 
     /// Whether it takes more requests. If not, some are unanswered.
-    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.bufferBytes }
+    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.linkBufferBytes }
     /// Whether a command is in flight that may block.
     public var isBlocking: Bool { output.awaitsBlockingCommand }
     /// Whether the client gets messages, or no replies, so that it is never idle.
@@ -197,12 +197,12 @@ public final class Router: MasterWaiter {
             }
         } else {
             if links.state.identity == 0, kind != .read, kind != .plain, kind != .auth, group.spokesman?.access.isKnownToWantPassword() == true {
-                return session.answer(Array("-\(UpstreamPool.wantsPassword)\r\n".utf8))
+                return session.answer(Array("-\(RedisUsers.wantsPassword)\r\n".utf8))
             }
             if connection == nil, ConnectionState.concerns(bytes, request) { connection = ConnectionState(self) }
             if connection?.take(bytes, request) == true { return }
         }
-        if let event = ScriptEvent(kind, bytes), pool.keepsClients { context.noteScriptEvent(event, pool) }
+        if let event = ScriptEvent(kind, bytes), pool.settings.keepsClients { context.noteScriptEvent(event, pool) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.evaluates([UInt8](bytes.extracting(request.frame.second))) }
         guard let translation, !session.isInTransaction else { return send(bytes, request) }
@@ -346,7 +346,7 @@ public final class Router: MasterWaiter {
         proceed()
     }
 
-    private func stopWaiting() { for pool in context.pools { pool.removeWaiter(self) } }
+    private func stopWaiting() { for pool in context.pools { pool.waiters.remove(self) } }
 
     public func giveUpWaiting(now: Int) {}
 

@@ -65,7 +65,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if bytes.count > ReturnedRequest.largeBytes { useOwn(leavingTraces: true) }
         guard kind != .read else { return }
         mayWrite = true
-        if CommandPlacement(bytes, kind: kind, serverIsPaused: pool.serverIsPaused) != .shared { useOwn(leavingTraces: !kind.leavesLinkClean) }
+        if !kind.isShareable(blocks: kind.blocks(bytes), serverIsPaused: pool.serverIsPaused) { useOwn(leavingTraces: !kind.leavesLinkClean) }
         if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || isQueued) }
     }
 
@@ -84,7 +84,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard !next.agrees(with: state) else { return }
         let former = exchange(&state, with: next)
         (session.protocolVersion, session.sender.database) = (next.protocolVersion, next.database)
-        session.sender.credentials = pool.identities.credentials(of: next.identity)
+        session.sender.credentials = pool.users.credentials(of: next.identity)
         for (index, entry) in entries.enumerated() {
             guard entry.isOwn, entry.link.isReady, !entry.isOutdated, former.identity == next.identity else {
                 entries[index].isOutdated = true
@@ -143,7 +143,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             let entry = entries[index]
             if entry.isOwn ? !entry.link.isGone : !usesOwn && entry.link.isAccepting, !entry.isOutdated {
                 if entry.link.isReady, entry.link.hasRoom { return router.connection == nil || prepare(index) }
-                server.addWaiter(router)
+                server.waiters.add(router)
                 return false
             }
             // A reply on another link could overtake the awaited ones.
@@ -154,10 +154,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             release(entries.remove(at: index))
         }
         guard let link = newLink(to: server) else {
-            server.addWaiter(router)
+            server.waiters.add(router)
             return false
         }
-        server.removeWaiter(router)
+        server.waiters.remove(router)
         lastNumber += 1
         entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber))
         return link.isReady && canSend(to: node)
@@ -188,7 +188,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func refusal(by node: ClusterMap.Node) -> [UInt8]? {
         guard let server = server(node), let there = router.group.state(state, at: server) else { return nil }
-        if usesOwn, there.identity == 0, server.access.refusesWithoutPassword { return Array("-\(UpstreamPool.wantsPassword)\r\n".utf8) }
+        if usesOwn, there.identity == 0, server.access.refusesWithoutPassword { return Array("-\(RedisUsers.wantsPassword)\r\n".utf8) }
         return server.acceptance(of: there, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
     }
 

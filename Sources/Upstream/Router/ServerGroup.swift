@@ -84,16 +84,16 @@ public final class ServerGroup: MasterWaiter {
 
     /// Returns `state` as `server` knows it, because each pool numbers its users; nil if it has too many.
     func state(_ state: SessionState, at server: UpstreamPool) -> SessionState? {
-        guard let login = pool.identities.credentials(of: state.identity) else { return state.identity <= 0 ? state : nil }
-        return server.identity(user: login.user, password: login.password).map { state.named(as: SessionState(identity: $0)) }
+        guard let login = pool.users.credentials(of: state.identity) else { return state.identity <= 0 ? state : nil }
+        return server.users.identity(user: login.user, password: login.password).map { state.named(as: SessionState(identity: $0)) }
     }
 
     /// Lets the clients that wait at the group's pool try again when those of `server` do.
-    func follow(_ server: UpstreamPool) { server.addWaiter(self) }
+    func follow(_ server: UpstreamPool) { server.waiters.add(self) }
 
     public func masterMayBeReachable() {
-        for pool in context.pools { pool.removeWaiter(self) }
-        pool.wakeWaiters()
+        for pool in context.pools { pool.waiters.remove(self) }
+        pool.waiters.wake()
     }
 
     public func giveUpWaiting(now: Int) {}
@@ -121,6 +121,14 @@ public final class ServerGroup: MasterWaiter {
         let history = ReadHistory()
         reads[slot] = (client.generation, history)
         return history
+    }
+
+    /// Returns the token for what `client`, which has no lasting connection, has written; nil if all reads go to the master.
+    public func syncToken(of client: RequestLedger.Owner) -> [UInt8]? { map.hasReplicas ? SyncToken.text(wroteAt: reads(of: client).wroteAt) : nil }
+
+    /// Notes what `client` has written over other connections.
+    public func heed(syncToken: [UInt8], of client: RequestLedger.Owner) {
+        if map.hasReplicas { reads(of: client).wrote(at: SyncToken.time(syncToken, now: MonotonicClock.nowMilliseconds())) }
     }
 
     /// Notes on all loops that a script is sent by EVAL.
@@ -152,13 +160,13 @@ public final class ServerGroup: MasterWaiter {
     func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
         guard context.pools.indices.contains(node) else { return }
         let mirror = context.pools[node]
-        guard let identity = sender.credentials.map({ mirror.identity(user: $0.user, password: $0.password) }) ?? 0 else {
+        guard let identity = sender.credentials.map({ mirror.users.identity(user: $0.user, password: $0.password) }) ?? 0 else {
             mirror.counters.mirrorDropped += count
             return
         }
         if mirrors[node]?[identity] == nil {
             // The pool bounds its users, and so the links.
-            for (former, link) in mirrors[node] ?? [:] where !mirror.identities.isKnown(former) {
+            for (former, link) in mirrors[node] ?? [:] where !mirror.users.isKnown(former) {
                 link.stop()
                 mirrors[node]?[former] = nil
             }
@@ -175,19 +183,19 @@ public final class ServerGroup: MasterWaiter {
     public func mapChanged(_ map: ClusterMap) {
         let former = Set(self.map.masters)
         let mirrored = map.routes?.mirrors ?? []
-        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) { context.pools[node].term.masterChanged() }
+        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) { context.pools[node].links.term.masterChanged() }
         for (node, links) in mirrors where !mirrored.contains(node) {
             for link in links.values { link.stop() }
             mirrors[node] = nil
         }
         self.map = map
         routeTally.routesChanged(map.routes)
-        for cache in pool.caches { cache.mastersChanged() }
+        pool.caches.mastersChanged()
         for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) {
             context.pools[node].scripts.adopt(pool.scripts)
         }
         for router in Array(routers.values) { router.mapChanged(map) }
-        pool.wakeWaiters()
+        pool.waiters.wake()
     }
 
     /// Asks for a new map, because a node has refused what the current one gives it.

@@ -85,7 +85,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     var takesInput: Bool {
         switch phase {
         case .connecting, .locating: false
-        case .sending: !isReadWhole && link.map { $0.unsentBytes <= $0.pool.bufferBytes } == true
+        case .sending: !isReadWhole && link.map { $0.unsentBytes <= $0.pool.settings.linkBufferBytes } == true
         case .over: !isReadWhole
         }
     }
@@ -135,7 +135,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
         guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
         guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
-        link = context.pools[node].link(carrying: state, mayCallScripts: false, for: self)
+        link = context.pools[node].links.link(carrying: state, mayCallScripts: false, for: self)
         // Redis keeps the memory for a large request as long as the connection.
         link?.isSpent = true
         if let link, link.isReady { begin(on: link) }

@@ -8,7 +8,7 @@ import Upstream
 
 /// Takes an HTTP client's commands through the cache and the ``Dispatcher``, or refuses them. Its functions return false if the command must
 /// wait; it is tried again then.
-struct CommandSender {
+struct CommandRunner {
     /// What it keeps for each client.
     struct State {
         private enum Flag: UInt8 { case isServed, isSharedTransaction, mayBlock }
@@ -109,7 +109,7 @@ struct CommandSender {
         if kind == .unknown { context.commands.met(request.extracting(known.frame.name), second: request.extracting(known.frame.second), at: pool) }
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let script = kind.callsScript && translation == nil && !command.isLarge ? ShortScripts.Name(request.extracting(known.frame.second)) : nil
-        let isShared = CommandPlacement(request, kind: kind, serverIsPaused: pool.serverIsPaused) == .shared
+        let isShared = kind.isShareable(blocks: kind.blocks(request), serverIsPaused: pool.serverIsPaused)
         let (answer, before): (Dispatcher.Answer, Int)
         before = client.inFlight.count
         if !command.isLarge, !command.isRerun, isShared || script.map({ pool.scripts.mayShare($0, as: seen.identity) }) == true {
@@ -143,7 +143,7 @@ struct CommandSender {
 
     private func sendAlone(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
         let (request, owner) = (command.arguments, client.owner)
-        if CommandPlacement(request.span, kind: kind) == .last { link.spend() }
+        if !kind.leavesLinkCleanAlone { link.spend() }
         if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
         if link.translation != nil {
             // The cursor is another server's.
@@ -152,7 +152,7 @@ struct CommandSender {
             }
             return
         }
-        if pool.keepsClients, let event = ScriptEvent(kind, request.span) { context.noteScriptEvent(event, pool) }
+        if pool.settings.keepsClients, let event = ScriptEvent(kind, request.span) { context.noteScriptEvent(event, pool) }
         if kind == .waitsForReplicas {
             request.withUnsafeBytes { link.submitWait($0, about: owner, for: owner) }
         } else {
@@ -270,9 +270,9 @@ struct CommandSender {
         let isAlone = client.inFlight.isEmpty
         guard isAlone || !client.sending.isSharedTransaction else { return false }
         client.sending.isSharedTransaction = false
-        if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.heed(syncToken: token, of: client.owner) }
+        if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.cluster?.heed(syncToken: token, of: client.owner) }
         if let user = shown.redisUser {
-            guard let known = pool.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true) else {
+            guard let known = pool.users.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true) else {
                 if isAlone { client.responder.respond(.tooManyRedisUsers, copy shown) }
                 return isAlone
             }
@@ -308,7 +308,7 @@ struct CommandSender {
         case .ready, .routed, .full, .awaitsReplies, .needsDedicatedLink: return false
         case .awaitsLink, .exhausted: return waitForLink(shown)
         case .refused(let words): text = words
-        case .accessChanged: text = UpstreamPool.wantsPassword
+        case .accessChanged: text = RedisUsers.wantsPassword
         }
         dropLink()
         if identity != 0, ["WRONGPASS", "NOAUTH", "ERR AUTH"].contains(where: text.hasPrefix) {

@@ -1,12 +1,16 @@
 import Access
+import Bytes
 import Forwarding
 
-/// The credentials that clients have sent and Redis has accepted, so that the proxy can open links for these users. Kept in
-/// memory only, and never shown.
+/// The users of one pool: the proxy's own, and those that clients have logged in as, so that links can be opened for them. Passwords are kept
+/// in memory only, and never shown.
 ///
 /// The number of a pair of user and password is never reused. There is a limit for pairs: unused ones make room for new ones.
 /// Those of the configuration (`user=` in `http.acl`) do not count.
-struct ClientIdentities {
+public final class RedisUsers {
+    /// Redis's error for clients without a password, if it requires one.
+    public static let wantsPassword = "NOAUTH Authentication required."
+
     private struct Identity {
         let number: Int
         let user: [UInt8]?
@@ -23,35 +27,28 @@ struct ClientIdentities {
     /// Oldest first.
     private var identities: [Identity] = []
     private var lastNumber = 0
-    private let countMax: Int
-    /// The proxy's own credentials for Redis: identity 0.
-    private var own: (user: [UInt8]?, password: Secret?)
+    private unowned let pool: UpstreamPool
+    /// The proxy's own user and password: identity 0.
+    var login: ChangingLogin
 
-    init(own user: [UInt8]?, _ password: [UInt8]?, countMax: Int) {
-        own = (user, password.map(Secret.init))
-        self.countMax = countMax
-    }
+    init(_ pool: UpstreamPool) { (self.pool, login) = (pool, ChangingLogin(pool.settings.login)) }
 
-    /// Replaces the proxy's own credentials.
-    mutating func change(own user: [UInt8]?, _ password: [UInt8]?) { own = (user, password.map(Secret.init)) }
-
-    /// Returns the number of a pair, and the one that had to make room for it; nil if clients use as many as are allowed.
+    /// Returns the number of a pair that Redis has accepted; nil if clients use as many as are allowed.
     ///
     /// - Parameter isConfigured: whether the pair is from the configuration.
-    mutating func number(user: [UInt8]?, password: [UInt8], isConfigured: Bool) -> (number: Int, forgotten: Int?)? {
-        if isOwn(user: user, password: password) { return (0, nil) }
+    public func identity(user: [UInt8]?, password: [UInt8], isConfigured: Bool = false) -> Int? {
+        if isOwn(user: user, password: password) { return 0 }
         if let index = index(user, password) {
             if isConfigured { identities[index].isConfigured = true }
-            return (identities[index].number, nil)
+            return identities[index].number
         }
-        var forgotten: Int?
-        if !isConfigured, identities.count(where: { !$0.isConfigured }) >= countMax {
+        if !isConfigured, identities.count(where: { !$0.isConfigured }) >= pool.settings.identitiesMax {
             guard let unused = identities.firstIndex(where: { $0.holderCount == 0 && !$0.isConfigured }) else { return nil }
-            forgotten = identities.remove(at: unused).number
+            pool.sharedLinks.dropGroups(of: identities.remove(at: unused).number)
         }
         lastNumber += 1
         identities.append(Identity(number: lastNumber, user: user, password: Secret(password), isConfigured: isConfigured))
-        return (lastNumber, forgotten)
+        return lastNumber
     }
 
     private func index(_ user: [UInt8]?, _ password: [UInt8]) -> Int? {
@@ -59,19 +56,31 @@ struct ClientIdentities {
     }
 
     /// Returns whether these are the proxy's own user and password.
-    func isOwn(user: [UInt8]?, password: [UInt8]) -> Bool { Self.isSame(user, own.user) && own.password?.matches(password.span) == true }
+    public func isOwn(user: [UInt8]?, password: [UInt8]) -> Bool {
+        Self.isSame(user, pool.settings.login.user) && pool.settings.login.password.map(Secret.init)?.matches(password.span) == true
+    }
+
+    /// Returns the user name of an identity; empty for the proxy's own.
+    public func name(of number: Int) -> String { identities.first { $0.number == number }.map { Self.name($0.user) } ?? "" }
+
+    /// Returns the hash of a user's name; 0 for the proxy's own.
+    public func hash(of number: Int) -> UInt64 { identities.first { $0.number == number }?.user?.withUnsafeBytes { SipHash.hash($0).0 } ?? 0 }
+
+    /// The user that clients without one of their own are at the server.
+    public var ownName: String { Self.name(login.shown.user) }
+
+    private static func name(_ user: [UInt8]?) -> String { user.map { String(decoding: $0, as: UTF8.self) } ?? "default" }
 
     /// Notes that a client with the identity `introducer` has logged in as `number`.
-    mutating func note(_ introducer: Int, before number: Int) {
+    public func note(_ introducer: Int, before number: Int) {
         guard introducer != number, let index = identities.firstIndex(where: { $0.number == number }), !identities[index].isIntroduced else { return }
         identities[index].introducer = introducer
     }
 
-    /// Notes that the user may not set up links. Returns whether another identity is now known that can do it.
-    mutating func mustBeIntroduced(_ number: Int) -> Bool {
-        guard let index = identities.firstIndex(where: { $0.number == number }), let introducer = identities[index].introducer,
-            !identities[index].isIntroduced,
-            credentials(of: introducer) != nil
+    /// Returns whether a link that was refused with this error can be opened if another user selects its database.
+    public func findsIntroducer(_ state: SessionState, _ words: String) -> Bool {
+        guard words.hasPrefix("NOPERM"), let index = identities.firstIndex(where: { $0.number == state.identity }),
+            let introducer = identities[index].introducer, !identities[index].isIntroduced, credentials(of: introducer) != nil
         else { return false }
         identities[index].isIntroduced = true
         return true
@@ -83,10 +92,12 @@ struct ClientIdentities {
         return identity.introducer.flatMap { credentials(of: $0) }
     }
 
-    /// Changes the number of clients that use the identity.
-    mutating func changeHolders(of number: Int, by difference: Int) {
-        guard let index = identities.firstIndex(where: { $0.number == number }) else { return }
-        identities[index].holderCount += difference
+    /// Notes that a client has changed its identity.
+    public func clientChanged(from old: Int, to new: Int) {
+        for index in identities.indices where old != new {
+            if identities[index].number == old { identities[index].holderCount -= 1 }
+            if identities[index].number == new { identities[index].holderCount += 1 }
+        }
     }
 
     /// Returns whether links may be opened with this identity.

@@ -3,11 +3,11 @@ import RESP
 
 /// Messages that came one after another on the same topic. A client gets them in one piece, so that a busy channel with many
 /// clients costs little per message and client.
-public struct MessageRun {
+struct MessageRun {
     /// Once it has this many bytes, a run is handed out.
     static let bytesMax = 65_536
 
-    public let topic: ChannelTopic
+    let topic: ChannelTopic
     private(set) var bytes: [UInt8] = []
     /// Where each message ends in ``bytes``.
     private var ends: [Int] = []
@@ -19,10 +19,10 @@ public struct MessageRun {
         ends.append(bytes.count)
     }
 
-    public var count: Int { ends.count }
+    var count: Int { ends.count }
 
     /// Calls `body` with a message, which is the server's array. The oldest one has the index 0.
-    public func withMessage(_ index: Int, _ body: (Span<UInt8>) -> Void) {
+    func withMessage(_ index: Int, _ body: (Span<UInt8>) -> Void) {
         body(bytes.span.extracting((index > 0 ? ends[index - 1] : 0)..<ends[index]))
     }
 }

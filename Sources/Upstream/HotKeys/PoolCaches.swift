@@ -9,26 +9,27 @@ extension CachedKeys {
     }
 }
 
-extension UpstreamPool {
-    /// Keeps one cache for each kind that the pool's services ask for. Those that stay the same keep their content.
-    package func keepCaches(of wanted: [CachedKeys]) {
-        let former = caches.map(\.keys)
-        for cache in caches where !wanted.contains(cache.keys) { cache.stop() }
-        caches.removeAll { !wanted.contains($0.keys) }
-        for keys in wanted where !caches.contains(where: { $0.keys == keys }) { caches.append(HotKeys(keys, self, context)) }
-        if caches.map(\.keys) != former { context.cachedKeysChanged() }
+/// The caches of one pool, each for the services that have its settings.
+public struct PoolCaches {
+    private(set) var all: [HotKeys] = []
+
+    /// Keeps one cache for each kind that the services of `pool` ask for. Those that stay the same keep their content.
+    package static func keep(_ wanted: [CachedKeys], at pool: UpstreamPool) {
+        let former = pool.caches.all
+        for cache in former where !wanted.contains(cache.keys) { cache.stop() }
+        var kept = former.filter { wanted.contains($0.keys) }
+        for keys in wanted where !kept.contains(where: { $0.keys == keys }) { kept.append(HotKeys(keys, pool, pool.context)) }
+        pool.caches.all = kept
+        if kept.map(\.keys) != former.map(\.keys) { pool.context.cachedKeysChanged() }
     }
 
-    /// Returns the cache for clients of the loop's service with this index; nil if it has none, or leads to another pool by now.
-    @inline(__always) public func hotKeys(of service: Int) -> HotKeys? {
-        !caches.isEmpty && context.services[service].pool === self ? context.services[service].hotKeys : nil
-    }
+    func mastersChanged() { for cache in all { cache.mastersChanged() } }
 }
 
 /// What clients write to keys that any pool answers from memory.
 extension LoopContext {
     fileprivate func cachedKeysChanged() {
-        let caches = pools.flatMap(\.caches)
+        let caches = pools.flatMap(\.caches.all)
         let keys = WatchedKeys(caches.map(\.keys))
         for cache in caches { cache.loopWatches(keys) }
         if let keys, keys.isSame(as: watchedKeys) { return }

@@ -2,9 +2,10 @@ import EventLoop
 import Forwarding
 import Gateway
 import RESP
+import Upstream
 
 /// A subscriber to channels of a ``ChannelHub``.
-public protocol ChannelListener: AnyObject {
+protocol ChannelListener: AnyObject {
     /// The subscription to a topic is confirmed.
     func subscribed(to topic: ChannelTopic)
     /// Redis refused a subscription to this user; with its error reply.
@@ -20,11 +21,11 @@ public protocol ChannelListener: AnyObject {
 /// The link is opened for the first listener and closed after the last. If it is lost, everything is subscribed to again on the
 /// next one; messages in between are lost, as with any subscription. Long lists of topics are handled in slices, so that other
 /// clients of the loop need not wait.
-public final class ChannelHub {
+final class ChannelHub {
     /// Topics per slice.
-    public static let sliceCount = 256
+    static let sliceCount = 256
     /// Pause between slices, in milliseconds.
-    public static let pauseMilliseconds = 1
+    static let pauseMilliseconds = 1
 
     private typealias ListenerID = ChannelTable.Listener
 
@@ -58,7 +59,7 @@ public final class ChannelHub {
         init(_ look: MessageLook, _ bytes: [UInt8]) { (self.look, self.bytes) = (look, bytes) }
     }
 
-    public init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int) {
+    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int) {
         loop = context.loop
         link = PersistentLink(pool, context, state: SessionState(identity: identity))
         link.greeting = { [unowned self] in greeting() }
@@ -74,18 +75,18 @@ public final class ChannelHub {
     var listenerCount: Int { listeners.count }
 
     /// Subscribes `listener` to `topics`. ``ChannelListener/subscribed(to:)`` confirms each of them, possibly before this returns.
-    public func add(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
+    func add(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
         change(Change(listener: id(of: listener), topics: topics[...], isAddition: true))
     }
 
     /// Ends subscriptions of `listener`.
-    public func remove(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
+    func remove(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
         guard let id = ids[ObjectIdentifier(listener)] else { return }
         change(Change(listener: id, topics: topics[...], isAddition: false))
     }
 
     /// Removes a listener that has left, with all its topics. It is not notified of anything else.
-    public func forget(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
+    func forget(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
         guard let id = ids.removeValue(forKey: ObjectIdentifier(listener)) else { return }
         listeners[id] = nil
         backlog.removeAll { $0.listener == id }
@@ -93,7 +94,7 @@ public final class ChannelHub {
     }
 
     /// Returns `messages`, which are being handed out, in the form that a client wants. Each form is rendered only once.
-    public func rendering(_ look: MessageLook, _ messages: MessageRun, _ rules: GatewayRules) -> [UInt8] {
+    func rendering(_ look: MessageLook, _ messages: MessageRun, _ rules: GatewayRules) -> [UInt8] {
         for known in renderings where known.look == look { return known.bytes }
         var bytes: [UInt8] = []
         for index in 0..<messages.count { messages.withMessage(index) { look.append($0, rules, to: &bytes) } }

@@ -58,20 +58,9 @@ final class Unblocking: UpstreamLinkOwner {
     }
 
     func linkBecameReady(_ link: UpstreamLink) {}
-    func linkDrained(_ link: UpstreamLink) {}
 
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         messenger = nil
         end()
-    }
-}
-
-extension UpstreamPool {
-    /// Keeps links with blocking commands for a moment; returns nil if there are none, or no idle link to end the commands.
-    func beginUnblocking() -> Unblocking? {
-        guard settings.keepsClients else { return nil }
-        let waiting = blockedLinks
-        guard !waiting.isEmpty, let messenger = idle.takeMessenger() else { return nil }
-        return Unblocking(loop, messenger: messenger, links: waiting)
     }
 }

@@ -1,0 +1,161 @@
+import Access
+import EventLoop
+import Forwarding
+
+/// Opens the links of one pool, within its bounds, and draws conclusions from how they settle and end.
+public final class PoolLinks {
+    /// The most links that may be connecting at a time. More could overflow the server's queue of new connections (`tcp-backlog`,
+    /// 511), and a connect that is dropped there is repeated only after a second.
+    private static let settlingMax = 128
+    /// The most with TLS at first; each that settles allows one more. A handshake costs the server milliseconds, which delays the others
+    /// and the commands of the first clients.
+    static let firstHandshakesMax = 2
+
+    private unowned let pool: UpstreamPool
+    /// Settled or not.
+    private(set) var all: [ObjectIdentifier: UpstreamLink] = [:]
+    private(set) var settlingCount = 0
+    /// The number of links that have settled since the route was opened.
+    private var settledCount = 0
+    /// Whether a link was lost, or could not be opened, and none has settled since.
+    private(set) var isLost = false
+    /// Whether the server had no room for the last link.
+    private(set) var isServerFull = false
+    /// Whether the proxy's own password was refused on the last link.
+    private var areRefused = false { didSet { if oldValue, !areRefused { pool.context.events?.linksRefused(pool, nil) } } }
+    var term = MasterTerm()
+
+    init(_ pool: UpstreamPool) { self.pool = pool }
+
+    var hasRoomToSettle: Bool { settlingCount < min(Self.settlingMax, pool.tls == nil ? .max : Self.firstHandshakesMax + settledCount) }
+
+    /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there
+    /// is no master, if the loop has too many links, or if too many are connecting. Waiting clients are notified when they can
+    /// try again.
+    ///
+    /// - Parameters:
+    ///   - mayCallScripts: whether scripts may be called on it, so that a new master must have them first.
+    ///   - isNew: whether it must be a new one, which shows that the server answers.
+    ///   - confirmsName: whether it is ready only when the server shows the name of `state`.
+    public func link(
+        carrying state: SessionState, mayCallScripts: Bool = true, isNew: Bool = false, confirmsName: Bool = false,
+        for owner: any UpstreamLinkOwner
+    ) -> UpstreamLink? {
+        guard pool.hasRoute, !mayCallScripts || !pool.scripts.isLoading else { return nil }
+        guard !isNew, let link = pool.idle.take(carrying: state) else { return open(carrying: state, for: owner) }
+        if link.carried == state {
+            link.lend(to: owner)
+            return link
+        }
+        guard var preparation = LinkPreparation(from: link.carried, to: state) else {
+            link.release()
+            return nil
+        }
+        if confirmsName { preparation.confirmName() }
+        link.lend(to: owner, state, preparation)
+        return link
+    }
+
+    func open(carrying state: SessionState, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
+        guard let route = pool.route, pool.cluster == nil, hasRoomToSettle else { return nil }
+        guard isForAccessCheck || all.count - pool.access.probe.linkCount < pool.settings.linksMax else {
+            pool.context.boundReached("redis.dedicated_links_max")
+            // The idle links are for other users. Closing one makes room, and waiting clients are notified then.
+            if owner !== pool.idle { pool.idle.releaseOldest() }
+            return nil
+        }
+        // No link may be opened for a forgotten identity: it would have the proxy's own.
+        guard pool.users.isKnown(state.identity) else { return nil }
+        settlingCount += 1
+        let client = pool.users.credentials(of: state.identity)
+        var handshake = UpstreamHandshake(
+            user: pool.users.login.shown.user, password: state.identity == SessionState.unauthenticated ? nil : pool.users.login.shown.password,
+            client: client,
+            clientComesFirst: pool.access.demandsPassword, database: state.database, protocolVersion: state.protocolVersion, clientName: state.name,
+            asksForFacts: pool.greetings.told(protocolVersion: state.protocolVersion) == nil,
+            asksForID: pool.settings.keepsClients && !isForAccessCheck,
+            verifiesRole: pool.settings.verifiesRole)
+        handshake.greets = !isForAccessCheck
+        handshake.isForReplica = pool.settings.isReplica
+        handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
+        handshake.mustBeServed = state.identity == 0 && pool.access.lacksPassword
+        handshake.mustBeRefused = state.identity == SessionState.unauthenticated
+        handshake.waitsForData = pool.settings.keepsClients
+        handshake.introducer = pool.users.introducer(of: state.identity)
+        let link = UpstreamLink(pool, route, handshake, carrying: state, owner: owner)
+        link.isForAccessCheck = isForAccessCheck
+        all[ObjectIdentifier(link)] = link
+        pool.census.addLinks(1)
+        pool.counters.linksOpened += 1
+        return link
+    }
+
+    /// Notes that `link` has settled, perhaps with a server that has started again.
+    func settled(_ link: UpstreamLink) {
+        term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
+        pool.scripts.load()
+        (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)
+        (isLost, areRefused, isServerFull) = (false, false, false)
+        pool.waiters.wakeLater()
+    }
+
+    /// Draws conclusions from the end of a link.
+    func ended(_ link: UpstreamLink, _ reason: LinkEnd) {
+        if link.isUnblocking { return }
+        switch reason {
+        case .fenced: return
+        case .handshake(let failure) where pool.access.note(link, failure) || failure == .passwordMustComeFirst:
+            if failure == .passwordMustComeFirst { pool.access.noteRequiredPassword() }
+            pool.counters.linksFailed += 1
+            return pool.waiters.wakeLater()
+        // A refusal of what a client wants is no reason to doubt the master.
+        case .handshake(.refused):
+            pool.counters.linksFailed += 1
+            return
+        case .handshake(.authentication) where link.carried.identity != 0:
+            pool.counters.linksFailed += 1
+            return
+        case .handshake(.authentication) where pool.users.login.refused(link.ownLogin, now: pool.loop.nowMilliseconds):
+            pool.counters.linksFailed += 1
+            return pool.waiters.wakeLater()
+        case .handshake(.authentication(let words)) where !pool.settings.tellsOfRefusedPassword:
+            pool.counters.linksFailed += 1
+            areRefused = true
+            pool.context.events?.linksRefused(pool, words)
+        case .handshake(.full):
+            pool.counters.linksFailed += 1
+            isServerFull = true
+            if link.isForAccessCheck { pool.access.checkFailed() }
+            return pool.context.boundReached("maxclients of Redis", "links to it wait for room")
+        case .handshake, .unreachable: pool.counters.linksFailed += 1
+        case .lost:
+            term.linkLost(now: pool.loop.nowMilliseconds, pool.census)
+            // A restart ends every link.
+            if !all.values.contains(where: \.isReady) { pool.scripts.serverMayBeEmpty() }
+        }
+        isLost = true
+        pool.context.linkFailed(pool, "\(reason)")
+    }
+
+    /// Removes a link that has ended. After one that did not settle, the next attempt is left to the sweep, because it could fail at once again.
+    func forget(_ link: UpstreamLink, wasSettling: Bool) {
+        if wasSettling { settlingCount -= 1 }
+        if all.removeValue(forKey: ObjectIdentifier(link)) != nil { pool.census.addLinks(-1) }
+    }
+
+    func settingsChanged() { areRefused = false }
+
+    /// Cuts all links but those that end blocking commands.
+    func fence() {
+        settledCount = 0
+        for link in Array(all.values) where !link.isUnblocking {
+            pool.counters.linksFenced += 1
+            link.fence()
+        }
+    }
+
+    func routeOpened() {
+        isLost = false
+        for link in all.values where !link.isUnblocking { link.resumeWriting() }
+    }
+}
