@@ -44,9 +44,7 @@ public struct TrackedNames {
         }
         names.removeAll { name in !prefixes.isEmpty && !prefixes.contains { name.starts(with: $0) } }
         guard !names.isEmpty else { return nil }
-        var output: [UInt8] = []
-        CommandWriter.append(names, to: &output)
-        return output
+        return CommandWriter.encode(names)
     }
 
     private static func prefixes(of request: [[UInt8]]) -> [[UInt8]] {

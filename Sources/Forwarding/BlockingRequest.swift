@@ -35,9 +35,7 @@ public enum BlockingRequest {
             let left = max(millisecondsMin, Int(seconds * 1000) - elapsed)
             arguments[place] = Array("\(left / 1000).\(String(left % 1000 + 1000).dropFirst())".utf8)
         }
-        var output: [UInt8] = []
-        CommandWriter.append(arguments, to: &output)
-        return output
+        return CommandWriter.encode(arguments)
     }
 }
 

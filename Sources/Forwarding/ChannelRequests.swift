@@ -18,9 +18,7 @@ public struct ChannelRequests {
         guard let first = topics.first else { return [] }
         asked.append(Request(topics: topics[...], isSubscribe: isSubscribe))
         let word = (first.isPattern ? "P" : "") + (isSubscribe ? "SUBSCRIBE" : "UNSUBSCRIBE")
-        var output: [UInt8] = []
-        CommandWriter.append([Array(word.utf8)] + topics.map(\.name), to: &output)
-        return output
+        return CommandWriter.encode([Array(word.utf8)] + topics.map(\.name))
     }
 
     /// Notes that the server confirmed the next topic.

@@ -81,8 +81,6 @@ public struct NamedClient: Equatable, Sendable {
     public static func request(_ arguments: [[UInt8]], linkID: Int) -> [UInt8] {
         var arguments = arguments
         if arguments.count > 2 { arguments[2] = Array("\(linkID)".utf8) }
-        var output: [UInt8] = []
-        CommandWriter.append(arguments, to: &output)
-        return output
+        return CommandWriter.encode(arguments)
     }
 }

@@ -59,8 +59,7 @@ struct ClientRequest {
 
     private init(_ request: ClientRequest, _ arguments: [[UInt8]]) {
         (kind, argumentCount, blocks, self.arguments) = (request.kind, request.argumentCount, request.blocks, arguments)
-        var encoded: [UInt8] = []
-        CommandWriter.append(arguments, to: &encoded)
+        let encoded = CommandWriter.encode(arguments)
         self.encoded = encoded
     }
 

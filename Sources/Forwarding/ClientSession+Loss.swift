@@ -239,8 +239,6 @@ private struct LostLink {
     private static func withLast(_ count: Int, of request: [UInt8]) -> [UInt8] {
         let arguments = RequestArguments.all(of: request.span)
         guard arguments.count > count + 1 else { return request }
-        var output: [UInt8] = []
-        CommandWriter.append(arguments.prefix(1) + arguments.suffix(count), to: &output)
-        return output
+        return CommandWriter.encode(arguments.prefix(1) + arguments.suffix(count))
     }
 }

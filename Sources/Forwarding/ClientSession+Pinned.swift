@@ -149,8 +149,7 @@ extension ClientSession {
         case .accepted: return .answer(LocalReply.ok, end: end)
         case .refused(let reply): return .answer(reply, end: end)
         case .acceptedHello(let kept):
-            var output: [UInt8] = []
-            CommandWriter.append(kept, to: &output)
+            let output = CommandWriter.encode(kept)
             let awaitedBefore = box.session.awaited.count
             box.session.sent(.hello, argumentCount: kept.count, blocks: false, arguments: kept)
             if rules.keepsClients, box.session.awaited.count > awaitedBefore {

@@ -242,15 +242,9 @@ public final class CommandKinds {
     /// Returns whether it is harmless to run `request` twice, a whole array of bulk strings: it only reads, or sets the same
     /// connection state again.
     public func isRepeatable(_ request: Span<UInt8>) -> Bool {
-        var reader = ReplyReader()
-        guard case .array(let count)? = reader.next(in: request), count > 0, case .bulkString(let name)? = reader.next(in: request) else {
-            return false
-        }
-        var second = 0..<0
-        if count > 1, case .bulkString(let range)? = reader.next(in: request) { second = range }
-        if let place = table.place(of: request.extracting(name), second: request.extracting(second)) { return repeatable[place] }
+        guard let known = Request(in: request, self) else { return false }
         // A module's read that is not fast may move a cursor, or run what a user has stored.
-        return learnedKind(request.extracting(name), second: request.extracting(second)) == .read
+        return known.row.flatMap { repeatable.indices.contains($0) ? repeatable[$0] : nil } ?? (known.kind == .read)
     }
 
     /// Returns whether `request`, a whole array of bulk strings, may block.

@@ -15,9 +15,7 @@ public enum OwnCommand {
     static func isSpelling(_ name: [UInt8]) -> Bool { name.count > 2 && name == spelled(name) }
 
     private static func encode(_ words: [[UInt8]]) -> [UInt8] {
-        var output: [UInt8] = []
-        CommandWriter.append(words.prefix(1).map(spelled) + words.dropFirst(), to: &output)
-        return output
+        return CommandWriter.encode(words.prefix(1).map(spelled) + words.dropFirst())
     }
 
     private static func spelled(_ name: [UInt8]) -> [UInt8] {

@@ -91,9 +91,7 @@ public enum ScanCursor {
         var arguments = RequestArguments.all(of: request)
         guard arguments.count > 2, ["HSCAN", "SSCAN", "ZSCAN"].contains(where: { CommandWord.equals(arguments[0], $0) }) else { return nil }
         arguments[2] = Array("0".utf8)
-        var output: [UInt8] = []
-        CommandWriter.append(arguments, to: &output)
-        return output
+        return CommandWriter.encode(arguments)
     }
 
     /// Returns whether the cursor in `request`, an array of bulk strings, has a mark.

@@ -1,7 +1,7 @@
 /// The gateway's description in OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.0), as served on the admin port.
 public enum OpenAPIDocument {
     /// The JSON document.
-    public static let text: StaticString = """
+    public static let text = """
         {
           "openapi": "3.1.0",
           "info": {
@@ -15,74 +15,21 @@ public enum OpenAPIDocument {
               "get": {
                 "operationId": "run",
                 "summary": "Run a command",
-                "parameters": [
-                  {"$ref": "#/components/parameters/command"},
-                  {"$ref": "#/components/parameters/type"},
-                  {"$ref": "#/components/parameters/sep"},
-                  {"$ref": "#/components/parameters/filename"},
-                  {"$ref": "#/components/parameters/jsonp"},
-                  {"$ref": "#/components/parameters/encoding"}
-                ],
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                "parameters": [{"$ref": "#/components/parameters/command"}, \(formatParameters)],
+                \(responses)
               },
               "head": {
                 "operationId": "head",
                 "summary": "The head of the same",
                 "parameters": [{"$ref": "#/components/parameters/command"}],
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(responses)
               },
               "put": {
                 "operationId": "put",
                 "summary": "Run a command whose last argument is the body",
-                "parameters": [
-                  {"$ref": "#/components/parameters/command"},
-                  {"$ref": "#/components/parameters/type"},
-                  {"$ref": "#/components/parameters/sep"},
-                  {"$ref": "#/components/parameters/filename"},
-                  {"$ref": "#/components/parameters/jsonp"},
-                  {"$ref": "#/components/parameters/encoding"}
-                ],
+                "parameters": [{"$ref": "#/components/parameters/command"}, \(formatParameters)],
                 "requestBody": {"required": true, "content": {"application/octet-stream": {}}},
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(responses)
               },
               "options": {
                 "operationId": "options",
@@ -95,70 +42,22 @@ public enum OpenAPIDocument {
               "get": {
                 "operationId": "runInDatabase",
                 "summary": "Run a command in a database",
-                "parameters": [
-                  {"$ref": "#/components/parameters/database"},
-                  {"$ref": "#/components/parameters/command"},
-                  {"$ref": "#/components/parameters/type"},
-                  {"$ref": "#/components/parameters/sep"},
-                  {"$ref": "#/components/parameters/filename"},
-                  {"$ref": "#/components/parameters/jsonp"},
-                  {"$ref": "#/components/parameters/encoding"}
-                ],
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                "parameters": [{"$ref": "#/components/parameters/database"}, {"$ref": "#/components/parameters/command"}, \(formatParameters)],
+                \(responses)
               },
               "put": {
                 "operationId": "putInDatabase",
                 "summary": "The same with the body as its last argument",
-                "parameters": [
-                  {"$ref": "#/components/parameters/database"},
-                  {"$ref": "#/components/parameters/command"},
-                  {"$ref": "#/components/parameters/type"},
-                  {"$ref": "#/components/parameters/sep"},
-                  {"$ref": "#/components/parameters/filename"},
-                  {"$ref": "#/components/parameters/jsonp"},
-                  {"$ref": "#/components/parameters/encoding"}
-                ],
+                "parameters": [{"$ref": "#/components/parameters/database"}, {"$ref": "#/components/parameters/command"}, \(formatParameters)],
                 "requestBody": {"required": true, "content": {"application/octet-stream": {}}},
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(responses)
               }
             },
             "/": {
               "post": {
                 "operationId": "post",
                 "summary": "Run the command in the body: a path without its slash, or a JSON array",
-                "parameters": [
-                  {"$ref": "#/components/parameters/type"},
-                  {"$ref": "#/components/parameters/sep"},
-                  {"$ref": "#/components/parameters/filename"},
-                  {"$ref": "#/components/parameters/jsonp"},
-                  {"$ref": "#/components/parameters/encoding"}
-                ],
+                "parameters": [\(formatParameters)],
                 "requestBody": {
                   "required": true,
                   "content": {
@@ -166,90 +65,21 @@ public enum OpenAPIDocument {
                     "application/json": {"schema": {"$ref": "#/components/schemas/Command"}, "example": ["SET", "key", "value"]}
                   }
                 },
-                "responses": {
-                  "200": {"$ref": "#/components/responses/Reply"},
-                  "304": {"$ref": "#/components/responses/NotModified"},
-                  "400": {"$ref": "#/components/responses/BadRequest"},
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "403": {"$ref": "#/components/responses/Forbidden"},
-                  "404": {"$ref": "#/components/responses/Nil"},
-                  "405": {"$ref": "#/components/responses/WrongMethod"},
-                  "413": {"$ref": "#/components/responses/TooLarge"},
-                  "431": {"$ref": "#/components/responses/HeadTooLarge"},
-                  "502": {"$ref": "#/components/responses/Unrenderable"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(responses)
               }
             },
             "/pipeline": {
               "post": {
                 "operationId": "pipeline",
                 "summary": "Run commands one after the other",
-                "requestBody": {
-                  "required": true,
-                  "content": {
-                    "application/json": {
-                      "schema": {"type": "array", "items": {"$ref": "#/components/schemas/Command"}},
-                      "example": [["SET", "key", "value"], ["GET", "key"]]
-                    }
-                  }
-                },
-                "responses": {
-                  "200": {
-                    "description": "An answer for each command.",
-                    "content": {
-                      "application/json": {
-                        "schema": {
-                          "type": "array",
-                          "items": {"anyOf": [{"$ref": "#/components/schemas/UpstashResult"}, {"$ref": "#/components/schemas/UpstashError"}]}
-                        }
-                      }
-                    }
-                  },
-                  "400": {
-                    "description": "No JSON, no commands, or an error of the whole.",
-                    "content": {"application/json": {"schema": {"$ref": "#/components/schemas/UpstashError"}}}
-                  },
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(batch)
               }
             },
             "/multi-exec": {
               "post": {
                 "operationId": "transaction",
                 "summary": "Run commands as one transaction",
-                "requestBody": {
-                  "required": true,
-                  "content": {
-                    "application/json": {
-                      "schema": {"type": "array", "items": {"$ref": "#/components/schemas/Command"}},
-                      "example": [["SET", "key", "value"], ["GET", "key"]]
-                    }
-                  }
-                },
-                "responses": {
-                  "200": {
-                    "description": "An answer for each command.",
-                    "content": {
-                      "application/json": {
-                        "schema": {
-                          "type": "array",
-                          "items": {"anyOf": [{"$ref": "#/components/schemas/UpstashResult"}, {"$ref": "#/components/schemas/UpstashError"}]}
-                        }
-                      }
-                    }
-                  },
-                  "400": {
-                    "description": "No JSON, no commands, or an error of the whole.",
-                    "content": {"application/json": {"schema": {"$ref": "#/components/schemas/UpstashError"}}}
-                  },
-                  "401": {"$ref": "#/components/responses/Unauthorized"},
-                  "503": {"$ref": "#/components/responses/NoMaster"},
-                  "504": {"$ref": "#/components/responses/Unknown"}
-                }
+                \(batch)
               }
             },
             "/SUBSCRIBE/{channels}": {
@@ -378,6 +208,66 @@ public enum OpenAPIDocument {
               "UpstashError": {"type": "object", "required": ["error"], "properties": {"error": {"type": "string"}}}
             }
           }
+        }
+        """
+
+    /// How an answer is written.
+    private static let formatParameters = """
+        {"$ref": "#/components/parameters/type"},
+        {"$ref": "#/components/parameters/sep"},
+        {"$ref": "#/components/parameters/filename"},
+        {"$ref": "#/components/parameters/jsonp"},
+        {"$ref": "#/components/parameters/encoding"}
+        """
+
+    /// The responses to a single command.
+    private static let responses = """
+        "responses": {
+          "200": {"$ref": "#/components/responses/Reply"},
+          "304": {"$ref": "#/components/responses/NotModified"},
+          "400": {"$ref": "#/components/responses/BadRequest"},
+          "401": {"$ref": "#/components/responses/Unauthorized"},
+          "403": {"$ref": "#/components/responses/Forbidden"},
+          "404": {"$ref": "#/components/responses/Nil"},
+          "405": {"$ref": "#/components/responses/WrongMethod"},
+          "413": {"$ref": "#/components/responses/TooLarge"},
+          "431": {"$ref": "#/components/responses/HeadTooLarge"},
+          "502": {"$ref": "#/components/responses/Unrenderable"},
+          "503": {"$ref": "#/components/responses/NoMaster"},
+          "504": {"$ref": "#/components/responses/Unknown"}
+        }
+        """
+
+    /// The body and the responses of a request with several commands.
+    private static let batch = """
+        "requestBody": {
+          "required": true,
+          "content": {
+            "application/json": {
+              "schema": {"type": "array", "items": {"$ref": "#/components/schemas/Command"}},
+              "example": [["SET", "key", "value"], ["GET", "key"]]
+            }
+          }
+        },
+        "responses": {
+          "200": {
+            "description": "An answer for each command.",
+            "content": {
+              "application/json": {
+                "schema": {
+                  "type": "array",
+                  "items": {"anyOf": [{"$ref": "#/components/schemas/UpstashResult"}, {"$ref": "#/components/schemas/UpstashError"}]}
+                }
+              }
+            }
+          },
+          "400": {
+            "description": "No JSON, no commands, or an error of the whole.",
+            "content": {"application/json": {"schema": {"$ref": "#/components/schemas/UpstashError"}}}
+          },
+          "401": {"$ref": "#/components/responses/Unauthorized"},
+          "503": {"$ref": "#/components/responses/NoMaster"},
+          "504": {"$ref": "#/components/responses/Unknown"}
         }
         """
 }

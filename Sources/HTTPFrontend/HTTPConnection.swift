@@ -61,7 +61,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             connection = StreamSocket(context.loop, carrier: carrier, peer: peer, delegate: self)
         }
         // Low enough to report the end of every wait, even while memory is short.
-        connection?.watermarkBytes = min(pool.settings.linkBufferBytes, MemoryBounds.smallBytes)
+        connection?.watermarkBytes = min(pool.settings.redis.linkBufferBytes, MemoryBounds.smallBytes)
         connection?.gatherInput()
     }
 
@@ -250,7 +250,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             return leave()
         }
         // While something is waiting, some more input is read, so that the client's end is noticed.
-        let readsOn = (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
+        let readsOn =
+            (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
 
@@ -487,7 +488,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // A blocking command would take an element for nobody.
         if stream != nil || isBlocked, socket.hasPeerLeftUnread { return leave() }
         if let stream { return stream.sweep(now: now) }
-        let (commandTimeout, settings) = (pool.settings.commandTimeoutMilliseconds, context.settings.http)
+        let (commandTimeout, settings) = (pool.settings.redis.commandTimeoutMilliseconds, context.settings.http)
         if dispatcher.isDedicated, !sending.mayBlock, commandTimeout > 0 { dispatcher.link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
         if unfinished?.isEmpty == true, !dispatcher.isDedicated, inFlight.isEmpty || !sending.isSharedTransaction { unfinished = nil }
         // Responses are sent in order, so the timeout is reported once all earlier requests are answered.

@@ -14,9 +14,11 @@ public enum CommandWriter {
     }
 
     /// Returns one command given as text.
-    public static func encode(_ arguments: String...) -> [UInt8] {
+    public static func encode(_ arguments: String...) -> [UInt8] { encode(arguments.map { Array($0.utf8) }) }
+
+    public static func encode(_ arguments: [[UInt8]]) -> [UInt8] {
         var output: [UInt8] = []
-        append(arguments.map { Array($0.utf8) }, to: &output)
+        append(arguments, to: &output)
         return output
     }
 

@@ -225,12 +225,12 @@ final class OwnLink: UpstreamLinkOwner {
                 case .unreadable: client.session.repliesUnreadable()
                 case .reply, .incomplete: break
                 }
-                if replies.partialBytes > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
+                if replies.partialBytes > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
                 return RepliesRead(passed: bytes.count)
             }
             let reply = span.extracting(start..<end)
             if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
-            if reply.count > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
+            if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
             var replacement: [UInt8]?
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
@@ -314,7 +314,7 @@ final class OwnLink: UpstreamLinkOwner {
         let outcome = restoring.replies.received(bytes, messages: &messages)
         if !messages.isEmpty { client.answer(messages) }
         switch outcome {
-        case .restoring: if restoring.replies.partialBytes > pool.settings.largeReplyBytes { client.leave() }
+        case .restoring: if restoring.replies.partialBytes > pool.settings.client.largeReplyBytes { client.leave() }
         case .refused:
             context.log.warning("a client is closed: what it had subscribed to, or settled, the new master would not have")
             client.leave()
@@ -334,7 +334,7 @@ final class OwnLink: UpstreamLinkOwner {
     func link(_ link: UpstreamLink, spliced count: Int) {
         client.noteSpliced(count)
         replies.skip(count)
-        if replies.partialBytes > pool.settings.largeReplyBytes { client.session.sawLargeReply() }
+        if replies.partialBytes > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
     }
 
     // MARK: The end

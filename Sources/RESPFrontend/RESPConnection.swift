@@ -52,7 +52,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         access = ClientAccess(pool)
         let socket = accepted.socket(on: context.loop, delegate: self)
         // Low enough to report the end of every wait, even while memory is short.
-        socket.watermarkBytes = min(pool.settings.linkBufferBytes, MemoryBounds.smallBytes)
+        socket.watermarkBytes = min(pool.settings.redis.linkBufferBytes, MemoryBounds.smallBytes)
         socket.gatherInput()
         connection = socket
     }
@@ -163,7 +163,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
         let waiting = pendingBytes
         let isFull =
-            waiting > pool.settings.linkBufferBytes && waiting > session.inputBytesMin || (own?.unsentBytes ?? 0) > pool.settings.linkBufferBytes
+            waiting > pool.settings.redis.linkBufferBytes && waiting > session.inputBytesMin
+            || (own?.unsentBytes ?? 0) > pool.settings.redis.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.

@@ -31,7 +31,7 @@ final class ModelLink {
 
 /// One client with a ``ClusterSession``, the links between, and all that can happen to them. Everything follows from the seed.
 ///
-/// The links do what `ClusterConnection` does: a link that is lost or retired is replaced, but not while replies are awaited on it.
+/// The links do what `RouterLinks` does: a link that is lost or retired is replaced, but not while replies are awaited on it.
 final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     private static let owner = RequestLedger.Owner(slot: 0, generation: 1)
     private static let holdMilliseconds = 3000

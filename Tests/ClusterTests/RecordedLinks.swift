@@ -1,5 +1,6 @@
 import Cluster
 import Forwarding
+import Routing
 
 /// Takes the answers of a session as a Redis client gets them.
 protocol AnswersAsBytes: ClusterAnswers {}
@@ -33,4 +34,21 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
     func retractAnswer() -> Bool { true }
     func mapIsDoubted() {}
+}
+
+/// What most tests do not need.
+extension ClusterLinks {
+    var isMonitored: Bool { false }
+    var restartsScans: Bool { false }
+    func count(_ verdict: ReturnedRequest) {}
+    func transactionRan(at node: ClusterMap.Node) {}
+    func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
+    func hasWritten(to node: ClusterMap.Node) -> Bool { false }
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
+    func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }
+    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
+    func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
+    var mayAskReplicas: Bool { false }
+    func readServers(of master: ClusterMap.Node) -> ReadServers? { nil }
+    func nextTurn(at master: ClusterMap.Node) -> Int { 0 }
 }

@@ -112,6 +112,17 @@ def test_frozen_pool_keeps_no_subscription(cell):
     expect_equal(server.direct.must("PUBSUB", "NUMSUB", ended), [ended, 0], "the subscribers")
 
 
+@promise(CALM, RESP)
+def test_subscriber_that_does_not_read_needs_little_memory(cell):
+    gate = cell.own_gate({"client.output_limit": "1MB", "client.output_grace": "100ms"})
+    subscriber, publisher = cell.connect(gate), cell.connect(gate)
+    subscribe(subscriber, "SUBSCRIBE", cell.key())
+    before = gate.peak_memory()
+    for _ in range(100):
+        publisher.must("PUBLISH", cell.key(), "x" * (256 << 10))
+    expect(gate.peak_memory() - before < 12 << 20, "its messages have been held")
+
+
 def expect_invalidation(listener, key, by_name):
     """Reads messages up to the one that names the key. Unless `by_name`, one that drops all keys will do."""
     for _ in range(10):

@@ -124,9 +124,7 @@ struct CrossSlotRead {
     private static func numbered(_ name: String, _ keys: [[UInt8]]) -> [[UInt8]] { [Array(name.utf8), Array("\(keys.count)".utf8)] + keys }
 
     private static func encoded(_ arguments: [[UInt8]]) -> [UInt8] {
-        var output: [UInt8] = []
-        CommandWriter.append(arguments, to: &output)
-        return output
+        return CommandWriter.encode(arguments)
     }
 
     private static func isWithScores(_ options: [[UInt8]]) -> Bool { options.count == 1 && CommandWord.equals(options[0], "WITHSCORES") }

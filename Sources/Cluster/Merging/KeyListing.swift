@@ -43,8 +43,6 @@ public struct KeyListing: Sendable, Equatable {
     }
 
     private func encoded(_ names: [[UInt8]]) -> [UInt8] {
-        var output: [UInt8] = []
-        CommandWriter.append(names, to: &output)
-        return output
+        return CommandWriter.encode(names)
     }
 }

@@ -11,7 +11,7 @@ extension ClusterSession {
     /// Keeps a command that has just been submitted for the mirrors of its keys.
     ///
     /// - Parameter split: how many arguments belong to each key, if the command can be divided; nil if not.
-    func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
+    func mirror(_ request: Span<UInt8>, _ name: Span<UInt8>, _ kind: CommandKind, _ traits: CommandTraits, split: Int?, _ pools: KeyRoutes) {
         guard pools.hasMirrors, Self.isMirrored(name, traits) else { return }
         if BlockingEffect.isKnown(name), let effect = BlockingEffect(RequestArguments.all(of: request)) {
             return keep(.blocking(effect), for: mirrors(of: pools.route(of: effect.key.span), isRead: false), mayBlock: true)
@@ -28,9 +28,8 @@ extension ClusterSession {
         guard !mirrors.isEmpty else { return }
         let unblocked = Self.withoutBlocking(request, name)
         let sent = unblocked ?? [UInt8](request)
-        let callsScript = CommandKinds.standard.kind(of: name, second: Span()).callsScript
         keep(
-            callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [],
+            kind.callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [],
             mayBlock: unblocked != nil)
     }
 
@@ -104,8 +103,6 @@ extension ClusterSession {
         var arguments = RequestArguments.all(of: request)
         guard let place = arguments.firstIndex(where: { CommandWord.equals($0, "BLOCK") }), place + 1 < arguments.count else { return nil }
         arguments.removeSubrange(place...(place + 1))
-        var output: [UInt8] = []
-        CommandWriter.append(arguments, to: &output)
-        return output
+        return CommandWriter.encode(arguments)
     }
 }

@@ -57,19 +57,3 @@ public protocol ClusterAnswers: AnyObject {
     /// The rest of a reply is lost. Returns whether the client can forget its beginning; otherwise it is disconnected.
     func retractAnswer() -> Bool
 }
-
-extension ClusterLinks {
-    public var isMonitored: Bool { false }
-    public var restartsScans: Bool { false }
-    public func count(_ verdict: ReturnedRequest) {}
-    public func transactionRan(at node: ClusterMap.Node) {}
-    public func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
-    public func hasWritten(to node: ClusterMap.Node) -> Bool { false }
-    public func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
-    public func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }
-    public func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
-    public func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
-    public var mayAskReplicas: Bool { false }
-    public func readServers(of master: ClusterMap.Node) -> ReadServers? { nil }
-    public func nextTurn(at master: ClusterMap.Node) -> Int { 0 }
-}

@@ -1,21 +1,23 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
 /// Commands for several pools, among which keys are divided by their prefixes. A server may know its keys without them.
 extension ClusterSession {
-    func submit(_ request: Span<UInt8>, _ name: Span<UInt8>, to pools: KeyRoutes, _ route: CommandRoute, _ traits: CommandTraits) {
+    func submit(_ request: Span<UInt8>, _ name: Span<UInt8>, _ kind: CommandKind, to pools: KeyRoutes, _ route: CommandRoute, _ traits: CommandTraits)
+    {
         switch route {
         case .firstArgument, .keys:
             guard let slot = slot(of: request, traits) else { return answer(ClusterReply.crossRoute) }
             send(request, name, slot: slot)
-            if slot != ClusterMap.noSlot { mirror(request, name, traits, split: nil, pools) }
+            if slot != ClusterMap.noSlot { mirror(request, name, kind, traits, split: nil, pools) }
         case .split(let merge):
             guard split(request, name, traits, ReplyMerge(merge)) else { return }
-            mirror(request, name, traits, split: traits.keyStep, pools)
+            mirror(request, name, kind, traits, split: traits.keyStep, pools)
         case .refused where pools.pools.count == 1:
             sendToOneMaster(request)
-            mirror(request, name, traits, split: nil, pools)
+            mirror(request, name, kind, traits, split: nil, pools)
         case .everyMaster:
             wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route)))
             mirrorScripts(request, name, pools)
@@ -27,7 +29,7 @@ extension ClusterSession {
                 scan(request, pools)
             } else {
                 sendToOneMaster(request)
-                mirror(request, name, traits, split: nil, pools)
+                mirror(request, name, kind, traits, split: nil, pools)
             }
         }
     }
@@ -63,8 +65,7 @@ extension ClusterSession {
             pattern = arguments[word + 1]
             if pools.removesPrefixes { arguments.removeSubrange(word...(word + 1)) }
         }
-        var sent: [UInt8] = []
-        CommandWriter.append(arguments, to: &sent)
+        let sent = CommandWriter.encode(arguments)
         let pool = pools.pools[scan.master]
         let listing = KeyListing(routes: pools, pools: [pool], pattern: pattern)
         let place = expectGathered(.keyPage(listing, master: scan.master, of: pools.pools.count))

@@ -165,7 +165,7 @@ public final class ClusterSession {
         guard traits.accepts(argumentCount: frame.argumentCount) || route.followsKeys && frame.argumentCount > 1 else {
             return sendToOneMaster(request)
         }
-        if let pools = map.routes { return submit(request, name, to: pools, route, traits) }
+        if let pools = map.routes { return submit(request, name, kind, to: pools, route, traits) }
         switch route {
         case .firstArgument: send(request, slot: map.slot(of: second))
         case .keys:

@@ -112,7 +112,7 @@ final class AdminEndpoint {
                 done(AdminPage(status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8", text: text))
             }
         case "/openapi.json":
-            done(AdminPage(status: 200, contentType: "application/json", text: OpenAPIDocument.text.description))
+            done(AdminPage(status: 200, contentType: "application/json", text: OpenAPIDocument.text))
         case "/":
             control.askLoops(\.facts) { [self] loops in
                 let facts = StatusFacts(control, loops)

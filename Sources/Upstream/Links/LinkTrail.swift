@@ -1,7 +1,7 @@
 import Bytes
 import RESP
 
-/// The names of the last commands on a link: what led to the state that a ``LinkCheck`` has found.
+/// The names of the last commands on a link: what led to the state that `redis.check_links` has found.
 struct LinkTrail {
     /// How many are kept at least.
     private static let countMax = 64

@@ -54,7 +54,7 @@ final class ReplyTranslator {
         switch translation {
         case .cursor:
             return ScanCursor.marked(head, continuedMark ?? mark() ?? ScanCursor.unmarked, isStale: continuedMark.map { $0 != mark() } ?? false)
-        case .information where pool.settings.countsClients:
+        case .information where pool.settings.redis.countsClientsInInfo:
             return InformationReply.counted(head, difference: pool.clientsLessLinks, presentsCluster: pool.context.settings.listen.presentsCluster)
         // Redis has permitted the CLIENT KILL, but does not know the client itself.
         case .client(let client) where client.action == .kill || client.action == .killOthers:

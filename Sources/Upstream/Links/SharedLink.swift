@@ -54,7 +54,7 @@ extension SharedLinkUser {
 /// When the link is lost or disowned, unanswered requests are returned to their owners (``ReturnedRequest``).
 ///
 /// It is never paused for one client while others wait for their replies, except for the moment that
-/// ``UpstreamSettings/outputGraceMilliseconds`` grants to all such clients together. It is retired first, so that no others join.
+/// `client.output_grace` grants to all such clients together. It is retired first, so that no others join.
 public final class SharedLink: UpstreamLinkOwner {
     /// Reply size from which on no new clients join the link, in bytes.
     private static let retiringReplyBytes = 1 << 20
@@ -133,7 +133,8 @@ public final class SharedLink: UpstreamLinkOwner {
         clients = context.clients
         self.state = state
         session = SharedLinkSession(
-            kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.settings.nestingDepthMax, discardedBytesMax: pool.settings.largeReplyBytes)
+            kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.settings.nestingDepthMax,
+            discardedBytesMax: pool.settings.client.largeReplyBytes)
         waitingSince = loop.nowMilliseconds
         link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
         if link == nil { return nil }
@@ -155,7 +156,7 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Whether more may be submitted before earlier requests have been sent.
     public var hasRoom: Bool {
-        (link?.unsentBytes ?? 0) <= pool.settings.linkBufferBytes && session.ledger.keptBytes <= pool.settings.linkMemoryBytes
+        (link?.unsentBytes ?? 0) <= pool.settings.redis.linkBufferBytes && session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes
     }
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
@@ -256,8 +257,8 @@ public final class SharedLink: UpstreamLinkOwner {
         }
         let span = bytes.bindMemory(to: UInt8.self).span
         waitingSince = loop.nowMilliseconds
-        let isFull = session.ledger.keptBytes > pool.settings.linkMemoryBytes
-        defer { if isFull, session.ledger.keptBytes <= pool.settings.linkMemoryBytes { pool.waiters.wake() } }
+        let isFull = session.ledger.keptBytes > pool.settings.failover.linkMemoryBytes
+        defer { if isFull, session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes { pool.waiters.wake() } }
         var start = 0
         while start < bytes.count {
             let user = session.ledger.next.flatMap { clients[$0] }
@@ -270,7 +271,7 @@ public final class SharedLink: UpstreamLinkOwner {
             case .replies(let count, let end, let next):
                 if count > 0 { noteAnswered(count) }
                 if end > start { user?.received(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), completing: count, from: self) }
-                if end == next, session.partialBytes > pool.settings.largeReplyBytes { noteLargeReply(user) }
+                if end == next, session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
                 start = next
             case .lacksReplicas(let owner, let request, let next):
                 noteAnswered(1)
@@ -454,7 +455,7 @@ public final class SharedLink: UpstreamLinkOwner {
         session.skip(count)
         let user = nextUser
         user?.noteSpliced(count)
-        if session.partialBytes > pool.settings.largeReplyBytes { noteLargeReply(user) }
+        if session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
     }
 
     // MARK: Clients that read more slowly than Redis answers
@@ -472,7 +473,7 @@ public final class SharedLink: UpstreamLinkOwner {
         retire()
         guard pausedSince == nil else { return }
         // Others have waited long enough for slow clients, and do not wait for another one.
-        if patienceSpentMilliseconds > pool.settings.outputGraceMilliseconds, !session.ledger.isOnly(owner) {
+        if patienceSpentMilliseconds > pool.settings.client.outputGraceMilliseconds, !session.ledger.isOnly(owner) {
             context.clients[owner]?.linkGaveUpWaiting(self)
             return
         }
@@ -497,7 +498,7 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Gives up on a client that others have waited for too long.
     func giveUpOnSlowClient(now: Int) {
         guard let pausedSince, let owner = fullOwner, !session.ledger.isOnly(owner),
-            patienceSpentMilliseconds + now - pausedSince > pool.settings.outputGraceMilliseconds
+            patienceSpentMilliseconds + now - pausedSince > pool.settings.client.outputGraceMilliseconds
         else { return }
         endPause()
         context.clients[owner]?.linkGaveUpWaiting(self)

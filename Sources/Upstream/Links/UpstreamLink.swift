@@ -83,7 +83,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         let socket =
             pool.inMemoryTransport?(self) ?? pool.promotions.take(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
-        socket.watermarkBytes = pool.settings.linkBufferBytes
+        socket.watermarkBytes = pool.settings.redis.linkBufferBytes
         self.socket = socket
         startSettleDeadline("\(route.address)")
     }
@@ -165,7 +165,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     private func startSettleDeadline(_ name: @escaping @autoclosure () -> String) {
-        settleDeadline = LoopTimer(pool.loop, milliseconds: pool.settings.connectTimeoutMilliseconds) { [unowned self] in
+        settleDeadline = LoopTimer(pool.loop, milliseconds: pool.settings.redis.connectTimeoutMilliseconds) { [unowned self] in
             end(.unreachable("\(name()) did not settle in time"))
         }
     }

@@ -50,7 +50,7 @@ final class AccessProbe: UpstreamLinkOwner {
     private func ask(_ link: UpstreamLink, _ now: Int) {
         guard link.isReady, !link.isHeld else { return }
         if let askedAt {
-            if now - askedAt > pool.settings.connectTimeoutMilliseconds { link.abandon("no reply to AUTH") }
+            if now - askedAt > pool.settings.redis.connectTimeoutMilliseconds { link.abandon("no reply to AUTH") }
             return
         }
         askedAt = now

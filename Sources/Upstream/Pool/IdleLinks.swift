@@ -91,7 +91,7 @@ public final class IdleLinks: UpstreamLinkOwner {
         link.mayOweReplies = false
         let word = String(UInt64.random(in: 0 ... .max))
         // A reply that was made up may never end.
-        let deadline = LoopTimer(pool.loop, milliseconds: pool.settings.connectTimeoutMilliseconds) { [weak link] in link?.discard() }
+        let deadline = LoopTimer(pool.loop, milliseconds: pool.settings.redis.connectTimeoutMilliseconds) { [weak link] in link?.discard() }
         let question = ServerQuestion(CommandWriter.encode("PING", word)) { [unowned self] answered in
             deadline.cancel()
             guard let (link, answer) = answered else { return }
@@ -143,7 +143,7 @@ public final class IdleLinks: UpstreamLinkOwner {
         while let index = links.firstIndex(where: { $0.isReady && now - $0.idleSince > millisecondsMax }) { links.remove(at: index).release() }
         while links.count > warmCount {
             let surplus = links.firstIndex { link in
-                now - link.idleSince > pool.settings.idleLinkTimeoutMilliseconds
+                now - link.idleSince > pool.settings.redis.idleLinkTimeoutMilliseconds
                     && count(carrying: link.carried.shared) > countWanted(of: link.carried)
             }
             guard let surplus else { return }

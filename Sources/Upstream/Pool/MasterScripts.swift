@@ -15,7 +15,7 @@ public final class MasterScripts {
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
-        cache = ScriptCache(bytesMax: pool.settings.keepsClients ? pool.settings.scriptMemoryBytes : 0)
+        cache = ScriptCache(bytesMax: pool.settings.keepsClients ? pool.settings.failover.scriptMemoryBytes : 0)
     }
 
     var known: [[UInt8]] { cache.scripts }

@@ -17,7 +17,7 @@ public final class SharedLinks {
     init(_ pool: UpstreamPool) {
         self.pool = pool
         // Most clients use the default state, so its group comes first.
-        groups = [SharedLinkGroup(SessionState(), count: pool.settings.sharedLinksPerLoop)]
+        groups = [SharedLinkGroup(SessionState(), count: pool.settings.redis.sharedLinks)]
     }
 
     var acceptingCount: Int { groups.reduce(0) { $0 + $1.links.count { $0?.isAccepting == true } } }
@@ -59,14 +59,14 @@ public final class SharedLinks {
     private func groupIndex(_ state: SessionState, _ isForNewcomers: Bool) -> Int? {
         if let index = groups.firstIndex(where: { $0.state == state && $0.isForNewcomers == isForNewcomers }) { return index }
         guard groups.count < pool.settings.groupsMax || dropIdleGroup() else { return nil }
-        groups.append(SharedLinkGroup(state, isForNewcomers: isForNewcomers, count: pool.settings.sharedLinksPerLoop))
+        groups.append(SharedLinkGroup(state, isForNewcomers: isForNewcomers, count: pool.settings.redis.sharedLinks))
         return groups.count - 1
     }
 
     /// Adapts the number of shared links to the settings. Existing links are closed to new requests.
     func replace() {
         for group in groups { for link in group.links { link?.retire() } }
-        for index in groups.indices { groups[index].links = Array(repeating: nil, count: pool.settings.sharedLinksPerLoop) }
+        for index in groups.indices { groups[index].links = Array(repeating: nil, count: pool.settings.redis.sharedLinks) }
     }
 
     private func dropIdleGroup() -> Bool {
@@ -157,7 +157,9 @@ public final class SharedLinks {
     }
 
     private func maintain(_ link: SharedLink, now: Int) {
-        if pool.settings.commandTimeoutMilliseconds > 0 { link.giveUpIfOverdue(now: now, limit: pool.settings.commandTimeoutMilliseconds) }
+        if pool.settings.redis.commandTimeoutMilliseconds > 0 {
+            link.giveUpIfOverdue(now: now, limit: pool.settings.redis.commandTimeoutMilliseconds)
+        }
         link.giveUpOnSlowClient(now: now)
         link.relieveKnownClients(now: now)
         link.closeIfAbandoned()

@@ -23,7 +23,7 @@ public final class UpstreamPool {
             links.settingsChanged()
             limitShortScripts()
             sharedLinks.forgetRefusals()
-            if settings.sharedLinksPerLoop != oldValue.sharedLinksPerLoop { sharedLinks.replace() }
+            if settings.redis.sharedLinks != oldValue.redis.sharedLinks { sharedLinks.replace() }
             if settings.login.user != oldValue.login.user { ownUserChanged() }
         }
     }
@@ -89,8 +89,9 @@ public final class UpstreamPool {
 
     func connectOptions(serverName: String) -> ConnectOptions {
         ConnectOptions(
-            timeoutMilliseconds: settings.connectTimeoutMilliseconds,
-            userTimeoutMilliseconds: settings.userTimeoutMilliseconds, keepAliveMilliseconds: settings.keepAliveMilliseconds, tls: tls,
+            timeoutMilliseconds: settings.redis.connectTimeoutMilliseconds,
+            userTimeoutMilliseconds: settings.redis.tcpUserTimeoutMilliseconds, keepAliveMilliseconds: settings.redis.tcpKeepAliveMilliseconds,
+            tls: tls,
             serverName: serverName)
     }
 
@@ -270,7 +271,7 @@ public final class UpstreamPool {
         if context.watchedKeys != nil { KeyVersions.shared.changed(.any) }
     }
 
-    private func limitShortScripts() { shortScripts.limitMicroseconds = settings.keepsClients ? settings.sharedScriptMicroseconds : 0 }
+    private func limitShortScripts() { shortScripts.limitMicroseconds = settings.keepsClients ? settings.redis.sharedScriptMicroseconds : 0 }
 
     /// Notes bytes for `owner` in which `count` replies end.
     @inline(__always) public func timeScripts(_ bytes: UnsafeRawBufferPointer, completing count: Int, for owner: RequestLedger.Owner) {

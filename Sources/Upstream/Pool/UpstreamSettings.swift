@@ -5,26 +5,16 @@ import Settings
 
 /// The settings of a pool, prepared for use on a loop.
 public struct UpstreamSettings: Sendable {
+    package let redis: Settings.Redis
+    package let client: Settings.Client
+    let failover: Settings.Failover
     var login: ChangingLogin.Login
     var verifiesRole: Bool
-    var connectTimeoutMilliseconds: Int
-    var userTimeoutMilliseconds: Int
-    public internal(set) var commandTimeoutMilliseconds: Int
-    public var linkBufferBytes: Int
-    var crossSlotBytesMax: Int
-    var sharedScriptMicroseconds: Int
     public var linksMax: Int
     /// Name of shared links; none when empty.
     var sharedLinkName: [UInt8]
-    var sharedLinksPerLoop: Int
     /// Settled links kept ready for clients that need their own.
     var warmLinks: Int
-    /// The most clients that hold a link only to show their name.
-    var namedLinksMax: Int
-    /// How long idle links beyond ``warmLinks`` are kept.
-    var idleLinkTimeoutMilliseconds: Int
-    public var largeReplyBytes: Int
-    var outputGraceMilliseconds: Int
     /// Whether clients stay connected when a link is lost with their commands in flight.
     public var keepsClients: Bool
     /// Whether a client that knows its link's id is disconnected with that link. Without sentinels, the proxy cannot tell whether
@@ -35,18 +25,11 @@ public struct UpstreamSettings: Sendable {
     /// Whether a client with a blocking command is disconnected when its link is lost. Not with a single server, which can only
     /// come back: nothing else disconnects its clients either.
     public internal(set) var closesBlocked: Bool
-    /// Memory for unanswered requests per shared link, in bytes.
-    var linkMemoryBytes: Int
-    /// Memory for the scripts of the next master, in bytes.
-    var scriptMemoryBytes: Int
     public var nestingDepthMax: Int
-    var keepAliveMilliseconds: Int
     /// Links for the subscriptions of HTTP and WebSocket clients.
     public var subscriptionLinks: Int
     /// Whether clients are told that Redis refuses the proxy's own password, as Webdis does.
     var tellsOfRefusedPassword: Bool
-    /// Whether INFO counts clients in place of links.
-    var countsClients: Bool
     /// Whether links are checked before the next client gets them. Always in debug builds, which the tests use.
     var checksLinks: Bool
     /// Whether the server is a node of a cluster, which runs commands of its own slots only.
@@ -66,36 +49,22 @@ public struct UpstreamSettings: Sendable {
     let identitiesMax = 256
 
     package init(_ settings: Settings) {
+        (redis, client, failover) = (settings.redis, settings.client, settings.failover)
         login = ChangingLogin.Login(settings.redis.credentials)
         verifiesRole = settings.source.verifiesRole
         let reading = settings.redis.reading
         readServers =
             reading.policy == .master ? nil : ReadServers(named: reading.policy.rawValue, isConsistent: reading.isConsistent, isComplete: false)
-        connectTimeoutMilliseconds = settings.redis.connectTimeoutMilliseconds
-        userTimeoutMilliseconds = settings.redis.tcpUserTimeoutMilliseconds
-        commandTimeoutMilliseconds = settings.redis.commandTimeoutMilliseconds
-        linkBufferBytes = settings.redis.linkBufferBytes
-        sharedScriptMicroseconds = settings.redis.sharedScriptMicroseconds
-        crossSlotBytesMax = settings.redis.crossSlotBytesMax
         linksMax = settings.redis.dedicatedLinksMax
         sharedLinkName = Array(settings.redis.clientName.utf8)
-        sharedLinksPerLoop = settings.redis.sharedLinks
         // Reads leave a server whose links are lost. An idle link shows when it is back.
         warmLinks = reading.policy == .master ? settings.redis.warmLinks : max(1, settings.redis.warmLinks)
-        namedLinksMax = settings.redis.namedLinks
-        idleLinkTimeoutMilliseconds = settings.redis.idleLinkTimeoutMilliseconds
-        largeReplyBytes = settings.client.largeReplyBytes
-        outputGraceMilliseconds = settings.client.outputGraceMilliseconds
         keepsClients = settings.failover.keepsConnections
         isConfirmedAfterSleep = settings.source == .sentinels
         endsKnownClients = settings.source != .sentinels
         closesBlocked = settings.failover.closesBlocked && settings.source.hasSeveralServers
-        linkMemoryBytes = settings.failover.linkMemoryBytes
-        scriptMemoryBytes = settings.failover.scriptMemoryBytes
         nestingDepthMax = settings.listen.maxNesting
-        keepAliveMilliseconds = settings.redis.tcpKeepAliveMilliseconds
         subscriptionLinks = settings.http.gateway.subscriptionLinks
-        countsClients = settings.redis.countsClientsInInfo
         #if DEBUG
             checksLinks = true
         #else

@@ -133,9 +133,7 @@ final class ClusterSubscriptions {
     }
 
     private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
-        var output: [UInt8] = []
-        CommandWriter.append([Array(topic.kind.command(isNew: isNew).utf8), serverTopic(topic, at: node).name], to: &output)
-        return output
+        return CommandWriter.encode([Array(topic.kind.command(isNew: isNew).utf8), serverTopic(topic, at: node).name])
     }
 
     private func keyNames(at node: ClusterMap.Node) -> KeyEventNames? { KeyEventNames(routes, pool: node) }

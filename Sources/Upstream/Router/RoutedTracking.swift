@@ -51,9 +51,7 @@ final class RoutedTracking {
     private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [UInt8]? {
         let arguments = names?.sent(arguments) ?? arguments
         guard let sent = relay.map({ $0.redirected(arguments, at: node) }) ?? arguments else { return nil }
-        var output: [UInt8] = []
-        CommandWriter.append(sent, to: &output)
-        return output
+        return CommandWriter.encode(sent)
     }
 
     /// Returns what makes `node` track for the client; nil while it cannot be told where to send the messages.

@@ -67,7 +67,7 @@ public final class Router: MasterWaiter {
         links = RouterLinks(group.pool)
         output = RouterOutput(group.pool, receiver)
         session = ClusterSession(
-            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.settings.crossSlotBytesMax)
+            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
         let holder = isOfFrontend ? client ?? links.owner : links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
@@ -86,7 +86,7 @@ public final class Router: MasterWaiter {
     }
 
     /// Whether it takes more requests. If not, some are unanswered.
-    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.linkBufferBytes }
+    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes }
     /// Whether a command is in flight that may block.
     public var isBlocking: Bool { output.awaitsBlockingCommand }
     /// Whether the client gets messages, or no replies, so that it is never idle.

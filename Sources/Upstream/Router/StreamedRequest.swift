@@ -85,7 +85,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     var takesInput: Bool {
         switch phase {
         case .connecting, .locating: false
-        case .sending: !isReadWhole && link.map { $0.unsentBytes <= $0.pool.settings.linkBufferBytes } == true
+        case .sending: !isReadWhole && link.map { $0.unsentBytes <= $0.pool.settings.redis.linkBufferBytes } == true
         case .over: !isReadWhole
         }
     }
