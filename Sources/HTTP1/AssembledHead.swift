@@ -28,7 +28,8 @@ public final class AssembledHead {
         guard problem == nil, !isMalformed else { return }
         guard name.count > 0, name[0] != UInt8(ascii: ":") else { return addPseudoField(name, value) }
         if name.spells("host"), let authority = head.host {
-            isMalformed = !ASCII.equalsIgnoringCase(value, bytes.span.extracting(authority))
+            let known = Array(bytes[authority])
+            isMalformed = !ASCII.equalsIgnoringCase(value, known.span)
             return
         }
         // A line feed ends the field for ``RequestHead/field(_:in:)``.
