@@ -59,8 +59,7 @@ struct ClientRequest {
 
     private init(_ request: ClientRequest, _ arguments: [[UInt8]]) {
         (kind, argumentCount, blocks, self.arguments) = (request.kind, request.argumentCount, request.blocks, arguments)
-        let encoded = CommandWriter.encode(arguments)
-        self.encoded = encoded
+        encoded = CommandWriter.encode(arguments)
     }
 
     /// Whether it may be forwarded in pieces. No valid request whose arguments are checked is that long.

@@ -18,7 +18,7 @@ public enum LocalReply {
     static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }
 
     /// Returns Redis's error for a wrong number of arguments.
-    static func wrongCount(_ command: String) -> [UInt8] { Array("-ERR wrong number of arguments for '\(command)' command\r\n".utf8) }
+    public static func wrongCount(_ command: String) -> [UInt8] { Array("-ERR wrong number of arguments for '\(command)' command\r\n".utf8) }
 
     static func bulk(_ bytes: [UInt8]) -> [UInt8] {
         var output: [UInt8] = []

@@ -35,8 +35,7 @@ public final class RequestRun {
 
     /// Lets `request` be the only one.
     @inline(__always) public func set(_ request: Request) {
-        removeAll()
-        append(request)
+        if requests.count == 1 { requests[0] = request } else { requests.replaceSubrange(requests.indices, with: CollectionOfOne(request)) }
     }
 
     /// Reads whole requests that the proxy has written itself.

@@ -90,9 +90,7 @@ public enum KeptRequest {
         var all: [[UInt8]] = []
         var start = 0
         while start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) {
-            var request: [UInt8] = []
-            request.append(bytes, in: start..<(start + frame.byteCount))
-            all.append(request)
+            all.append([UInt8](bytes.extracting(start..<(start + frame.byteCount))))
             start += frame.byteCount
         }
         return all

@@ -32,9 +32,7 @@ public enum ScriptEvent: Equatable, Sendable {
         for place in 0...index {
             guard case .bulkString(let range)? = reader.next(in: request) else { return nil }
             if place == index {
-                var argument: [UInt8] = []
-                argument.append(request, in: range)
-                return argument
+                return [UInt8](request.extracting(range))
             }
         }
         return nil

@@ -296,9 +296,7 @@ public struct SharedLinkSession: ~Copyable {
         guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
         if verdict == .refuses {
             hasSurplus = ledger.isEmpty
-            var text: [UInt8] = []
-            text.append(error)
-            return .refused(owner, request: request, error: text, next: next)
+            return .refused(owner, request: request, error: [UInt8](error), next: next)
         }
         if verdict == .lacksReplicas {
             hasSurplus = ledger.isEmpty

@@ -82,8 +82,8 @@ import Testing
             let requests = encoded(lines)
             let planned = try #require(plan(lines, ClusterMap(routes)))
             let run = RequestRun()
-        run.read(requests.span, .standard)
-        tally.count(requests.span, run, .commands(lines.count), planned)
+            run.read(requests.span, .standard)
+            tally.count(requests.span, run, .commands(lines.count), planned)
         }
         #expect(tally.byPrefix[Array("a:".utf8)] == 4)
         #expect(tally.byPrefix[Array("a-long-prefix:".utf8)] == 1)

@@ -103,6 +103,16 @@ extension RealServers {
             #expect(answers.contains("master"), "\(answers)")
         }
 
+        @Test("a stream of HTTP/2 finds what an earlier one of its connection has written") func streamsOfOneConnection() throws {
+            let group = try Group()
+            let proxy = try group.mastergate("prefer_replica")
+            try Patience.wait("the replicas") { try answering(proxy) == ["replica0", "replica1"] }
+            let client = try HTTP2Client(port: proxy.httpPort, window: 65_535)
+            for replica in group.replicas { _ = try replica.client().command("CLIENT", "PAUSE", "3000", "WRITE") }
+            #expect(try client.get("/SET/k/new").status == 200)
+            #expect(try client.get("/GET/k.txt").text == "new")
+        }
+
         @Test("over HTTP, a token of Upstash's dialect tells another connection what the client has written") func syncToken() throws {
             let group = try Group()
             let proxy = try group.mastergate("prefer_replica", ["--http-token", "t"])

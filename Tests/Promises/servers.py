@@ -15,6 +15,8 @@ WRITER, READER, WATCHER = ("writer", "writer-secret"), ("reader", "reader-secret
 SETTER, INCURIOUS = ("setter", "setter-secret"), ("incurious", "incurious-secret")
 RIGHTS = {WRITER: "+@all", SETTER: "+set +wait", READER: "+@read +@connection +@transaction +@scripting", WATCHER: "+@all"}
 RIGHTS[INCURIOUS] = "+@all -command"
+LISTENER = ("listener", "listener-secret")
+RIGHTS[LISTENER] = "+@all resetchannels &*allowed*"
 
 
 @functools.cache

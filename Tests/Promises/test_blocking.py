@@ -2,10 +2,10 @@
 
 import time
 
-from clients import CLOSED, HTTP, verdict
+from clients import CLOSED, HTTP, RESP2, verdict
 from matrix import expect, expect_equal, promise
-from processes import wait_until
-from stages import CRASH, LOST_REPLIES, Moment
+from processes import eventually, wait_until
+from stages import CALM, CRASH, LOST_REPLIES, Moment
 from topologies import OneServer
 
 # In seconds.
@@ -67,3 +67,12 @@ def test_long_blocked_read_waits_on(cell):
     time.sleep(max(0, old_enough - time.monotonic()))
     yield Moment.LINKS_LOST
     expect_entry(cell, client)
+
+
+@promise(CALM, [RESP2])
+def test_client_with_further_commands_can_be_unblocked(cell):
+    client, other = cell.connect(), cell.connect()
+    number = client.must("CLIENT", "ID")
+    client.send_all([["BLPOP", cell.key(), 0], ["GET", cell.key()]])
+    expect(eventually(lambda: other.call("CLIENT", "UNBLOCK", number) == 1), "CLIENT UNBLOCK does not find the client")
+    expect_equal([client.receive(), client.receive()], [None, None], "the replies")

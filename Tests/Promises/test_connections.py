@@ -1,9 +1,9 @@
 """Connections and their state survive a failover."""
 
-from clients import RESP, RESP3
-from matrix import expect_equal, promise
+from clients import CLOSED, RESP, RESP2, RESP3, is_error
+from matrix import expect, expect_equal, promise
 from servers import WRITER
-from stages import CRASH, Moment
+from stages import CALM, CRASH, Moment
 
 
 @promise(CRASH)
@@ -45,3 +45,11 @@ def test_loaded_script_survives(cell):
     digest = client.must("SCRIPT", "LOAD", f"return redis.call('INCR', KEYS[1]) -- {cell.name}")
     yield Moment.REPLACED
     expect_equal(client.call("EVALSHA", digest, 1, cell.key()), 1, "EVALSHA")
+
+
+@promise(CALM, [RESP2])
+def test_nothing_runs_after_a_client_has_killed_itself(cell):
+    client = cell.connect()
+    replies = client.pipeline(["CLIENT", "KILL", "ID", client.must("CLIENT", "ID"), "SKIPME", "no"], ["SET", cell.key(), 1])
+    expect(replies[0] == 1 and (replies[1] == CLOSED or is_error(replies[1], "UNKNOWN")), f"the replies: {replies}")
+    expect_equal(cell.connect().call("EXISTS", cell.key()), 0, "EXISTS")

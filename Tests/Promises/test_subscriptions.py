@@ -2,9 +2,10 @@
 
 import select
 
-from clients import HTTP, RESP, RESP2, NoReply
+from clients import HTTP, RESP, RESP2, NoReply, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
+from servers import LISTENER
 from stages import CALM, CRASH, Moment
 from topologies import Routed
 
@@ -121,6 +122,27 @@ def test_subscriber_that_does_not_read_needs_little_memory(cell):
     for _ in range(100):
         publisher.must("PUBLISH", cell.key(), "x" * (256 << 10))
     expect(gate.peak_memory() - before < 12 << 20, "its messages have been held")
+
+
+@promise(CALM, [RESP2], before=["nothing", "subscription"])
+def test_refused_subscription_takes_none_of_its_channels(cell, before):
+    client, publisher = cell.connect(login=LISTENER), cell.connect()
+    first, second, last = (cell.key(f"allowed{number}") for number in range(3))
+    if before == "subscription":
+        client.must("SUBSCRIBE", cell.key("allowed"))
+    reply = client.call("SUBSCRIBE", first, cell.key("secret"), cell.key("hidden"), second)
+    expect(is_error(reply, "NOPERM"), f"SUBSCRIBE: {reply}")
+    expect_equal(client.call("SUBSCRIBE", last), ["subscribe", last, 1 + (before == "subscription")], "the next subscription")
+    for channel in (first, second, last):
+        publisher.must("PUBLISH", channel, "news")
+    expect_equal(client.message(), ["message", last, "news"], "the first message")
+
+
+@promise(CALM, RESP)
+def test_refused_tracking_is_not_in_effect(cell):
+    client = cell.connect()
+    replies = client.pipeline(["CLIENT", "TRACKING", "ON", "OPTIN", "OPTOUT"], ["CLIENT", "CACHING", "YES"], ["CLIENT", "GETREDIR"])
+    expect(is_error(replies[0], "ERR") and is_error(replies[1], "ERR") and replies[2] == -1, f"the replies: {replies}")
 
 
 def expect_invalidation(listener, key, by_name):

@@ -16,8 +16,7 @@ struct ClusterScan {
         guard masterCount > 0, arguments.count > 1, let cursor = Decimal.parseIndex(arguments[1]) else { return nil }
         master = cursor % masterCount
         arguments[1] = Array("\(cursor / masterCount)".utf8)
-        let output = CommandWriter.encode(arguments)
-        self.request = output
+        self.request = CommandWriter.encode(arguments)
     }
 
     /// Returns a master's reply with the cursor for all masters.

@@ -20,9 +20,7 @@ struct CrossSlotRead {
         guard let ranges = CommandKeys.all(of: request) else { return nil }
         let arguments = RequestArguments.all(of: request)
         let keys = ranges.map { range in
-            var key: [UInt8] = []
-            key.append(request, in: range)
-            return key
+            return [UInt8](request.extracting(range))
         }
         let name = String(decoding: arguments[0], as: UTF8.self).uppercased()
         guard let read = CrossSlotRead(name, keys, arguments, protocolVersion: protocolVersion, bytesMax: bytesMax) else {

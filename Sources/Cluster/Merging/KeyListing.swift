@@ -11,14 +11,14 @@ public struct KeyListing: Sendable, Equatable {
 
     /// Returns the keys in all replies to KEYS.
     func list(_ replies: [[UInt8]]) -> [UInt8] {
-        encoded(zip(replies, pools).flatMap { RoutedKeys.visible(Self.keys(Self.value($0)), of: $1, routes, matching: pattern) })
+        CommandWriter.encode(zip(replies, pools).flatMap { RoutedKeys.visible(Self.keys(Self.value($0)), of: $1, routes, matching: pattern) })
     }
 
     /// Returns a reply to SCAN with the clients' names.
     func page(_ reply: [UInt8]) -> [UInt8] {
         guard let parts = Self.value(reply)?.elements, parts.count == 2, let cursor = parts[0].text, let pool = pools.first else { return reply }
         let names = RoutedKeys.visible(Self.keys(parts[1]), of: pool, routes, matching: pattern)
-        return Array("*2\r\n$\(cursor.utf8.count)\r\n\(cursor)\r\n".utf8) + encoded(names)
+        return Array("*2\r\n$\(cursor.utf8.count)\r\n\(cursor)\r\n".utf8) + CommandWriter.encode(names)
     }
 
     /// Returns one key of those in the replies to RANDOMKEY.
@@ -40,9 +40,5 @@ public struct KeyListing: Sendable, Equatable {
 
     private static func keys(_ value: ReplyValue?) -> [[UInt8]] {
         value?.elements?.compactMap { if case .bulkString(let key) = $0 { key } else { nil } } ?? []
-    }
-
-    private func encoded(_ names: [[UInt8]]) -> [UInt8] {
-        return CommandWriter.encode(names)
     }
 }

@@ -4,21 +4,7 @@ import Routing
 
 /// How the replies of several nodes become the one reply that a single server would give.
 public enum ReplyMerge: Sendable, Equatable {
-    /// The first error, otherwise the first reply.
-    case succeeded
-    /// The first success, otherwise the first error.
-    case oneSucceeded
-    case sum, least
-    /// Element by element, whether all are true.
-    case everywhere
-    /// One value for each key, in the order of the keys.
-    case values
-    /// One array of all elements.
-    case joined
-    /// Any reply that is not null.
-    case any
-    /// Pairs of a name and a number: the numbers are added.
-    case pairs
+    case by(MergePolicy)
     /// What a command about keys of several slots computes: see ``CrossSlotRead``.
     indirect case set(SetOperation)
     indirect case scores(ScoreCombination)
@@ -26,7 +12,6 @@ public enum ReplyMerge: Sendable, Equatable {
     indirect case subsequence(LongestSubsequence)
     /// The error, which is all that is wanted.
     case refusal
-    case information, slowLog, slowLogLength, byTime, histograms, latestEvents, memory
     /// One master's reply to SCAN, with a cursor for all masters.
     case cursor(master: Int, of: Int)
     /// The reply of one pool, with the clients' names for its keys.
@@ -38,28 +23,6 @@ public enum ReplyMerge: Sendable, Equatable {
     indirect case keyPage(KeyListing, master: Int, of: Int)
     indirect case anyKey(KeyListing)
 
-    init(_ policy: MergePolicy) {
-        self =
-            switch policy {
-            case .succeeded: .succeeded
-            case .oneSucceeded: .oneSucceeded
-            case .sum: .sum
-            case .least: .least
-            case .everywhere: .everywhere
-            case .values: .values
-            case .joined: .joined
-            case .any: .any
-            case .pairs: .pairs
-            case .information: .information
-            case .slowLog: .slowLog
-            case .slowLogLength: .slowLogLength
-            case .byTime: .byTime
-            case .histograms: .histograms
-            case .latestEvents: .latestEvents
-            case .memory: .memory
-            }
-    }
-
     /// Returns the merged reply.
     ///
     /// - Parameters:
@@ -68,40 +31,40 @@ public enum ReplyMerge: Sendable, Equatable {
     ///   - request: the client's request.
     public func merged(_ replies: [[UInt8]], places: [[Int]] = [], request: [UInt8] = []) -> [UInt8] {
         guard let first = replies.first else { return Self.internalError }
-        if self == .oneSucceeded { return replies.first { !Self.isError($0) } ?? first }
+        if self == .by(.oneSucceeded) { return replies.first { !Self.isError($0) } ?? first }
         if self != .hyperLogLogs, let error = replies.first(where: Self.isError) {
             if case .subsequence = self, error.span.begins(with: "-WRONGTYPE") { return Self.noString }
             return error
         }
         switch self {
-        case .succeeded, .oneSucceeded: return first
-        case .sum: return Self.number(replies.compactMap(Self.integer).reduce(0) { $0 &+ $1 })
-        case .least where Self.integer(first) == nil: return Self.combined(replies) { $0.min() ?? 0 }
-        case .least: return Self.number(replies.compactMap(Self.integer).min() ?? 0)
-        case .everywhere: return Self.conjunction(replies)
-        case .values: return Self.ordered(replies, places)
-        case .pairs: return Self.combined(replies) { $0.reduce(0, &+) }
-        case .joined: return Self.list(replies.flatMap(Self.elements))
-        case .any: return replies.filter { !Self.isNull($0) }.randomElement() ?? first
-        case .information: return InformationMerge.merged(replies)
+        case .by(.succeeded), .by(.oneSucceeded): return first
+        case .by(.sum): return Self.number(replies.compactMap(Self.integer).reduce(0) { $0 &+ $1 })
+        case .by(.least) where Self.integer(first) == nil: return Self.combined(replies) { $0.min() ?? 0 }
+        case .by(.least): return Self.number(replies.compactMap(Self.integer).min() ?? 0)
+        case .by(.everywhere): return Self.conjunction(replies)
+        case .by(.values): return Self.ordered(replies, places)
+        case .by(.pairs): return Self.combined(replies) { $0.reduce(0, &+) }
+        case .by(.joined): return Self.list(replies.flatMap(Self.elements))
+        case .by(.any): return replies.filter { !Self.isNull($0) }.randomElement() ?? first
+        case .by(.information): return InformationMerge.merged(replies)
         case .cursor(let master, let count): return ClusterScan.marked(first, master: master, of: count)
         case .named(let names): return RoutedKeys.lengthened(first, names)
         case .transaction(let names): return RoutedKeys.lengthened(first, inElements: names)
         case .keyList(let listing): return listing.list(replies)
         case .keyPage(let listing, let master, let count): return listing.page(ClusterScan.marked(first, master: master, of: count))
         case .anyKey(let listing): return listing.any(replies)
-        case .slowLog: return Self.list(Array(StatisticsMerge.slowLog(replies).prefix(Self.limit(request))))
-        case .slowLogLength: return Self.number(Int64(StatisticsMerge.slowLog(replies).count))
+        case .by(.slowLog): return Self.list(Array(StatisticsMerge.slowLog(replies).prefix(Self.limit(request))))
+        case .by(.slowLogLength): return Self.number(Int64(StatisticsMerge.slowLog(replies).count))
         case .set(let operation): return operation.result(of: replies)
         case .scores(let combination): return combination.result(of: replies)
         case .streams: return Self.streams(replies)
         case .hyperLogLogs: return HyperLogLogUnion.reply(to: replies)
         case .subsequence(let operation): return operation.result(of: replies)
         case .refusal: return ClusterReply.crossSlot
-        case .histograms: return StatisticsMerge.histograms(replies)
-        case .latestEvents: return StatisticsMerge.latestEvents(replies)
-        case .memory: return StatisticsMerge.memory(replies)
-        case .byTime: return Self.byTime(replies)
+        case .by(.histograms): return StatisticsMerge.histograms(replies)
+        case .by(.latestEvents): return StatisticsMerge.latestEvents(replies)
+        case .by(.memory): return StatisticsMerge.memory(replies)
+        case .by(.byTime): return Self.byTime(replies)
         }
     }
 

@@ -31,10 +31,6 @@ public enum ClusterReply {
         "-ERR this command concerns the client's connection, and a transaction runs on a connection of the proxy\r\n".utf8)
 
     static let asking = CommandWriter.encode("ASKING")
-
-    static func wrongArgumentCount(_ name: [UInt8]) -> [UInt8] {
-        Array("-ERR wrong number of arguments for '\(String(decoding: name.map(ASCII.lowercased), as: UTF8.self))' command\r\n".utf8)
-    }
 }
 
 extension ClusterMap {

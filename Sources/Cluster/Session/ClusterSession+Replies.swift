@@ -297,6 +297,8 @@ extension ClusterSession {
             var again = WaitingRequest(place: next.place, part: part, slot: Int(next.slot), request: bytes, target: .owner)
             links.count(request)
             again.isRerun = isRerun
+            // The other links of a server that has died end a moment later, and a read gets only one more try.
+            if isRerun, !next.isRead { again.notBefore = now + WaitingRequest.pauseMilliseconds }
             again.isWatch = next.isWatch
             again.mayAskReplica = next.isRead
             if next.slot < 0 { again.target = .oneMaster }

@@ -13,7 +13,7 @@ extension ClusterSession {
             send(request, name, slot: slot)
             if slot != ClusterMap.noSlot { mirror(request, name, kind, traits, split: nil, pools) }
         case .split(let merge):
-            guard split(request, name, traits, ReplyMerge(merge)) else { return }
+            guard split(request, name, traits, .by(merge)) else { return }
             mirror(request, name, kind, traits, split: traits.keyStep, pools)
         case .refused where pools.pools.count == 1:
             sendToOneMaster(request)

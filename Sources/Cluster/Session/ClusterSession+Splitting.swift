@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
@@ -9,7 +10,7 @@ extension ClusterSession {
         if map.routes?.comparesReplies != true, splitAtOnce(request, traits, merge) { return true }
         let arguments = RequestArguments.all(of: request)
         guard (arguments.count - 1) % traits.keyStep == 0 else {
-            answer(ClusterReply.wrongArgumentCount(arguments[0]))
+            answer(LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)))
             return false
         }
         let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
@@ -22,7 +23,7 @@ extension ClusterSession {
             return true
         }
         let place = expectGathered(
-            partCount: parts.count, merge, keyPlaces: merge == .values ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
+            partCount: parts.count, merge, keyPlaces: merge == .by(.values) ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
         for (index, part) in parts.enumerated() {
             let whole = part.request
             let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(whole.span, $0, commands) : nil }
@@ -64,7 +65,7 @@ extension ClusterSession {
             return true
         }
         var keyPlaces: [[Int]] = []
-        if groups.partCount < groups.keyCount, merge == .values {
+        if groups.partCount < groups.keyCount, merge == .by(.values) {
             for index in 0..<groups.partCount { keyPlaces.append(Array(groups.part(index).keys)) }
         }
         let answer = expectGathered(partCount: groups.partCount, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)

@@ -42,7 +42,7 @@ struct SentTransaction {
     /// Why a node refused a command of it.
     var refusal: [UInt8]?
     /// What becomes of the answer.
-    var merge: ReplyMerge { names.isEmpty ? .succeeded : .transaction(names) }
+    var merge: ReplyMerge { names.isEmpty ? .by(.succeeded) : .transaction(names) }
 }
 
 /// A slot with watched keys, and the link that watches them.

@@ -53,7 +53,7 @@ struct WaitingRequest {
     }
 
     /// How long to wait where nothing tells when the slot is ready, in milliseconds.
-    private static let pauseMilliseconds = 10
+    static let pauseMilliseconds = 10
 
     /// Decides where to try next.
     mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, now: Int) {
@@ -266,7 +266,7 @@ extension ClusterSession {
         let targets = written.isEmpty ? map.masters : written
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
         guard targets.allSatisfy({ awaitedCount(of: $0) == 0 && links.isBetweenReplies($0) }) else { return false }
-        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, .least, changesData: false)
+        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, .by(.least), changesData: false)
         (lonePlace, waitPlace) = (request.place, request.place)
         for (index, node) in targets.enumerated() {
             lane(of: node).awaited.append(ReplyLane.Awaited(place: request.place, part: Int32(index), slot: -1))
@@ -279,17 +279,17 @@ extension ClusterSession {
     private func spread(_ request: WaitingRequest, _ route: CommandRoute) -> Bool {
         let (targets, merge): ([ClusterMap.Node], ReplyMerge) =
             switch route {
-            case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, ReplyMerge(merge))
-            case .everyMaster(let merge): (map.masters, ReplyMerge(merge))
-            case .everyServing(let excepted): (map.masters.filter { $0 != excepted && links.isServing($0) }, .succeeded)
-            default: ([], .succeeded)
+            case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, .by(merge))
+            case .everyMaster(let merge): (map.masters, .by(merge))
+            case .everyServing(let excepted): (map.masters.filter { $0 != excepted && links.isServing($0) }, .by(.succeeded))
+            default: ([], .by(.succeeded))
             }
         if targets.isEmpty, case .everyServing = route {
             failed(request.place, request.part, noMaster)
             return true
         }
         // The number of entries is not the sum: some are the same.
-        let sent = if case .slowLogLength = merge { CommandWriter.encode("SLOWLOG", "GET", "-1") } else { request.request }
+        let sent = if case .by(.slowLogLength) = merge { CommandWriter.encode("SLOWLOG", "GET", "-1") } else { request.request }
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
         gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, merge, request: request.request)
         if request.runsAlone { lonePlace = request.place }

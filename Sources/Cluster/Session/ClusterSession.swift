@@ -171,7 +171,7 @@ public final class ClusterSession {
         case .keys:
             guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
             if slot >= 0 { send(request, slot: slot) } else { sendToOneMaster(request) }
-        case .split(let merge): _ = split(request, name, traits, ReplyMerge(merge))
+        case .split(let merge): _ = split(request, name, traits, .by(merge))
         case .everyMaster, .everyNode, .everyServing:
             var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route))
             waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
@@ -341,7 +341,7 @@ public final class ClusterSession {
     }
 
     /// Takes the next place for an answer that is not passed on as it comes.
-    func expectGathered(partCount: Int = 1, _ merge: ReplyMerge = .succeeded, keyPlaces: [[Int]] = [], changesData: Bool = true) -> Int {
+    func expectGathered(partCount: Int = 1, _ merge: ReplyMerge = .by(.succeeded), keyPlaces: [[Int]] = [], changesData: Bool = true) -> Int {
         let place = nextPlace
         places.append(-1)
         gathered[place] = GatheredAnswer(place: place, partCount: partCount, merge, keyPlaces: keyPlaces, changesData: changesData)

@@ -28,7 +28,8 @@ final class GatheredAnswer {
 
     /// - Parameter keyPlaces: which keys of the request each part is about; empty if each is about the next one.
     init(
-        place: Int, partCount: Int = 1, _ merge: ReplyMerge = .succeeded, keyPlaces: [[Int]] = [], request: [UInt8] = [], changesData: Bool = true,
+        place: Int, partCount: Int = 1, _ merge: ReplyMerge = .by(.succeeded), keyPlaces: [[Int]] = [], request: [UInt8] = [],
+        changesData: Bool = true,
         bytesMax: Int = .max
     ) {
         self.place = place
@@ -44,7 +45,7 @@ final class GatheredAnswer {
     var heldBytes: Int { replies.byteCount }
     /// What has come of the only reply, if that is large, no error, and reaches the client unchanged.
     var largeBeginning: [UInt8]? {
-        let isVerbatim = replies.count == 1 && merge == .succeeded && bytesMax == .max && !isComplete
+        let isVerbatim = replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete
         return isVerbatim && replies.byteCount > 16 << 10 && !isError(0) ? Array(replies[0]) : nil
     }
     var hasFailed: Bool { failure != nil }
@@ -112,7 +113,7 @@ final class GatheredAnswer {
     /// Passes on the whole answer, once it is complete.
     func pass(to answers: any ClusterAnswers) {
         if let verdict { return answers.answerEnded(verdict) }
-        let isPassed = merge == .values && keyPlaces.isEmpty && replies.passElementsInOrder(to: answers.answer)
+        let isPassed = merge == .by(.values) && keyPlaces.isEmpty && replies.passElementsInOrder(to: answers.answer)
         if !isPassed { reply.withUnsafeBytes { answers.answer($0) } }
         answers.answerEnded(nil)
     }
@@ -131,8 +132,8 @@ final class GatheredAnswer {
     var reply: [UInt8] {
         if let verdict { return verdict.reply }
         if isTooLarge { return Self.tooLarge }
-        if changesData, replies.count > 1, merge != .oneSucceeded, let error = refusalOfPart { return error }
-        if replies.count == 1, merge == .succeeded { return Array(replies[0]) }
+        if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart { return error }
+        if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)
     }
 

@@ -208,8 +208,7 @@ final class ChannelHub {
             for topic in topics where table.wants(topic) { request([topic], isSubscribe: true) }
             return
         }
-        var error: [UInt8] = []
-        error.append(message)
+        let error = [UInt8](message)
         for id in table.refused(topics[0]) { listeners[id]?.refusedSubscription(to: topics[0], error) }
         if table.isEmpty { link.stop() }
     }

@@ -115,7 +115,7 @@ final class HTTP2Connection: StreamSocketDelegate {
         while awaitedCount < countMax, !waiting.isEmpty {
             guard let stream = streams[waiting.removeFirst()] else { continue }
             awaitedCount += 1
-            stream.open(http, service, peer: peer, usualReplies: usualReplies)
+            stream.open(http, service, of: owner, peer: peer, usualReplies: usualReplies)
             if hasEnded { stream.reachedEnd() }
         }
         if waiting.isEmpty { waiting.releaseMemory() }

@@ -1,6 +1,8 @@
 import Bytes
 import EventLoop
+import Forwarding
 import HTTP1
+import Routing
 import Upstream
 
 /// One stream of an HTTP/2 connection. It gives an ``HTTPConnection`` the head of its request, and carries the body and the response.
@@ -37,10 +39,11 @@ final class HTTP2Stream: StreamCarrier {
     /// Begins to serve the stream.
     ///
     /// - Parameter usualReplies: replies of usual size that the client has received.
-    func open(_ http: HTTPLoopState, _ service: Int, peer: SocketAddress?, usualReplies: UInt8) {
+    func open(_ http: HTTPLoopState, _ service: Int, of connection: RequestLedger.Owner, peer: SocketAddress?, usualReplies: UInt8) {
         let owner = http.context.clients.reserve()
         let client = HTTPConnection(http, service, .carried(self, peer: peer), owner)
         client.usualReplies = usualReplies
+        if client.pool.cluster?.map.hasReplicas == true { http.context.reads[owner] = http.context.reads[connection] }
         http.context.clients.fill(owner, client)
         served = client.socket.map { (client, $0) }
         awaitedSince = http.context.loop.nowMilliseconds

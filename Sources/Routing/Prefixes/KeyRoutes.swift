@@ -138,10 +138,15 @@ public final class KeyRoutes: Sendable, Equatable {
         let candidates = Int(starts[first])..<Int(starts[first + 1])
         guard !candidates.isEmpty else { return nil }
         let word = Self.firstWord(of: key)
-        for index in candidates where word & beginnings[index].mask == beginnings[index].word && Self.begins(key, with: routes[index]) {
-            return index
+        // Many routes may share their first byte, so the bounds are not checked for each.
+        return beginnings.withUnsafeBufferPointer { beginnings in
+            var index = candidates.lowerBound
+            while index < candidates.upperBound {
+                if word & beginnings[index].mask == beginnings[index].word, Self.begins(key, with: routes[index]) { return index }
+                index &+= 1
+            }
+            return nil
         }
-        return nil
     }
 
     /// Returns the place of the route of `key`, for ``route(at:)``.

@@ -178,25 +178,27 @@ public struct Dispatcher {
         let keepsOrder = map.isAcrossPools || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
         guard keepsOrder, let plan = Plan(requests, run, unit, map), plan.isVerbatim,
-            let server = group.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client.owner),
-            client.inFlight == 0 || server === link?.pool
+            let server = group.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client),
+            client.inFlight == 0 || server == link?.pool.index
         else {
             if client.inFlight > 0 { detourCount = .max }
             return nil
         }
-        guard let next = readyLink(of: server, client) else { return nil }
+        guard let next = readyLink(of: server, group.context, client) else { return nil }
         change(to: next, client.owner)
         flags[.isAloneAtRouter] = false
         flags[.awaitsWrite] = awaitsWrite || map.hasReplicas && (plan.replicaReads != .all || unit != .commands(unit.count))
         group.routeTally.count(requests, run, unit, plan)
-        server.tally.sentRun(unit.count, reads: reads)
+        next.pool.tally.sentRun(unit.count, reads: reads)
         return next
     }
 
-    private func readyLink(of server: UpstreamPool, _ client: Client) -> SharedLink? {
-        let isNewcomer = server.context.isNewcomer(client)
-        if let link, link.pool === server, link.isForNewcomers == isNewcomer, link.serves(client), link.hasRoom { return link }
-        guard client.inFlight == 0, let next = server.sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer) else {
+    @inline(__always) private func readyLink(of node: ClusterMap.Node, _ context: LoopContext, _ client: Client) -> SharedLink? {
+        let isNewcomer = context.isNewcomer(client)
+        if let link, link.pool.index == node, link.isForNewcomers == isNewcomer, link.serves(client), link.hasRoom { return link }
+        guard client.inFlight == 0,
+            let next = context.pools[node].sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer)
+        else {
             return nil
         }
         next.servesOtherPools = true
@@ -257,7 +259,7 @@ public struct Dispatcher {
     /// Notes that replies have arrived. Call it before the client gets them.
     public func repliesArrived(at pool: UpstreamPool, for owner: RequestLedger.Owner) {
         // The time of the turn may be from before the master ran what it has answered.
-        if flags[.awaitsWrite] { pool.cluster?.reads(of: owner).wrote(at: MonotonicClock.nowMilliseconds()) }
+        if flags[.awaitsWrite] { pool.context.reads[owner].wrote(at: MonotonicClock.nowMilliseconds()) }
     }
 
     /// Gives up the link from which all requests in flight have returned. Behind routes or a cluster, the router gets them next.

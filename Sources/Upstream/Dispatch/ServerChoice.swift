@@ -12,28 +12,34 @@ extension ServerGroup {
     /// - Parameters:
     ///   - onlyReads: whether the link could give the requests back before their replies have come.
     ///   - awaitsWrite: whether the client has a write in flight.
-    func server(for plan: Plan, _ unit: Plan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: RequestLedger.Owner) -> UpstreamPool? {
-        guard let master = server(plan.master) else { return nil }
+    func server(for plan: Plan, _ unit: Plan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client) -> ClusterMap.Node? {
+        if client.inFlight > 0, plan.replicaReads == .all, onlyReads, !awaitsWrite, let last = lastRead, last.client == client.owner,
+            last.master == plan.master, last.turn == context.loop.turnStamp
+        {
+            return last.server
+        }
+        // A link of the master shows that it is no cluster itself, so this need not be asked.
+        if case .commands = unit, plan.replicaReads == .none, client.inFlight > 0 { return plan.master }
+        guard context.pools.indices.contains(plan.master), case let master = context.pools[plan.master], master.cluster == nil else { return nil }
         switch unit {
-        case .transaction: return master.transactions.includes(0) && !master.serverIsPaused ? master : nil
-        case .script: return plan.replicaReads == .none && master.scripts.areShared(as: 0) ? master : nil
+        case .transaction: return master.transactions.includes(0) && !master.serverIsPaused ? plan.master : nil
+        case .script: return plan.replicaReads == .none && master.scripts.areShared(as: 0) ? plan.master : nil
         case .commands: break
         }
-        guard plan.replicaReads != .none, let servers = master.readChoices, servers.policy != .master else { return master }
+        guard plan.replicaReads != .none, let servers = master.readChoices, servers.policy != .master else { return plan.master }
         guard plan.replicaReads == .all, onlyReads, !(servers.isConsistent && awaitsWrite) else { return nil }
-        let history = reads(of: client)
+        let history = context.reads[client.owner]
         let choice = servers.choose(
             &history[plan.master], turn: master.nextReadTurn(), now: context.loop.nowMilliseconds, isMasterServing: master.isServing
         ) { [context] in context.pools.indices.contains($0) && context.pools[$0].isServing }
-        return switch choice {
-        case .replica(let node): server(node)
-        // What a client that writes sees at the master, a replica must have before it is asked again. The session keeps track of that.
-        case .master: servers.isConsistent && history.wroteAt > 0 ? nil : master
-        case .nobody, .later: nil
-        }
-    }
-
-    private func server(_ node: ClusterMap.Node) -> UpstreamPool? {
-        context.pools.indices.contains(node) && context.pools[node].cluster == nil ? context.pools[node] : nil
+        let server: ClusterMap.Node? =
+            switch choice {
+            case .replica(let node): node
+            // What a client that writes sees at the master, a replica must have before it is asked again. The session keeps track of that.
+            case .master: servers.isConsistent && history.wroteAt > 0 ? nil : plan.master
+            case .nobody, .later: nil
+            }
+        lastRead = server.map { (client.owner, plan.master, context.loop.turnStamp, $0) }
+        return server
     }
 }

@@ -434,10 +434,10 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Returns the bytes of requests that have not reached the kernel.
     private func unsentBytes(of link: UpstreamLink) -> Int { link.unsentBytes + largeBytesLeft }
 
-    /// Ends a large request that was answered. If its last byte was not sent by then, no other client gets the link.
+    /// Ends a large request that was answered. No other client gets the link: Redis keeps the memory for it, and may not have read all of it.
     private func endLarge() {
         guard let bytes = large?.bytes, session.ledger.isEmpty else { return }
-        if largeBytesLeft > 0 { spend() }
+        spend()
         large = nil
         context.discard(bytes)
     }

@@ -366,9 +366,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Returns an error's text, without marker and line end.
     private static func text(_ error: Span<UInt8>) -> String {
-        var words: [UInt8] = []
-        words.append(error, in: 1..<max(1, error.count - 2))
-        return String(decoding: words, as: UTF8.self)
+        String(decoding: [UInt8](error.extracting(1..<max(1, error.count - 2))), as: UTF8.self)
     }
 
     public func streamReachedEnd(_ socket: StreamSocket) {

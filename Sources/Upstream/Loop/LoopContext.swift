@@ -67,6 +67,7 @@ public final class LoopContext {
     public internal(set) var rates: ClientRates?
     /// Where the clients have written.
     public private(set) lazy var writes = ClientWrites(self)
+    public var reads = ClientReads()
     public var memory: MemoryBounds
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0

@@ -25,6 +25,8 @@ final class ClusterSubscriptions {
     private struct Request {
         let place: Int
         let topics: [Topic]
+        /// Those that the client was not subscribed to before.
+        var added: [Topic] = []
         /// Whether it is a SUBSCRIBE, not an UNSUBSCRIBE.
         let isNew: Bool
         /// When it came, in monotonic milliseconds.
@@ -54,6 +56,8 @@ final class ClusterSubscriptions {
             if requests.isEmpty, !oldValue.isEmpty { context.loop.atTurnEnd { [weak router] in router?.proceed() } }
         }
     }
+    /// The topics of refused requests that each master has still to answer, in that order.
+    private var abandoned: [ClusterMap.Node: [Topic]] = [:]
     /// Let the nodes' pools hide the proxy's own commands from MONITOR; empty if the client does not use it.
     private var monitors: [Monitor] = []
     private lazy var ownTraffic = context.ownTraffic.view()
@@ -89,11 +93,13 @@ final class ClusterSubscriptions {
     func subscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {
         let wanted = names.map { Topic(kind: kind, name: $0) }
         if home == nil { home = router.session.channelMaster }
+        var added: [Topic] = []
         for topic in wanted where !topics.contains(where: { $0.topic == topic }) {
+            added.append(topic)
             topics.append(Subscription(topic: topic))
             for node in nodes(for: topic) { listener(at: node).send(request(topic, at: node, isNew: true)) }
         }
-        requests.append(Request(place: place, topics: wanted, isNew: true, since: context.loop.nowMilliseconds))
+        requests.append(Request(place: place, topics: wanted, added: added, isNew: true, since: context.loop.nowMilliseconds))
         answerConfirmed()
     }
 
@@ -127,7 +133,7 @@ final class ClusterSubscriptions {
 
     func stop() {
         for listener in listeners.values { listener.stop() }
-        listeners = [:]
+        (listeners, abandoned) = ([:], [:])
         (topics, requests, monitors) = ([], [], [])
         (home, nextHome) = (nil, nil)
     }
@@ -198,6 +204,7 @@ final class ClusterSubscriptions {
         link.received = { [unowned self] in heard($0, node) }
         link.lost = { [unowned self] in
             if home == node { (home, nextHome) = (nextHome, nil) }
+            abandoned[node] = nil
             for index in topics.indices {
                 topics[index].confirmed.remove(node)
                 topics[index].leaving.remove(node)
@@ -254,9 +261,7 @@ final class ClusterSubscriptions {
         }
         guard let place = monitorPlace else { return }
         monitorPlace = nil
-        var reply: [UInt8] = []
-        reply.append(message)
-        router.session.complete(place, reply)
+        router.session.complete(place, [UInt8](message))
         if isRefusal { context.loop.atTurnEnd { [weak self] in self?.stop() } }
     }
 
@@ -305,6 +310,10 @@ final class ClusterSubscriptions {
         let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         guard let kind = Kind.allCases.first(where: { $0.command(isNew: true) == said || $0.command(isNew: false) == said }) else { return }
         let heard = Topic(kind: kind, name: [UInt8](name))
+        if kind.command(isNew: true) == said, abandoned[node]?.first.map({ serverTopic($0, at: node) }) == heard {
+            abandoned[node]?.removeFirst()
+            return
+        }
         let indices = topics.indices.filter { serverTopic(topics[$0].topic, at: node) == heard }
         guard !indices.isEmpty else { return }
         for index in indices {
@@ -367,6 +376,10 @@ final class ClusterSubscriptions {
     }
 
     private func refused(_ error: Span<UInt8>, by node: ClusterMap.Node) {
+        guard abandoned[node]?.isEmpty != false else {
+            _ = abandoned[node]?.removeFirst()
+            return
+        }
         guard let request = requests.first else { return }
         if map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
         // A node that does not own the slot of a shard channel.
@@ -375,9 +388,22 @@ final class ClusterSubscriptions {
             return
         }
         requests.removeFirst()
-        topics.removeAll { request.topics.contains($0.topic) && $0.confirmed.isEmpty }
-        var output: [UInt8] = []
-        output.append(error)
-        router.session.complete(request.place, output)
+        abandon(request.added, refusedBy: node)
+        router.session.complete(request.place, [UInt8](error))
+    }
+
+    /// Ends what the masters have taken of a refused request, or are about to. Redis takes all of its topics, or none.
+    private func abandon(_ added: [Topic], refusedBy refuser: ClusterMap.Node) {
+        let gone = topics.filter { added.contains($0.topic) }
+        topics.removeAll { added.contains($0.topic) }
+        guard isActive else { return stop() }
+        for known in gone {
+            for node in nodes(for: known.topic) where listeners[node]?.isReady == true {
+                if !known.confirmed.contains(node) { abandoned[node, default: []].append(known.topic) }
+                guard !topics.contains(where: { serverTopic($0.topic, at: node) == serverTopic(known.topic, at: node) }) else { continue }
+                listeners[node]?.send(request(known.topic, at: node, isNew: false))
+            }
+        }
+        if abandoned[refuser]?.isEmpty == false { abandoned[refuser]?.removeFirst() }
     }
 }

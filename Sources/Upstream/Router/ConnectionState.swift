@@ -72,7 +72,7 @@ final class ConnectionState {
             session.answer(reply)
             return true
         }
-        guard Self.concerns(bytes, request) else { return tracking.decidesCaching(bytes, request) }
+        guard Self.concerns(bytes, request) else { return tracking.takes(bytes, request) }
         let arguments = RequestArguments.all(of: bytes)
         let says = { (word: StaticString) in CommandWord.equals(arguments.last ?? [], word) }
         if let (kind, isNew) = SubscriptionKind.change(by: request.kind) {

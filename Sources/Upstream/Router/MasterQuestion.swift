@@ -22,8 +22,7 @@ public final class MasterQuestion {
         let forLogin = SessionState(identity: master.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
         guard let there = state.map({ group.state($0, at: master) }) ?? forLogin else { return nil }
         if state != nil, let refusal = master.acceptance(of: there, slot: 0).refusal { return .error(refusal) }
-        let request = CommandWriter.encode(arguments)
-        let question = ServerQuestion(request) { [weak self, isLogin = state == nil] result in
+        let question = ServerQuestion(CommandWriter.encode(arguments)) { [weak self, isLogin = state == nil] result in
             if let link = result?.link { if isLogin { link.discard() } else { master.idle.takeBack(link) } }
             guard let self else { return }
             (isAsking, answer) = (false, result?.answer)

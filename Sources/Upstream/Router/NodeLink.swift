@@ -12,7 +12,7 @@ protocol NodeLink: AnyObject {
     var isBetweenReplies: Bool { get }
     /// Whether the next reply may be long in coming.
     var mayBeBlocked: Bool { get }
-    /// The link on which nothing but a blocking command is in flight; nil for none.
+    /// The link whose next reply is that of a command that may block; nil for none.
     var blockedLink: UpstreamLink? { get }
     func submit(_ requests: UnsafeRawBufferPointer, count: Int, isTransaction: Bool, for owner: RequestLedger.Owner)
     func submitWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner, for owner: RequestLedger.Owner)
@@ -25,7 +25,7 @@ protocol NodeLink: AnyObject {
 extension SharedLink: NodeLink {
     var isBetweenReplies: Bool { session.isBetweenReplies }
     var mayBeBlocked: Bool { session.mayBeBlocked }
-    var blockedLink: UpstreamLink? { hasOnlyBlockingCommand ? link : nil }
+    var blockedLink: UpstreamLink? { mayBeBlocked ? link : nil }
 }
 
 /// The way from routes to a pool that is a Redis Cluster. Its router chooses links, follows redirections and sends requests again.

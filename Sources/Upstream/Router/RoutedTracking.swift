@@ -13,6 +13,8 @@ final class RoutedTracking {
     unowned let router: Router
     /// Each CLIENT TRACKING ON of the client, which every link must know.
     private var accepted: [[[UInt8]]] = []
+    /// What holds again if the masters refuse the request that they were sent.
+    private var former: [[[UInt8]]]?
     /// Passes the invalidations on if they are for another client.
     private var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
     /// Whether a master may not track for the client.
@@ -32,21 +34,28 @@ final class RoutedTracking {
 
     // MARK: Requests
 
-    /// Sends CLIENT TRACKING to all masters. Returns false while links must be opened, or replies awaited, first.
+    /// Sends CLIENT TRACKING to all masters. Returns false until they have answered.
     func change(_ arguments: [[UInt8]]) -> Bool {
         let (links, session, masters) = (router.links, router.session, router.group.map.masters)
-        let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
-        let target = isOn ? InvalidationRelay.target(of: arguments) : nil
-        if relay?.target != target { relay = target.map { InvalidationRelay(self, target: $0) } }
-        links.useOwn(leavingTraces: true)
-        guard session.unansweredCount == 0, !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else {
-            return false
+        guard session.unansweredCount == 0 else { return false }
+        if let former = former.take() {
+            guard router.lastAnswerWasError else { return true }
+            accepted = former
+            redirect(to: former.last.flatMap(InvalidationRelay.target))
+            if !isOn { links.setTracking(false) }
+            return true
         }
+        let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
+        redirect(to: isOn ? InvalidationRelay.target(of: arguments) : nil)
+        links.useOwn(leavingTraces: true)
+        guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else { return false }
         session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
-        accepted = isOn ? accepted.filter { $0 != arguments } + [arguments] : []
+        former = exchange(&accepted, with: isOn ? accepted.filter { $0 != arguments } + [arguments] : [])
         links.setTracking(isOn)
-        return true
+        return false
     }
+
+    private func redirect(to target: Int?) { if relay?.target != target { relay = target.map { InvalidationRelay(self, target: $0) } } }
 
     private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [UInt8]? {
         let arguments = names?.sent(arguments) ?? arguments
@@ -60,10 +69,15 @@ final class RoutedTracking {
         return requests.count == accepted.count ? requests : nil
     }
 
-    /// Handles CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request, and for one that a
-    /// server would refuse.
-    func decidesCaching(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
-        guard isOn, request.frame.argumentCount == 3, request.row.flatMap(CommandTable.standard.name) == "client|caching" else { return false }
+    /// Handles CLIENT GETREDIR, and CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request,
+    /// and for one that a server would refuse.
+    func takes(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+        guard isOn, request.kind != .read, let name = request.row.flatMap(CommandTable.standard.name) else { return false }
+        if name == "client|getredir", request.frame.argumentCount == 2, let target {
+            router.session.answer(Array(":\(target)\r\n".utf8))
+            return true
+        }
+        guard name == "client|caching", request.frame.argumentCount == 3 else { return false }
         let last = RequestArguments.all(of: bytes).last ?? []
         guard CommandWord.equals(last, "YES") && has("OPTIN") || CommandWord.equals(last, "NO") && has("OPTOUT") else { return false }
         router.session.answer(LocalReply.ok)

@@ -81,7 +81,7 @@ public final class Router: MasterWaiter {
     public var state: RoutedState {
         var state = connection?.state ?? []
         if session.isInTransaction { state.insert(.transaction) }
-        if session.isWatching { state.insert(.other) }
+        if session.isWatching || isEnding { state.insert(.other) }
         return state
     }
 
@@ -95,6 +95,7 @@ public final class Router: MasterWaiter {
     var backlogBytes: Int { session.waitingBytes + postponedBytes }
     var heldBytes: Int { backlogBytes + session.heldReplyBytes + output.byteCount }
     var awaitsNothing: Bool { output.isIdle && postponed.isEmpty }
+    var lastAnswerWasError: Bool { output.lastWasError }
     var receiver: (any RouterClient)? { output.receiver }
 
     private var isHeldUp: Bool { isEnding || streamed != nil || connection?.holdsUpRequests == true }
@@ -154,7 +155,7 @@ public final class Router: MasterWaiter {
 
     private func begin() {
         if session.unansweredCount == 0 { (busySince, links.mayWrite) = (context.loop.nowMilliseconds, false) }
-        if group.map.hasReplicas, let client { session.reads = group.reads(of: client) }
+        if group.map.hasReplicas, let client { session.reads = context.reads[client] }
     }
 
     @inline(__always) private func take(_ bytes: Span<UInt8>, _ request: Request, _ manner: Manner) {

@@ -64,6 +64,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private var (answeredCount, blockingCount, silentCount) = (0, 0, 0)
     /// The first byte of the current reply; nil if it has not begun.
     private var marker: UInt8?
+    private(set) var lastWasError = false
     /// One request at a time is timed: its number, and when it came.
     private var timed: (number: Int, since: Int)?
 
@@ -150,6 +151,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private func endAnswer(at end: Int, _ failure: RequestFailure?) {
         guard !awaited.isEmpty else { return }
         let (request, isError) = (awaited.removeFirst(), failure != nil || marker == UInt8(ascii: "-"))
+        lastWasError = isError
         if isError { pool.tally.countError(request.kind) }
         if request.blocks { blockingCount -= 1 }
         if request.isSilent { silentCount -= 1 }

@@ -22,8 +22,8 @@ public final class ServerGroup: MasterWaiter {
     private var routersBySlot: [(generation: UInt32, router: Router)?] = []
     /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
     private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
-    /// What each client has read and written, by its slot in the loop's table.
-    private var reads: [(generation: UInt32, history: ReadHistory)?] = []
+    /// Where the last reads of a pipeline went. The next ones of the same turn of the loop follow them.
+    var lastRead: (client: RequestLedger.Owner, master: ClusterMap.Node, turn: Int, server: ClusterMap.Node)?
     /// The scripts that this loop has seen in an EVAL.
     private var seenScripts = ScriptCache(bytesMax: 8 << 20)
     /// Those of all loops that the other masters may not have.
@@ -114,21 +114,15 @@ public final class ServerGroup: MasterWaiter {
 
     // MARK: What all clients share
 
-    func reads(of client: RequestLedger.Owner) -> ReadHistory {
-        let slot = Int(client.slot)
-        while reads.count <= slot { reads.append(nil) }
-        if let known = reads[slot], known.generation == client.generation { return known.history }
-        let history = ReadHistory()
-        reads[slot] = (client.generation, history)
-        return history
-    }
-
     /// Returns the token for what `client`, which has no lasting connection, has written; nil if all reads go to the master.
-    public func syncToken(of client: RequestLedger.Owner) -> [UInt8]? { map.hasReplicas ? SyncToken.text(wroteAt: reads(of: client).wroteAt) : nil }
+    public func syncToken(of client: RequestLedger.Owner) -> [UInt8]? {
+        map.hasReplicas ? SyncToken.text(wroteAt: context.reads[client].wroteAt) : nil
+    }
 
     /// Notes what `client` has written over other connections.
     public func heed(syncToken: [UInt8], of client: RequestLedger.Owner) {
-        if map.hasReplicas { reads(of: client).wrote(at: SyncToken.time(syncToken, now: MonotonicClock.nowMilliseconds())) }
+        lastRead = nil
+        if map.hasReplicas { context.reads[client].wrote(at: SyncToken.time(syncToken, now: MonotonicClock.nowMilliseconds())) }
     }
 
     /// Notes on all loops that a script is sent by EVAL.
