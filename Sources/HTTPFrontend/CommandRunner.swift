@@ -112,7 +112,7 @@ struct CommandRunner {
         let isShared = kind.isShareable(blocks: kind.blocks(request), serverIsPaused: pool.serverIsPaused)
         let (answer, before): (Dispatcher.Answer, Int)
         before = client.inFlight.count
-        if !command.isLarge, !command.isRerun, isShared || script.map({ pool.scripts.mayShare($0, as: seen.identity) }) == true {
+        if !command.isLarge, !command.isRerun, isShared || script.map({ pool.mayShare($0, as: seen.identity) }) == true {
             answer = client.dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: seen)
         } else {
             let use = DedicatedUse(isRerun: command.isRerun, translation: translation, isNew: client.unfinished?.returned?.wasCutShort == true)

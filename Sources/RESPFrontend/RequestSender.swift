@@ -56,13 +56,13 @@ struct RequestSender {
 
     /// Sends the call of a script over a shared link if it is short, otherwise over one of the client's own.
     func call(_ script: ShortScripts.Name, _ kind: CommandKind, _ request: UnsafeRawBufferPointer) -> StepResult {
-        let before = client.session.inFlight
-        let isShared = client.refusal == nil && pool.scripts.mayShare(script, as: client.session.state.identity)
+        let (before, pool) = (client.session.inFlight, pool)
+        let isShared = client.refusal == nil && pool.mayShare(script, as: client.session.state.identity)
         guard isShared || before == 0 || pool.cluster != nil else { return .waits }
         let result = isShared ? share(request, .script, reads: 0) : pool.cluster != nil ? route(request, hasMore: false) : useOwnLink(endsHere: true)
         let isSent = client.session.inFlight > before
         if isSent, client.dispatcher.link != nil { pool.tally.recountWrite(as: kind) }
-        if isSent || client.session.isPinned { pool.shortScripts.called(script, by: client.owner, after: before, now: context.loop.turnStamp) }
+        if isSent || client.session.isPinned { pool.shortScripts.called(script, by: client.owner, after: before, now: pool.context.loop.turnStamp) }
         return result
     }
 

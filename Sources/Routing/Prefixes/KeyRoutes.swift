@@ -66,6 +66,8 @@ public final class KeyRoutes: Sendable, Equatable {
     private let starts: [UInt16]
     /// The first word of each prefix, which rules out most routes by one comparison.
     private let beginnings: [(word: UInt64, mask: UInt64)]
+    /// For each first byte, the second bytes of its prefixes, as bits of a small hash.
+    private let seconds: [UInt64]
     private let otherwise: Route?
     /// For each route, the place of the first one with the same pool and mirrors.
     private let ways: [Int]
@@ -89,6 +91,7 @@ public final class KeyRoutes: Sendable, Equatable {
         self.routes = prefixed
         beginnings = prefixed.map(\.prefix).map { (Self.firstWord(of: $0.span), ~(UInt64.max << (8 * $0.count))) }
         starts = (0...256).map { byte in UInt16(clamping: prefixed.firstIndex { Int($0.prefix[0]) >= byte } ?? prefixed.count) }
+        seconds = prefixed.map(\.prefix).reduce(into: Array(repeating: 0, count: 256)) { $0[Int($1[0])] |= $1.count > 1 ? Self.bit($1[1]) : .max }
         let otherwise = routes.first(where: \.prefix.isEmpty)
         self.otherwise = otherwise
         let firsts = Dictionary(prefixed.indices.map { (prefixed[$0].way, $0) }) { first, _ in first }
@@ -136,7 +139,7 @@ public final class KeyRoutes: Sendable, Equatable {
         guard key.count > 0 else { return nil }
         let first = Int(key[0])
         let candidates = Int(starts[first])..<Int(starts[first + 1])
-        guard !candidates.isEmpty else { return nil }
+        guard seconds[first] & Self.bit(key.count > 1 ? key[1] : 0) != 0 else { return nil }
         let word = Self.firstWord(of: key)
         // Many routes may share their first byte, so the bounds are not checked for each.
         return beginnings.withUnsafeBufferPointer { beginnings in
@@ -153,6 +156,8 @@ public final class KeyRoutes: Sendable, Equatable {
     public func place(of key: Span<UInt8>) -> Int { index(of: key) ?? -1 }
 
     public func route(at place: Int) -> Route? { routes.indices.contains(place) ? routes[place] : otherwise }
+
+    private static func bit(_ byte: UInt8) -> UInt64 { 1 &<< UInt64(ASCII.uppercased(byte) & 63) }
 
     /// Returns the first eight bytes in one word, in which the case of letters makes no difference.
     private static func firstWord(of key: Span<UInt8>) -> UInt64 {

@@ -86,7 +86,8 @@ public struct Dispatcher {
         for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
         guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
-        return serverLink(for: requests, unit, reads: reads, hasMore: hasMore, group, client).map(Answer.ready) ?? router(of: group, for: client)
+        return serverLink(for: requests, unit, reads: reads, hasMore: hasMore, pool, group, client).map(Answer.ready)
+            ?? router(of: group, for: client)
     }
 
     /// Returns the client's router.
@@ -164,16 +165,16 @@ public struct Dispatcher {
 
     /// Returns the shared link of the one server that takes the requests verbatim; nil if there is none now.
     private mutating func serverLink(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ group: ServerGroup, _ client: Client
+        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ pool: UpstreamPool, _ group: ServerGroup, _ client: Client
     ) -> SharedLink? {
         guard detourCount == 0 else {
             detourCount -= 1
             return nil
         }
-        guard group.lendsServerLinks(to: client), client.inFlight == 0 || link != nil, group.router(of: client.owner)?.state.isEmpty != false else {
-            return nil
-        }
-        let (map, run) = (group.map, group.context.run)
+        // Each pool numbers its users on its own, and with `failover.connections: close` a lost link of a replica would disconnect the client.
+        guard client.identity == 0, pool.hasRoute, pool.settings.keepsClients else { return nil }
+        guard client.inFlight > 0 ? link != nil : group.router(of: client.owner)?.state.isEmpty != false else { return nil }
+        let (map, run) = (group.map, pool.context.run)
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
         let keepsOrder = map.isAcrossPools || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
@@ -184,7 +185,7 @@ public struct Dispatcher {
             if client.inFlight > 0 { detourCount = .max }
             return nil
         }
-        guard let next = readyLink(of: server, group.context, client) else { return nil }
+        guard let next = readyLink(of: server, pool.context, client) else { return nil }
         change(to: next, client.owner)
         flags[.isAloneAtRouter] = false
         flags[.awaitsWrite] = awaitsWrite || map.hasReplicas && (plan.replicaReads != .all || unit != .commands(unit.count))

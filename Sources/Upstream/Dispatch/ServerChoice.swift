@@ -3,10 +3,6 @@ import Routing
 
 /// Which server takes the requests of a ``Plan`` on its shared link.
 extension ServerGroup {
-    /// Returns whether `client` may use the links of the servers at all. Each pool numbers its users on its own, and with
-    /// `failover.connections: close` a lost link of a replica would disconnect the client.
-    func lendsServerLinks(to client: Dispatcher.Client) -> Bool { client.identity == 0 && pool.hasRoute && pool.settings.keepsClients }
-
     /// Returns nil if a ``Router`` must decide.
     ///
     /// - Parameters:

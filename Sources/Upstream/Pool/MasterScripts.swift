@@ -75,11 +75,6 @@ public final class MasterScripts {
 
     private var shortScripts: ShortScripts { pool.shortScripts }
 
-    /// Returns whether a call of `script` by a user may use a shared link now. Behind routes, the server of its keys has a say as well.
-    public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
-        shortScripts.isShort(script) && (pool.cluster == nil ? areShared(as: identity) : !pool.serverIsPaused)
-    }
-
     /// Returns whether the server's shared links may carry short scripts of a user now.
     func areShared(as identity: Int) -> Bool {
         guard shortScripts.limitMicroseconds > 0, !pool.serverIsPaused else { return false }

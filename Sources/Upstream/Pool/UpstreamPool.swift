@@ -273,6 +273,12 @@ public final class UpstreamPool {
 
     private func limitShortScripts() { shortScripts.limitMicroseconds = settings.keepsClients ? settings.redis.sharedScriptMicroseconds : 0 }
 
+    /// Returns whether a call of `script` by a user may use a shared link now. Behind routes, the server of its keys has a say as well.
+    @inline(__always) public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
+        shortScripts.isShort(script) && !serverIsPaused
+            && (cluster != nil || shortScripts.server == .safe && shortScripts.limitMicroseconds > 0 || scripts.areShared(as: identity))
+    }
+
     /// Notes bytes for `owner` in which `count` replies end.
     @inline(__always) public func timeScripts(_ bytes: UnsafeRawBufferPointer, completing count: Int, for owner: RequestLedger.Owner) {
         if shortScripts.isTiming { shortScripts.repliesArrived(count, isError: bytes.first == UInt8(ascii: "-"), for: owner, now: loop.turnStamp) }
