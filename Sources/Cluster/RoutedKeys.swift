@@ -3,23 +3,27 @@ import Bytes
 import RESP
 import Routing
 
-/// The keys of requests and replies where servers know them without their prefixes (``KeyRoutes``).
+/// The keys of requests and replies where servers know them by other names (``KeyRoutes``).
 enum RoutedKeys {
     /// Returns the request as the servers understand it; nil if no key of it changes.
-    static func shortened(_ request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [UInt8]? {
+    static func forServers(_ request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [UInt8]? {
         guard let keys = commands.keys(of: request, in: .patterns) else { return nil }
-        let cuts = keys.compactMap { key -> (start: Int, count: Int)? in
-            guard let route = routes.route(of: request.extracting(key)), route.removesPrefix else { return nil }
-            return (key.lowerBound, route.prefix.count)
+        var names: [Int: [UInt8]] = [:]
+        for key in keys {
+            guard let route = routes.route(of: request.extracting(key)), route.renamesKeys else { continue }
+            names[key.lowerBound] = route.serverName(of: request.extracting(key))
         }
-        guard !cuts.isEmpty else { return nil }
+        guard !names.isEmpty else { return nil }
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request) else { return nil }
         var output: [UInt8] = []
         CommandWriter.appendHead(argumentCount: count, to: &output)
         while case .bulkString(let place)? = reader.next(in: request) {
-            let cut = cuts.first { $0.start == place.lowerBound }?.count ?? 0
-            request.extracting((place.lowerBound + cut)..<place.upperBound).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
+            if let name = names[place.lowerBound] {
+                name.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
+            } else {
+                request.extracting(place).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
+            }
         }
         return output
     }
@@ -27,14 +31,7 @@ enum RoutedKeys {
     /// Returns the keys of `request` by the names that the servers have for them.
     static func names(in request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [[UInt8]: [UInt8]] {
         var names: [[UInt8]: [UInt8]] = [:]
-        for place in commands.keys(of: request) ?? [] {
-            let key = request.extracting(place)
-            var (full, short): ([UInt8], [UInt8]) = ([], [])
-            full.append(key)
-            let cut = routes.route(of: key).flatMap { $0.removesPrefix ? $0.prefix.count : nil } ?? 0
-            short.append(key.extracting(cut..<key.count))
-            names[short] = full
-        }
+        for place in commands.keys(of: request) ?? [] { names[routes.serverName(of: request.extracting(place))] = [UInt8](request.extracting(place)) }
         return names
     }
 
@@ -50,7 +47,7 @@ enum RoutedKeys {
     ]
 
     /// Returns `reply` with the clients' names for its keys.
-    static func lengthened(_ reply: [UInt8], _ names: [[UInt8]: [UInt8]]) -> [UInt8] {
+    static func forClients(_ reply: [UInt8], _ names: [[UInt8]: [UInt8]]) -> [UInt8] {
         var reader = ReplyReader()
         guard let value = ReplyValue(reply.span, reader: &reader) else { return reply }
         var output: [UInt8] = []
@@ -61,11 +58,11 @@ enum RoutedKeys {
     }
 
     /// Returns the reply to EXEC with the clients' names for the keys in some of its elements.
-    static func lengthened(_ reply: [UInt8], inElements names: [Int: [[UInt8]: [UInt8]]]) -> [UInt8] {
+    static func forClients(_ reply: [UInt8], inElements names: [Int: [[UInt8]: [UInt8]]]) -> [UInt8] {
         let elements = ReplyMerge.elements(reply)
         // Null, if a watched key has changed.
         guard !elements.isEmpty else { return reply }
-        return ReplyMerge.list(elements.enumerated().map { index, element in names[index].map { lengthened(Array(element), $0)[...] } ?? element })
+        return ReplyMerge.list(elements.enumerated().map { index, element in names[index].map { forClients(Array(element), $0)[...] } ?? element })
     }
 
     /// Returns whether a number is in the reply that only version 3 of the protocol has.

@@ -2,7 +2,7 @@ import Bytes
 import RESP
 import Routing
 
-/// CLIENT TRACKING where routes remove prefixes: the servers report their own names of the changed keys, and the client learns its
+/// CLIENT TRACKING where routes rename keys: the servers report their own names of the changed keys, and the client learns its
 /// names.
 ///
 /// A server is asked for all changes, because a prefix among the client's names says little about those of the server.
@@ -15,7 +15,7 @@ public struct TrackedNames {
     ///
     /// - Parameter requests: the client's CLIENT TRACKING requests.
     public init?(_ routes: KeyRoutes?, _ requests: [[[UInt8]]]) {
-        guard let routes, routes.removesPrefixes else { return nil }
+        guard let routes, routes.renamesKeys else { return nil }
         self.routes = routes
         let named = requests.map(Self.prefixes)
         // A request without a prefix is about all keys.

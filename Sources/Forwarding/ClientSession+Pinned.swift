@@ -30,6 +30,9 @@ extension ClientSession {
         return end > start ? .forward(end: end) : nextUnusual(bytes, from: start, box)
     }
 
+    /// Whether the next reply on the own link is that to INFO.
+    public var awaitsInformation: Bool { pinBox?.session.awaited.first == .information }
+
     /// The most requests in flight on the own link. Fewer while replies are large: Redis produces all of them at once, whether
     /// the client reads or not, and serves nobody else meanwhile.
     private var ownAwaitedMax: Int { largeCountdown > 0 ? min(Self.windowMin, rules.inFlightMax) : rules.inFlightMax }
@@ -103,6 +106,7 @@ extension ClientSession {
         // If replies are not counted, only Redis can put its own in the right place.
         case .quit: !box.session.isEndless
         case .reset: true
+        case .clusterQuestion: !box.session.isEndless
         case .auth, .hello: rules.authentication != nil
         // These are checked before they are sent, if at all.
         case .crossProtocol, .sentinelHello, .clientTracking, .scriptDebug, .disguised: true
@@ -122,6 +126,10 @@ extension ClientSession {
         switch request.kind {
         case .quit: return .close(isSilent ? [] : LocalReply.ok)
         case .crossProtocol: return .closeCrossProtocol
+        case .clusterQuestion:
+            // Redis knows what to say in these states.
+            if isSilent || box.session.isInTransaction || box.session.isSubscribed && state.protocolVersion == 2 { return nil }
+            return isMessageBegun ? .wait : .describeCluster(request.arguments, end: end)
         case .clientTracking, .scriptDebug, .disguised: return nil
         case .reset where request.argumentCount > 1: return nil
         case .reset:

@@ -6,14 +6,15 @@ import RESP
 public enum GreetingReply {
     /// - Parameters:
     ///   - facts: the server's reply to HELLO, in either protocol version.
-    ///   - clientID: the `id` that the client gets.
-    public static func make(_ facts: ReplyValue, protocolVersion: Int, clientID: Int64) -> [UInt8] {
+    ///   - clientID: the `id` that the client gets; nil for the server's.
+    public static func make(_ facts: ReplyValue, protocolVersion: Int, clientID: Int64?, presentsCluster: Bool = false) -> [UInt8] {
         var pairs = facts.elements ?? []
         var index = 0
         while index + 1 < pairs.count {
             switch pairs[index].text {
             case "proto": pairs[index + 1] = .integer(Int64(protocolVersion))
-            case "id": pairs[index + 1] = .integer(clientID)
+            case "id": if let clientID { pairs[index + 1] = .integer(clientID) }
+            case "mode" where presentsCluster: pairs[index + 1] = .bulkString(Array("cluster".utf8))
             default: break
             }
             index += 2

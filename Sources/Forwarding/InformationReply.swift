@@ -23,34 +23,35 @@ public enum InformationReply {
         guard lineEnd > 2, let length = number(bytes.extracting(1..<(lineEnd - 1))), length <= bytesMax else { return .asItIs }
         let end = lineEnd + 1 + length
         guard bytes.count >= end + 2 else { return .incomplete }
-        guard let place = count(in: bytes, from: lineEnd + 1, to: end), let counted = number(bytes.extracting(place)) else { return .asItIs }
-        // At least the client that asks.
-        let (sum, overflows) = counted.addingReportingOverflow(difference)
-        let digits = Array("\(overflows ? counted : max(1, sum))".utf8)
-        var output = [bytes[0]]
-        output += Array("\(length - place.count + digits.count)\r\n".utf8)
-        output.append(bytes, in: (lineEnd + 1)..<place.lowerBound)
-        output += digits
-        output.append(bytes, in: place.upperBound..<end)
-        if presentsCluster { presentCluster(&output) }
-        return .replaced(count: end, by: output)
+        var text = [UInt8](bytes.extracting((lineEnd + 1)..<end))
+        if let place = count(in: text.span), let counted = number(text.span.extracting(place)) {
+            // At least the client that asks.
+            let (sum, overflows) = counted.addingReportingOverflow(difference)
+            text.replaceSubrange(place, with: "\(overflows ? counted : max(1, sum))".utf8)
+        } else if !presentsCluster {
+            return .asItIs
+        }
+        if presentsCluster { presentCluster(&text) }
+        return .replaced(count: end, by: [bytes[0]] + Array("\(text.count)\r\n".utf8) + text)
     }
 
     private static func presentCluster(_ text: inout [UInt8]) {
-        let line = Array("\ncluster_enabled:0".utf8)
-        // It is near the end.
-        for start in stride(from: text.count - line.count, through: 0, by: -1) where text[start..<(start + line.count)].elementsEqual(line) {
-            text[start + line.count - 1] = UInt8(ascii: "1")
-            return
+        for (name, own, shown) in [
+            ("\ncluster_enabled:", "0", "1"), ("\nredis_mode:", "standalone", "cluster"), ("\nserver_mode:", "standalone", "cluster"),
+        ] {
+            let line = Array((name + own).utf8)
+            guard let start = text.indices.first(where: { text[$0...].starts(with: line) }) else { continue }
+            text.replaceSubrange(start..<(start + line.count), with: (name + shown).utf8)
         }
     }
 
     private static func number(_ text: Span<UInt8>) -> Int? { Decimal.parse(text).flatMap { $0 >= 0 ? Int($0) : nil } }
 
     /// Returns the range of the digits after `connected_clients:` at the start of a line.
-    private static func count(in bytes: Span<UInt8>, from start: Int, to end: Int) -> Range<Int>? {
+    private static func count(in bytes: Span<UInt8>) -> Range<Int>? {
         let name: StaticString = "connected_clients:"
-        var line = start
+        let end = bytes.count
+        var line = 0
         while line + name.utf8CodeUnitCount < end {
             let next = ByteSearch.firstIndex(of: ASCII.lineFeed, in: bytes, from: line) ?? end
             if bytes[line] == name.utf8Start[0], ASCII.equalsIgnoringCase(bytes.extracting(line..<min(line + name.utf8CodeUnitCount, end)), name) {

@@ -21,8 +21,11 @@ public enum NotMasterReply {
     /// Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
     public static func isOfClusterNode(_ reply: Span<UInt8>) -> Bool {
         reply.begins(with: "-MOVED ") || reply.begins(with: "-ASK ") || reply.begins(with: "-TRYAGAIN ") || reply.begins(with: "-CLUSTERDOWN ")
-            || matches(reply) || isForcedUnblocking(reply)
+            || matches(reply) || isForcedUnblocking(reply) || isStreamGone(reply)
     }
+
+    /// Returns whether `reply` ended a blocked XREADGROUP because its stream was deleted, which it also is when it moves to another node.
+    public static func isStreamGone(_ reply: Span<UInt8>) -> Bool { reply.begins(with: "-UNBLOCKED the stream key no longer exists") }
 
     /// Does the same for the reply to a script, which may have written before it returned an error of its own, such as `TRYAGAIN in 5 s`.
     /// Only the server's own words count, and of these only the ones that a node sends on a settled link: a former master says MOVED.

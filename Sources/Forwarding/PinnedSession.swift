@@ -159,7 +159,8 @@ struct PinnedSession: ~Copyable {
         }
         isUnconfirmed = false
         switch kind {
-        case .read, .plain, .scan, .information, .alone, .slow, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
+        case .information: awaited.append(.information)
+        case .read, .plain, .scan, .alone, .slow, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
             .blocksWhenTold, .waitsForReplicas, .blocking, .clientGetName, .clientSetInfo, .sentinelHello:
             awaited.append(blocks && !asksForTransaction ? .blocking : .plain)
         case .multi:
@@ -333,7 +334,7 @@ struct PinnedSession: ~Copyable {
 
     private mutating func succeeded(_ expectation: ReplyExpectation) -> Effect {
         switch expectation {
-        case .plain, .blocking, .replyOn, .subscribe, .unsubscribe, .hello, .settles, .id: return .none
+        case .plain, .information, .blocking, .replyOn, .subscribe, .unsubscribe, .hello, .settles, .id: return .none
         case .multi: if transaction == .none { transaction = .open(pause: nil) }
         case .exec:
             let former = transaction

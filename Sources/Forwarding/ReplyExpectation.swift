@@ -5,6 +5,8 @@ import Bytes
 enum ReplyExpectation: Equatable {
     /// One reply that changes nothing.
     case plain
+    /// The same, to INFO.
+    case information
     /// The same, but possibly after a while.
     case blocking
     /// Success leaves state behind that cannot be tracked.
@@ -50,7 +52,7 @@ extension ReplyExpectation {
     /// How much of the reply is needed. Only some commands must tell their own success from `+QUEUED`.
     var reading: ReplyReading {
         switch self {
-        case .plain, .blocking, .stays, .unknown, .reset, .multi, .discard, .watch, .replyOn, .reconfiguration: .nothing
+        case .plain, .information, .blocking, .stays, .unknown, .reset, .multi, .discard, .watch, .replyOn, .reconfiguration: .nothing
         case .exec: .errors
         case .monitor, .unwatch, .subscribe, .unsubscribe, .select, .hello, .settles, .tracking, .noEvict, .noTouch, .pause, .id: .all
         }
@@ -59,7 +61,7 @@ extension ReplyExpectation {
     /// Returns whether a reply, which is neither an error nor `+QUEUED`, means that Redis did what was asked.
     func isSuccess(_ marker: UInt8, _ edges: ReplyEdges) -> Bool {
         switch self {
-        case .plain, .blocking, .stays, .unknown, .subscribe, .unsubscribe, .reconfiguration: true
+        case .plain, .information, .blocking, .stays, .unknown, .subscribe, .unsubscribe, .reconfiguration: true
         case .exec: marker == UInt8(ascii: "*") || marker == UInt8(ascii: "_")
         case .multi, .discard, .watch, .replyOn, .reset: marker == UInt8(ascii: "+")
         case .id: marker == UInt8(ascii: ":")

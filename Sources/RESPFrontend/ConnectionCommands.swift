@@ -67,7 +67,9 @@ struct ConnectionCommands {
         pool.idle.expect(client.session.state)
         guard name == nil || OwnLink.showName(of: client) else { return .waits }
         client.knowsNumber = true
-        return finish(with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value)))
+        let presentsCluster = client.context.settings.listen.presentsCluster
+        return finish(
+            with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value), presentsCluster: presentsCluster))
     }
 
     func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? finish(with: reply) : .waits }

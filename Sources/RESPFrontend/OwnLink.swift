@@ -231,7 +231,7 @@ final class OwnLink: UpstreamLinkOwner {
             let reply = span.extracting(start..<end)
             if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
             if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
-            var replacement: [UInt8]?
+            var replacement = isWhole && client.session.awaitsInformation ? presentingCluster(reply) : nil
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
             case .settled:
@@ -280,14 +280,25 @@ final class OwnLink: UpstreamLinkOwner {
         link.carried = client.session.state
     }
 
+    /// Returns the reply to INFO as that of the cluster which the port says it is; nil if it stays as it is.
+    private func presentingCluster(_ reply: Span<UInt8>) -> [UInt8]? {
+        guard context.settings.listen.presentsCluster,
+            case .replaced(_, let text) = InformationReply.counted(reply, difference: 0, presentsCluster: true)
+        else { return nil }
+        return text + Array("\r\n".utf8)
+    }
+
     /// Returns the reply to HELLO with the client's number in place of the link's id; nil for other replies.
     private func withClientNumber(_ reply: Span<UInt8>) -> [UInt8]? {
         // The client has been told the link's id before.
-        if client.session.keepsLink, !client.knowsNumber { return nil }
+        let (keepsID, presentsCluster) = (client.session.keepsLink && !client.knowsNumber, context.settings.listen.presentsCluster)
+        if keepsID, !presentsCluster { return nil }
         var reader = ReplyReader()
         guard let facts = ReplyValue(reply, reader: &reader), facts.elements?.contains(where: { $0.text == "proto" }) == true else { return nil }
-        client.knowsNumber = true
-        return GreetingReply.make(facts, protocolVersion: client.session.state.protocolVersion, clientID: Int64(client.number.value))
+        if !keepsID { client.knowsNumber = true }
+        return GreetingReply.make(
+            facts, protocolVersion: client.session.state.protocolVersion, clientID: keepsID ? nil : Int64(client.number.value),
+            presentsCluster: presentsCluster)
     }
 
     /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.

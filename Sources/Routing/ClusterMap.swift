@@ -6,9 +6,28 @@ public final class ClusterMap: Sendable {
     public typealias Node = Int
     private static let nobody = UInt16.max
 
+    public struct MasterState: Sendable, Equatable {
+        /// Stands for one process of a server.
+        public var identity = ""
+        public var (migrating, importing): ([Int], [Int]) = ([], [])
+        public var isAnswering = true
+
+        public init() {}
+
+        fileprivate var scanRank: Int { importing.isEmpty ? 0 : migrating.isEmpty ? 2 : 1 }
+    }
+
     private let owners: [UInt16]
-    /// The masters, in the order of their first slots.
+    /// The masters, in the order of their first slots, then those without any.
     public let masters: [Node]
+    /// What the masters of a Redis Cluster say of themselves.
+    public let states: [Node: MasterState]
+    /// The slots that are on their way from one master to another.
+    private let movingSlots: Set<Int>
+    /// The masters in the order in which SCAN asks them: those that give keys away before those that get them, so that none is missed.
+    public let scanOrder: [Node]
+    /// Changes whenever a cursor of SCAN may lose its meaning.
+    public let layout: String
     /// All nodes, masters first.
     public let nodes: [Node]
     private let addresses: [String: Node]
@@ -33,18 +52,27 @@ public final class ClusterMap: Sendable {
 
     /// - Parameters:
     ///   - owners: the owner of each slot; nil for nobody.
+    ///   - states: of all masters, also those without slots.
     ///   - replicas: the other nodes.
     ///   - addresses: each node by `host:port`.
     public init(
-        owners: [Node?], replicas: [Node] = [], addresses: [String: Node] = [:], channelMaster: Node? = nil, holdMilliseconds: Int? = nil,
+        owners: [Node?], states: [Node: MasterState] = [:], replicas: [Node] = [], addresses: [String: Node] = [:], channelMaster: Node? = nil,
+        holdMilliseconds: Int? = nil,
         hasReplicas: Bool = false
     ) {
         (self.hasReplicas, dividesPlainly, dividesReadsPlainly) = (hasReplicas, true, true)
         self.channelMaster = channelMaster
         self.holdMilliseconds = holdMilliseconds
-        var masters: [Node] = []
-        for case let owner? in owners where masters.last != owner && !masters.contains(owner) { masters.append(owner) }
-        self.masters = masters
+        var (masters, layout) = ([Node](), "")
+        for (slot, owner) in owners.enumerated() where slot == 0 || owner != owners[slot - 1] {
+            layout += "\(slot) \(owner.flatMap { states[$0]?.identity } ?? "") "
+            if let owner, !masters.contains(owner) { masters.append(owner) }
+        }
+        masters += states.filter { !masters.contains($0.key) }.sorted { $0.value.identity < $1.value.identity }.map(\.key)
+        (self.masters, self.states) = (masters, states)
+        movingSlots = Set(states.values.flatMap { $0.migrating + $0.importing })
+        scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
+        self.layout = layout + scanOrder.map { states[$0]?.identity ?? "" }.joined(separator: " ")
         nodes = masters + replicas
         (routes, isAcrossPools, commands, faults) = (nil, false, .standard, nil)
         self.owners = owners.map { $0.flatMap { UInt16(exactly: $0) } ?? Self.nobody }
@@ -56,10 +84,10 @@ public final class ClusterMap: Sendable {
     ///   - hasReplicas: whether replicas of a pool may answer reads.
     public init(_ routes: KeyRoutes, faults: FaultPlan? = nil, hasReplicas: Bool = false) {
         self.hasReplicas = hasReplicas
-        (dividesPlainly, dividesReadsPlainly) = (!routes.removesPrefixes && !routes.hasMirrors, !routes.removesPrefixes && !routes.mirrorsReads)
+        (dividesPlainly, dividesReadsPlainly) = (!routes.renamesKeys && !routes.hasMirrors, !routes.renamesKeys && !routes.mirrorsReads)
         (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
         (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
-        channelMaster = routes.pools.first
+        (channelMaster, states, movingSlots, scanOrder, layout) = (routes.pools.first, [:], [], routes.pools, "")
     }
 
     public var hasFaults: Bool { faults != nil }
@@ -87,6 +115,9 @@ public final class ClusterMap: Sendable {
         let owner = owners[slot]
         return owner == Self.nobody ? nil : Int(owner)
     }
+
+    /// Returns whether the keys of `slot` may be at two masters.
+    @inline(__always) public func isMoving(_ slot: Int) -> Bool { !movingSlots.isEmpty && movingSlots.contains(slot) }
 
     /// Returns the master of `key`; nil or no master's number if it has none.
     public func master(of key: Span<UInt8>) -> Node? { owner(of: slot(of: key)) }

@@ -12,6 +12,8 @@ public enum CommandRoute: Sendable, Equatable {
     /// Every master, or every node.
     case everyMaster(MergePolicy)
     case everyNode(MergePolicy)
+    /// Every master that is there, if any is. The command tells about the servers, or can be made up for.
+    case everyPresent(MergePolicy)
     /// Every master that is there, except for one.
     case everyServing(except: ClusterMap.Node?)
     /// Always the same master, as long as it is there.
@@ -60,7 +62,7 @@ public final class CommandRoutes: Sendable {
             }
             routes[place] = Self.corrections[name] ?? (name.hasPrefix("cluster|") ? .refused(Self.disabled) : Self.route(table[place]))
             switch routes[place] {
-            case .everyMaster, .everyNode: spread.insert(name)
+            case .everyMaster, .everyNode, .everyPresent: spread.insert(name)
             default: break
             }
         }
@@ -140,7 +142,7 @@ public final class CommandRoutes: Sendable {
         case "spublish", "ssubscribe", "sunsubscribe": .oneMaster
         default:
             switch route(traits) {
-            case .everyMaster, .everyNode, .everyServing: .oneMaster
+            case .everyMaster, .everyNode, .everyPresent, .everyServing: .oneMaster
             case let route: route
             }
         }
@@ -166,19 +168,21 @@ public final class CommandRoutes: Sendable {
     private static let corrections: [String: CommandRoute] = [
         // Not atomic over several slots, so it must stay in one.
         "msetnx": .keys,
-        "ping": .oneMaster, "randomkey": .everyMaster(.any), "info": .everyMaster(.information), "scan": .oneMaster, "wait": .everyMaster(.least),
+        "ping": .oneMaster, "role": .everyPresent(.role), "randomkey": .everyMaster(.any), "info": .everyPresent(.information), "scan": .oneMaster,
+        "wait": .everyMaster(.least),
         "waitaof": .everyMaster(.least), "lastsave": .everyMaster(.least), "save": .everyMaster(.succeeded), "bgsave": .everyMaster(.succeeded),
-        "bgrewriteaof": .everyMaster(.succeeded), "slowlog|get": .everyMaster(.slowLog), "slowlog|len": .everyMaster(.slowLogLength),
+        "bgrewriteaof": .everyMaster(.succeeded), "slowlog|get": .everyPresent(.slowLog), "slowlog|len": .everyPresent(.slowLogLength),
         "slowlog|reset": .everyNode(.succeeded), "latency|reset": .everyNode(.sum),
         "latency|history": .everyNode(.byTime), "latency|latest": .everyNode(.latestEvents), "latency|doctor": .oneMaster,
         "latency|graph": .oneMaster,
-        "latency|histogram": .everyMaster(.histograms), "memory|doctor": .oneMaster, "memory|malloc-stats": .oneMaster,
-        "memory|stats": .everyMaster(.memory),
+        "latency|histogram": .everyPresent(.histograms), "memory|doctor": .oneMaster, "memory|malloc-stats": .oneMaster,
+        "memory|stats": .everyPresent(.memory),
         "function|stats": .oneMaster, "config|resetstat": .everyNode(.succeeded), "config|rewrite": .everyNode(.succeeded),
         "acl|setuser": .everyNode(.succeeded), "acl|deluser": .everyNode(.succeeded), "acl|load": .everyNode(.succeeded),
-        "acl|save": .everyNode(.succeeded), "script|load": .everyMaster(.succeeded), "script|flush": .everyMaster(.succeeded),
+        "acl|save": .everyNode(.succeeded), "script|load": .everyPresent(.succeeded), "script|exists": .everyPresent(.everywhere),
+        "script|flush": .everyMaster(.succeeded),
         "publish": .channelMaster, "spublish": .firstArgument, "pubsub|channels": .channelMaster, "pubsub|numsub": .channelMaster,
-        "pubsub|numpat": .channelMaster, "pubsub|shardchannels": .everyMaster(.joined), "pubsub|shardnumsub": .everyMaster(.pairs),
+        "pubsub|numpat": .channelMaster, "pubsub|shardchannels": .everyPresent(.joined), "pubsub|shardnumsub": .everyPresent(.pairs),
         "object|encoding": .keys, "object|freq": .keys, "object|idletime": .keys, "object|refcount": .keys, "memory|usage": .keys,
         // DEBUG OBJECT has a key.
         "debug": .keys, "client|pause": .everyMaster(.succeeded), "client|unpause": .everyMaster(.succeeded),

@@ -15,5 +15,5 @@ public enum MergePolicy: Sendable, Equatable {
     case any
     /// Pairs of a name and a number: the numbers are added.
     case pairs
-    case information, slowLog, slowLogLength, byTime, histograms, latestEvents, memory
+    case information, role, slowLog, slowLogLength, byTime, histograms, latestEvents, memory
 }

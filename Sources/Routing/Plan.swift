@@ -44,6 +44,7 @@ public struct Plan {
         guard let master = map.isAcrossPools ? map.routes?.pool(at: way) : map.owner(of: way) else { return nil }
         (self.way, self.master) = (way, master)
         (onlyReads, replicaReads) = Self.effect(of: row, map)
+        if replicaReads != .none, map.isMoving(way) { replicaReads = .none }
         judge(map)
     }
 
@@ -87,6 +88,6 @@ public struct Plan {
     @inline(__always) private mutating func judge(_ map: ClusterMap) {
         isVerbatim = !map.hasFaults
         guard !map.dividesPlainly, let route = route(in: map) else { return }
-        if route.removesPrefix || route.mirrors.contains(where: { [onlyReads] in $0.gets(isRead: onlyReads) }) { isVerbatim = false }
+        if route.renamesKeys || route.mirrors.contains(where: { [onlyReads] in $0.gets(isRead: onlyReads) }) { isVerbatim = false }
     }
 }

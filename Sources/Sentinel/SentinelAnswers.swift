@@ -92,8 +92,11 @@ package struct SentinelAnswers {
         case ("ID", 2): return .integer(1)
         case ("GETNAME", 2): return clientName.isEmpty ? .null : .bulkString(clientName)
         case ("SETNAME", 3): clientName = arguments[2]
-        case ("SETINFO", 4): break
-        default: return .error("ERR unknown subcommand: this port knows CLIENT ID, GETNAME, SETNAME and SETINFO")
+        // Nothing is ever read here that could change.
+        case ("SETINFO", 4), ("TRACKING", 3...), ("CAPA", 3...), ("CACHING", 3), ("NO-EVICT", 3), ("NO-TOUCH", 3): break
+        case ("GETREDIR", 2): return .integer(-1)
+        case ("INFO", 2), ("LIST", 2...): return Self.text("id=1 name=\(String(decoding: clientName, as: UTF8.self)) resp=\(protocolVersion)\n")
+        default: return .error("ERR unknown subcommand: this port knows only those of CLIENT that libraries send when they connect")
         }
         return .simpleString("OK")
     }
@@ -155,7 +158,7 @@ package struct SentinelAnswers {
         guard let question = words.first?.uppercased() else { return .error("ERR wrong number of arguments for 'sentinel' command") }
         switch question {
         case "MYID": return Self.text(id)
-        case "MASTERS": return .array(masters.map(fields))
+        case "MASTERS": return .array(masters.map(fields(of:)))
         case "IS-MASTER-DOWN-BY-ADDR": return .array([.integer(0), Self.text("*"), .integer(0)])
         case "GET-MASTER-ADDR-BY-NAME", "MASTER", "REPLICAS", "SLAVES", "SENTINELS", "CKQUORUM": break
         default: return .error("ERR Mastergate answers questions alone here, and changes nothing: ask the sentinels themselves")
@@ -168,7 +171,7 @@ package struct SentinelAnswers {
         case "GET-MASTER-ADDR-BY-NAME": return .array([Self.text(master.endpoint.host), Self.text("\(master.endpoint.port)")])
         case "MASTER": return fields(of: master)
         case "CKQUORUM": return .simpleString("OK 1 usable Sentinels. Quorum and failover authorization can be reached")
-        // There is one address, and it is the master's.
+        case "REPLICAS", "SLAVES": return .array([fields(ofReplicaOf: master)])
         default: return .array([])
         }
     }
@@ -178,8 +181,21 @@ package struct SentinelAnswers {
             ("name", master.name), ("ip", master.endpoint.host), ("port", "\(master.endpoint.port)"), ("runid", id), ("flags", "master"),
             ("link-pending-commands", "0"), ("link-refcount", "1"), ("last-ping-sent", "0"), ("last-ok-ping-reply", "0"), ("last-ping-reply", "0"),
             ("down-after-milliseconds", "30000"), ("info-refresh", "0"), ("role-reported", "master"), ("role-reported-time", "0"),
-            ("config-epoch", "0"), ("num-slaves", "0"), ("num-other-sentinels", "0"), ("quorum", "1"), ("failover-timeout", "180000"),
+            ("config-epoch", "0"), ("num-slaves", "1"), ("num-other-sentinels", "0"), ("quorum", "1"), ("failover-timeout", "180000"),
             ("parallel-syncs", "1"),
+        ]
+        return .map(fields.flatMap { [Self.text($0.0), Self.text($0.1)] })
+    }
+
+    /// A client that insists on a replica is given the same address.
+    private func fields(ofReplicaOf master: Master) -> ReplyValue {
+        let (host, port) = (master.endpoint.host, "\(master.endpoint.port)")
+        let fields = [
+            ("name", "\(master.endpoint)"), ("ip", host), ("port", port), ("runid", String(id.reversed())), ("flags", "slave"),
+            ("link-pending-commands", "0"), ("link-refcount", "1"), ("last-ping-sent", "0"), ("last-ok-ping-reply", "0"), ("last-ping-reply", "0"),
+            ("down-after-milliseconds", "30000"), ("info-refresh", "0"), ("role-reported", "slave"), ("role-reported-time", "0"),
+            ("master-link-down-time", "0"), ("master-link-status", "ok"), ("master-host", host), ("master-port", port), ("slave-priority", "100"),
+            ("slave-repl-offset", "0"), ("replica-announced", "1"),
         ]
         return .map(fields.flatMap { [Self.text($0.0), Self.text($0.1)] })
     }
@@ -187,7 +203,7 @@ package struct SentinelAnswers {
     private func information(_ masters: [Master]) -> String {
         var lines = ["# Server", "redis_version:7.4.0", "redis_mode:sentinel", "run_id:\(id)", "", "# Sentinel", "sentinel_masters:\(masters.count)"]
         for (index, master) in masters.enumerated() {
-            lines.append("master\(index):name=\(master.name),status=ok,address=\(master.endpoint),slaves=0,sentinels=1")
+            lines.append("master\(index):name=\(master.name),status=ok,address=\(master.endpoint),slaves=1,sentinels=1")
         }
         return lines.joined(separator: "\r\n") + "\r\n"
     }

@@ -36,11 +36,12 @@ extension Settings {
         services.filter { $0.cache != nil }.compactMap { service in
             let pool = pools[service.pool]
             let asksReplicas = pool.redis.reading.policy != .master || pool.routes.contains(where: \.asksReplicas)
-            guard asksReplicas || pool.routes.contains(where: \.removesPrefix) else {
+            guard asksReplicas || pool.routes.contains(where: { $0.removesPrefix || !$0.hashTag.isEmpty }) else {
                 guard case .routes(_, let faults) = pool.source, !faults.isEmpty else { return nil }
                 return "the service \(service.name) answers nothing from memory while its faults are in effect; they are meant to hit every read"
             }
-            let reason = asksReplicas ? "it reads from replicas" : "a route has remove_prefix"
+            let reason =
+                asksReplicas ? "it reads from replicas" : "a route has \(pool.routes.contains(where: \.removesPrefix) ? "remove_prefix" : "hash_tag")"
             return "the service \(service.name) answers nothing from memory, because \(reason); its cache.keys can be empty"
         }
     }

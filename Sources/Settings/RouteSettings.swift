@@ -6,6 +6,8 @@ extension Settings {
         /// Whether the servers know the keys without the prefix.
         package var removesPrefix: Bool
         package var pool: String
+        /// What the servers know its keys with in front, in braces; empty for nothing.
+        package var hashTag = ""
         package var mirrors: [Mirror] = []
         /// Whether letters of either case match those of the prefix.
         package var ignoresCase = false
@@ -17,7 +19,8 @@ extension Settings {
             let prefix = prefix.isEmpty ? "" : "prefix: \(QuotedText.yaml(prefix)), "
             let copies = mirrors.isEmpty ? "" : ", mirrors: [\(mirrors.map(\.yaml).joined(separator: ", "))]"
             let options = "\(removesPrefix ? "remove_prefix: true, " : "")\(ignoresCase ? "ignore_case: true, " : "")"
-            return "{\(prefix)\(options)pool: \(QuotedText.yaml(pool))\(copies)}"
+            let tag = hashTag.isEmpty ? "" : "hash_tag: \(QuotedText.yaml(hashTag)), "
+            return "{\(prefix)\(options)\(tag)pool: \(QuotedText.yaml(pool))\(copies)}"
         }
     }
 
@@ -137,6 +140,10 @@ extension SettingsFile {
             case "prefix" where text.isEmpty: add(member.value.place, "\(path).prefix", "is empty; leave it out for all other keys")
             case "prefix": route.prefix = text
             case "pool": route.pool = text
+            // A server would read these as part of a pattern, as in SORT … BY.
+            case "hash_tag" where text.isEmpty || text.contains(where: "{}*?[]\\>".contains):
+                add(member.value.place, "\(path).hash_tag", "expected a name without any of {}*?[]\\>, found \(QuotedText.message(text))")
+            case "hash_tag": route.hashTag = text
             case "remove_prefix", "ignore_case":
                 guard case .boolean(let value)? = try? SettingType.boolean.parse(text) else {
                     add(member.value.place, "\(path).\(member.key)", "expected \(SettingType.boolean.expectation), found \(QuotedText.message(text))")
@@ -144,7 +151,7 @@ extension SettingsFile {
                 }
                 if member.key == "remove_prefix" { route.removesPrefix = value } else { route.ignoresCase = value }
             default:
-                let nearest = NearestName.find(member.key, among: ["prefix", "pool", "remove_prefix", "ignore_case", "mirrors"]).map {
+                let nearest = NearestName.find(member.key, among: ["prefix", "pool", "remove_prefix", "hash_tag", "ignore_case", "mirrors"]).map {
                     "\(path).\($0)"
                 }
                 add(member.keyPlace, "\(path).\(member.key)", "unknown key", suggestion: nearest)

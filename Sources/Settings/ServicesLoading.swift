@@ -20,12 +20,10 @@ extension Settings.Service {
             // A service without routes is about the only pool.
             if routes.isEmpty, let only = named.first { routes = [Settings.Route(prefix: "", removesPrefix: false, pool: only)] }
             let cache = Settings.Cache(values.ofMainPool(of: routes).ofService(name))
-            if let policy = own.readPolicy(ofService: name) {
-                for index in routes.indices {
-                    let former = routes[index].pool
-                    routes[index] = routes[index].reading(policy, service: name, &pools)
-                    for fault in faults.indices where faults[fault].pool == former { faults[fault].pool = routes[index].pool }
-                }
+            for index in routes.indices {
+                let former = routes[index].pool
+                routes[index] = routes[index].adapted(to: own, service: name, &pools)
+                for fault in faults.indices where faults[fault].pool == former { faults[fault].pool = routes[index].pool }
             }
             let isDocumented = values.documentedServices.contains(name)
             services.append(
@@ -56,7 +54,8 @@ extension Settings.Service {
             routes[index].asksReplicas = pools[routes[index].pool]?.isReadThroughSession == true
         }
         guard let first = routes.first,
-            routes.count > 1 || !first.prefix.isEmpty || !first.mirrors.isEmpty || !faults.isEmpty || first.asksReplicas || isDocumented
+            routes.count > 1 || !first.prefix.isEmpty || !first.hashTag.isEmpty || !first.mirrors.isEmpty || !faults.isEmpty || first.asksReplicas
+                || isDocumented
         else {
             return routes.first.flatMap { pools.index(of: $0.pool) } ?? 0
         }
@@ -69,11 +68,17 @@ extension Settings.Service {
 }
 
 extension Settings.Route {
-    /// Returns the same route to a copy of its pool with another read policy.
-    fileprivate func reading(_ policy: Settings.Reading.Policy, service: String, _ pools: inout PoolList) -> Self {
-        guard var copy = pools[pool], copy.redis.reading.policy != policy else { return self }
+    /// Returns the same route, to a copy of its pool if the service has other settings for that.
+    fileprivate func adapted(to own: ResolvedSettings, service: String, _ pools: inout PoolList) -> Self {
+        guard let original = pools[pool] else { return self }
+        var copy = original
+        if own.isSet(.redisReadPolicy, by: service) { copy.redis.reading.policy = .init(rawValue: own[.redisReadPolicy].text) ?? .master }
+        if own.isSet(.redisCrossSlotTransactions, by: service), case .cluster = copy.source {
+            copy.redis.splitsTransactions = own[.redisCrossSlotTransactions].text == "split"
+        }
+        guard copy.redis != original.redis else { return self }
         copy.sentinel.masterNames = [copy.masterName]
-        (copy.name, copy.isDescribed, copy.redis.reading.policy) = ("\(service).\(pool)", true, policy)
+        (copy.name, copy.isDescribed) = ("\(service).\(pool)", true)
         if pools.index(of: copy.name) == nil { pools.append(copy) }
         var route = self
         route.pool = copy.name
@@ -89,9 +94,6 @@ extension ResolvedSettings {
         return ofPool(main)
     }
 
-    /// Returns the read policy that the service `name` sets; nil if it leaves that to its pools.
-    fileprivate func readPolicy(ofService name: String) -> Settings.Reading.Policy? {
-        guard keys(.services, name).contains(where: { $0.scope?.base == SettingKey.redisReadPolicy.path }) else { return nil }
-        return Settings.Reading.Policy(rawValue: self[.redisReadPolicy].text)
-    }
+    /// Returns whether the service sets `key` itself, and does not leave it to its pools.
+    fileprivate func isSet(_ key: SettingKey, by service: String) -> Bool { keys(.services, service).contains { $0.scope?.base == key.path } }
 }

@@ -23,6 +23,7 @@ package struct SettingScope: Hashable, Sendable {
 
         private static let serviceKeys: [(path: String, base: SettingKey)] =
             [("routes", .routes), ("faults", .faults), ("read_policy", .redisReadPolicy), ("hosts", .hosts)]
+            + [("cross_slot_transactions", SettingKey.redisCrossSlotTransactions)]
             + [SettingKey.clientUser, .clientPassword, .clientPasswords].map { ($0.path, $0) }
             + SettingKey.cacheKeyList.map { ($0.path, $0) }
     }

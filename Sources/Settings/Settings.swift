@@ -123,6 +123,8 @@ package struct Settings: Sendable, Equatable {
         package var linkBufferBytes: Int
         /// What the nodes of a cluster may send for one command whose keys are on several of them.
         package var crossSlotBytesMax: Int
+        /// Whether a transaction with keys of several slots runs as one for each slot.
+        package var splitsTransactions: Bool
         package var sharedScriptMicroseconds: Int
         /// For shared links; 0 for no limit.
         package var commandTimeoutMilliseconds: Int

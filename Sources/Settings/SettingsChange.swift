@@ -78,7 +78,7 @@ extension SettingKey {
             .httpTrustedProxies, .httpForwardedHeader, .adminAllow, .adminCommandsAllow, .adminToken, .adminHosts, .listenProxyProtocolFrom,
             .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
             .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
-            .redisReadOwnWrites,
+            .redisReadOwnWrites, .redisCrossSlotTransactions,
             .redisReadMaxLag, .redisReadZone, .rules,
             .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
         ] as [SettingKey]).map(\.path))

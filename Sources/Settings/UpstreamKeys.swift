@@ -92,6 +92,9 @@ extension SettingKey {
     package static let redisCrossSlotMemory = SettingKey(
         "redis.cross_slot_memory", .size(0...SettingBounds.sizeMax), default: "1mb",
         "How much the nodes of a cluster may send for one command such as SUNION, whose keys are on several of them")
+    package static let redisCrossSlotTransactions = SettingKey(
+        "redis.cross_slot_transactions", .choice(["refuse", "split"]), default: "refuse",
+        "What becomes of a transaction with keys of several slots of a cluster: split runs one for each slot, and is atomic for each only")
     package static let redisCommandTimeout = SettingKey(
         "redis.command_timeout", .duration(SettingBounds.optionalWait), default: "30s",
         "How long Redis may take to answer on a shared connection; 0 for no limit")
@@ -125,7 +128,8 @@ extension SettingKey {
         [
             redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
             redisSharedLinks, redisWarmLinks, redisNamedLinks,
-            redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCommandTimeout, redisTCPUserTimeout, redisTCPKeepAlive,
+            redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCrossSlotTransactions, redisCommandTimeout, redisTCPUserTimeout,
+            redisTCPKeepAlive,
             redisDedicatedLinksMax,
             redisClientName, redisInfo, redisCheckLinks,
         ] + redisReadKeys + redisTLSKeys

@@ -15,7 +15,8 @@ extension ClusterMap {
                     }
                     return pools[route.pool].map {
                         KeyRoutes.Route(
-                            prefix: Array(route.prefix.utf8), pool: $0, removesPrefix: route.removesPrefix, mirrors: mirrors,
+                            prefix: Array(route.prefix.utf8), pool: $0, removesPrefix: route.removesPrefix,
+                            hashTag: route.hashTag.isEmpty ? [] : Array("{\(route.hashTag)}".utf8), mirrors: mirrors,
                             ignoresCase: route.ignoresCase)
                     }
                 }),

@@ -1,9 +1,10 @@
 import Cluster
 import RESP
 
-/// Asks one node of a cluster for `CLUSTER NODES`, and once for the time after which the others take it for dead.
+/// Asks one node of a cluster for `CLUSTER NODES`, once for the time after which the others take it for dead, and on each connection
+/// for the id of its process.
 struct ClusterNodeQuestions: ServerQuestions {
-    enum Question { case timeout, report }
+    enum Question { case timeout, process, report }
     enum Finding {
         case report(ClusterReport)
         /// The server answers, but cannot be used, with its error text.
@@ -16,15 +17,23 @@ struct ClusterNodeQuestions: ServerQuestions {
     /// The cluster's `cluster-node-timeout` in milliseconds; nil if the node does not tell.
     private(set) var nodeTimeoutMilliseconds: Int?
 
+    /// Its `run_id`; empty if the node does not tell.
+    private(set) var processID = ""
+
     func begin(isConnectionNew: Bool) -> [(Question, command: [String])] {
         let report = (Question.report, command: ["CLUSTER", "NODES"])
-        guard isConnectionNew, nodeTimeoutMilliseconds == nil else { return [report] }
-        return [(.timeout, ["CONFIG", "GET", "cluster-node-timeout"]), report]
+        guard isConnectionNew else { return [report] }
+        let timeout = (Question.timeout, command: ["CONFIG", "GET", "cluster-node-timeout"])
+        return (nodeTimeoutMilliseconds == nil ? [timeout] : []) + [(.process, ["INFO", "server"]), report]
     }
 
     mutating func received(_ reply: ReplyValue, to question: Question) -> Step {
         if question == .timeout {
             nodeTimeoutMilliseconds = reply.elements?.last?.text.flatMap { Int($0) }
+            return .wait
+        }
+        if question == .process {
+            processID = reply.text?.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") }.map(String.init) ?? ""
             return .wait
         }
         if let report = reply.text.flatMap({ ClusterReport($0) }) { return .found(.report(report)) }

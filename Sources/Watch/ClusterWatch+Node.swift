@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Routing
 
 extension ClusterWatch {
     /// One address at which a node is asked. A node that has moved, or is a seed by name, has several.
@@ -9,7 +10,7 @@ extension ClusterWatch {
         var isShared = false
         var id: String?
         var connection: ServerConnection<ClusterNodeQuestions>?
-        /// The route of the loops' links to it; nil until it has owned a slot.
+        /// The route of the loops' links to it; nil until it has been a master.
         var links: WatchContext?
         /// The same while it is a replica; see ``NodeRole/standby``.
         var standbyLinks: WatchContext?
@@ -20,6 +21,10 @@ extension ClusterWatch {
         /// The id of the master that has taken its slots.
         var successorID: String?
         var epoch: UInt64 = 0
+        /// Whether it is a master without slots, which may be given keys at any moment.
+        var isEmptyMaster = false
+        /// What it said of itself last.
+        var state = ClusterMap.MasterState()
         /// The name that redirections may use instead of its address.
         var hostname: String?
         var namedAt: Int

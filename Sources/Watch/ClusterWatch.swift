@@ -48,6 +48,7 @@ final class ClusterWatch: PoolWatch {
     private(set) var topology: Topology
     /// The id of the master through which channels go. It stays as long as it answers, because clients have to follow.
     private var channelMaster: String?
+    private var loggedOwners = ""
 
     init(_ context: WatchContext, _ seeds: [Endpoint], name: String) {
         self.context = context
@@ -192,6 +193,8 @@ final class ClusterWatch: PoolWatch {
             if node.isAnswering { suspiciousUntil = now + Self.suspicionMilliseconds }
             recordSilence(of: node, reason)
             node.isAnswering = false
+            let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
+            if exchange(&node.state.isAnswering, with: false), wasEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
             noteTrouble(node, TroubleCause.words(reason, of: .redis, context.mannerTowardsServers) ?? reason)
             forgetIfGone(node)
         }
@@ -263,8 +266,26 @@ final class ClusterWatch: PoolWatch {
         let wasOwner = isOwner(myself.id)
         let losers = claims.heard(myself)
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
-        if losers != nil || ((hasMoved || wasAnotherNode) && isOwner(myself.id)) { ownersChanged() }
+        let isOtherwise = noteState(of: node, myself, isAlone: report.nodes.count == 1) || hasMoved || wasAnotherNode
+        if losers != nil || isOtherwise && !claims.owners.isEmpty && (isOwner(myself.id) || node.isEmptyMaster || node.links != nil) {
+            ownersChanged()
+        }
         return true
+    }
+
+    /// Returns whether the node says something else of itself than before.
+    private func noteState(of node: Node, _ myself: ClusterReport.Node, isAlone: Bool) -> Bool {
+        guard !node.isShared else { return false }
+        var state = ClusterMap.MasterState()
+        state.identity = myself.id + (node.connection?.questions.processID ?? "")
+        (state.migrating, state.importing) = (myself.migrating, myself.importing)
+        // The next slot is about to move.
+        if state.migrating != node.state.migrating || state.importing != node.state.importing {
+            suspiciousUntil = max(suspiciousUntil, now + Self.calmMilliseconds)
+        }
+        let isEmptyMaster = myself.isMaster && myself.slots.isEmpty && !isAlone
+        defer { (node.state, node.isEmptyMaster) = (state, isEmptyMaster) }
+        return state != node.state || isEmptyMaster != node.isEmptyMaster
     }
 
     /// Returns whether the node belongs to another cluster: it may have got the address of a former node. While this cluster has an owner of
@@ -279,6 +300,7 @@ final class ClusterWatch: PoolWatch {
     private func shutOut(_ node: Node) {
         (node.id, node.masterID, node.hostname) = (nil, nil, nil)
         node.links?.routes.close()
+        if exchange(&node.isEmptyMaster, with: false) { ownersChanged() }
         noteTrouble(node, "this node belongs to another cluster")
         forgetIfGone(node)
     }
@@ -300,17 +322,19 @@ final class ClusterWatch: PoolWatch {
         nodes.values.filter { $0.id == id && $0.address != nil }.max(by: Node.isWorse)
     }
 
+    /// The ids of the owners, and of the masters without slots.
+    private var masterIDs: Set<String> { Set(claims.owners.map(\.id) + nodes.values.filter(\.isEmptyMaster).compactMap(\.id)) }
+
     private func ownersChanged() {
-        let owners = claims.owners
-        for (id, _) in owners {
+        let ids = masterIDs
+        for id in claims.owners.map(\.id) + ids.filter({ !isOwner($0) }).sorted() {
             guard let node = node(id), let address = node.address else { continue }
             if node.links == nil { node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .master) }
             node.closesAt = nil
             node.links?.routes.release(.succession)
             _ = node.links?.routes.open(address, serverName: node.endpoint.host)
         }
-        let ids = Set(owners.map(\.id))
-        failovers.keep(shards: ids)
+        failovers.keep(shards: Set(claims.owners.map(\.id)))
         for node in nodes.values where node.closesAt == nil {
             guard let links = node.links, let id = node.id, !ids.contains(id) else { continue }
             links.routes.hold(.succession)
@@ -338,6 +362,8 @@ final class ClusterWatch: PoolWatch {
     private func publishMap() {
         var links: [String: Int] = [:]
         for (id, _) in claims.owners { links[id] = node(id)?.links?.pool }
+        var states: [Int: ClusterMap.MasterState] = [:]
+        for node in masterIDs.compactMap(node) { if let pool = node.links?.pool { states[pool] = node.state } }
         var addresses: [String: Int] = [:]
         for node in nodes.values where !node.isShared {
             guard let pool = node.links?.pool else { continue }
@@ -345,23 +371,24 @@ final class ClusterWatch: PoolWatch {
             for case let host? in hosts { addresses["\(host):\(node.endpoint.port)"] = pool }
         }
         let map = ClusterMap(
-            owners: (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }, replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
+            owners: (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }, states: states,
+            replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
             addresses: addresses,
             channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: adaptedHold(),
             hasReplicas: context.settings.redis.reading.policy != .master)
         context.events.clusterChanged(map, ofPool: context.pool)
         guard let first = claims.owners.first.flatMap({ node($0.id) }), let address = first.address else { return }
         topology.master = MasterClaim(first.endpoint, epoch: 0)
-        topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
         topology.availability = .serving
         // The pool's own links lead to the cluster, not to this address, so they stay whatever happens to its nodes.
         let route = ownAddress ?? address
         ownAddress = route
         topology.generation = context.routes.open(route, serverName: "")
         context.routes.releaseAll()
+        let owners = claims.owners.map { "\(node($0.id)?.endpoint.description ?? $0.id)=\($0.slotCount)" }.joined(separator: " ")
+        let isNew = exchange(&loggedOwners, with: owners) != owners
+        if isNew { topology.sinceMilliseconds = MonotonicClock.wallMilliseconds() }
         context.publish(topology)
-        context.log.notice(
-            "cluster",
-            metadata: ["masters": "\(claims.owners.map { "\(node($0.id)?.endpoint.description ?? $0.id)=\($0.slotCount)" }.joined(separator: " "))"])
+        if isNew { context.log.notice("cluster", metadata: ["masters": "\(owners)"]) }
     }
 }

@@ -53,8 +53,8 @@ struct RuleExplanation {
         guard let plan = Plan(key: key.span, row: row, map), let planned = plan.route(in: map),
             let route = routes.first(where: { $0.prefix.utf8.elementsEqual(planned.name) })
         else { return ["route: none; the command gets an error"] }
-        let short = String(decoding: key.dropFirst(planned.prefix.count), as: UTF8.self)
-        let name = planned.removesPrefix ? ", where the key is \(QuotedText.message(short))" : ""
+        let short = String(decoding: planned.serverName(of: key.span), as: UTF8.self)
+        let name = planned.renamesKeys ? ", where the key is \(QuotedText.message(short))" : ""
         let keys = route.prefix.isEmpty ? "all other keys" : "prefix \(QuotedText.message(route.prefix))"
         let isRead = row.map { commands.table[$0].isReadOnly } ?? false
         let mirrors = zip(route.mirrors, planned.mirrors).filter { $1.gets(isRead: isRead) }.map { "mirror: \($0.0.yaml)" }

@@ -49,6 +49,7 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.redisLinkBuffer) var redisLinkBuffer: GivenFlag?
     @Option(.scriptsSharedBelow) var scriptsSharedBelow: GivenFlag?
     @Option(.redisCrossSlotMemory) var redisCrossSlotMemory: GivenFlag?
+    @Option(.redisCrossSlotTransactions) var redisCrossSlotTransactions: GivenFlag?
     @Option(.redisCommandTimeout) var redisCommandTimeout: GivenFlag?
     @Option(.redisTCPUserTimeout) var redisTCPUserTimeout: GivenFlag?
     @Option(.redisTCPKeepAlive) var redisTCPKeepAlive: GivenFlag?

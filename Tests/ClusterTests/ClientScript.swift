@@ -35,7 +35,9 @@ struct ClientScript {
         case ...64: requests.append(Request(words: ["DEL"] + some(&random).flatMap { [$0, "\($0)#\(number)"] }))
         case ...74:
             add("MULTI")
-            for _ in 0..<random.number(0...3) { addSingle(tag, &random) }
+            let isSplit = random.chance(50)
+            for _ in 0..<random.number(0...3) { addSingle(isSplit ? random.choice(ModelKeys.tags) : tag, &random) }
+            if isSplit, random.chance(30) { requests.append(Request(words: ["MGET"] + some(&random))) }
             add(random.chance(90) ? "EXEC" : "DISCARD")
         case ...80: add("PING")
         case _ where hasRival:
@@ -86,10 +88,7 @@ struct ClientScript {
             if reply.hasPrefix("-UNKNOWN"), words[0] == "EXEC" {
                 let queue = connection.queue ?? []
                 connection = ModelConnection()
-                let numbers = queue.map(ModelCluster.request)
-                if cluster.marks.contains(where: { numbers.contains($0.request) }) {
-                    for command in queue where !command[1].hasSuffix("w") { _ = server.run(command) }
-                }
+                for command in queue where !command[1].hasSuffix("w") { applyWhatRan(ModelCluster.request(of: command), command, server, cluster) }
             } else if reply.hasPrefix("-UNKNOWN") {
                 applyWhatRan(number, words, server, cluster)
             } else if reply.hasPrefix("-NOMASTER") || (words[0] == "EXEC" && reply == "*-1\r\n") {
@@ -142,7 +141,7 @@ struct ClientScript {
             return
         }
         for index in stride(from: 1, to: words.count, by: step) {
-            guard cluster.marks.contains(.init(slot: ModelKeys.slot(words[index]), request: number)) else { continue }
+            guard cluster.marks.contains(.init(key: words[index], request: number)) else { continue }
             _ = server.run([words[0]] + words[index..<(index + step)])
         }
     }

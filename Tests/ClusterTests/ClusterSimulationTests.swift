@@ -93,6 +93,7 @@ struct SimulatedRun {
         submitted += 1
         world.note("request \(submitted - 1): \(script.requests[submitted - 1].words)")
         let words = script.requests[submitted - 1].words
+        world.cluster.expect(words)
         world.submit(script.requests[submitted - 1].bytes)
         if hasMigrations, words[0] == "EXEC" || ModelCluster.keys(of: words).count > 1 { isPausing = true }
     }

@@ -78,6 +78,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
 
     // MARK: ClusterLinks
 
+    var splitsTransactions: Bool { true }
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
 
     func canSend(to node: Int) -> Bool {

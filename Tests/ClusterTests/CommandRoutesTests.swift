@@ -46,10 +46,12 @@ import Testing
         "keys": "debug",
         "everyMaster": """
         bgrewriteaof bgsave client|pause client|unpause dbsize flushall flushdb function|delete function|flush function|kill function|load
-        function|restore info keys lastsave latency|histogram
-        memory|purge memory|stats pubsub|shardchannels pubsub|shardnumsub randomkey save script|exists script|flush script|kill script|load
-        slowlog|get slowlog|len wait waitaof
+        function|restore keys lastsave
+        memory|purge randomkey save script|flush script|kill
+        wait waitaof
         """,
+        "everyPresent":
+            "info latency|histogram memory|stats pubsub|shardchannels pubsub|shardnumsub role script|exists script|load slowlog|get slowlog|len",
         "everyNode": """
         acl|deluser acl|load acl|save acl|setuser config|resetstat config|rewrite config|set latency|history latency|latest latency|reset
         slowlog|reset
@@ -70,7 +72,7 @@ import Testing
         ft.drop ft.dropindex ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.spellcheck ft.syndump ft.synupdate ft.tagvals
         function function|dump function|help function|list function|stats hello latency latency|doctor latency|graph latency|help
         lolwut memory memory|doctor memory|help memory|malloc-stats module module|help module|list module|load
-        module|loadex module|unload monitor multi object object|help pfselftest ping psubscribe pubsub pubsub|help punsubscribe quit reset role
+        module|loadex module|unload monitor multi object object|help pfselftest ping psubscribe pubsub pubsub|help punsubscribe quit reset
         scan script script|debug script|help select slowlog slowlog|help subscribe swapdb time ts.mget ts.mrange ts.mrevrange
         ts.queryindex unsubscribe unwatch xgroup xgroup|help xinfo xinfo|help
         """,

@@ -43,8 +43,8 @@ private func request(_ line: String) -> [UInt8] {
             ("DEBUG OBJECT user:1", "DEBUG OBJECT 1"),
         ])
     func shortened(line: String, expected: String) {
-        #expect(RoutedKeys.shortened(request(line).span, Self.routes) == request(expected))
-        #expect(RoutedKeys.shortened(request("GET us1").span, Self.routes) == nil)
+        #expect(RoutedKeys.forServers(request(line).span, Self.routes) == request(expected))
+        #expect(RoutedKeys.forServers(request("GET us1").span, Self.routes) == nil)
     }
 
     @Test(
@@ -57,13 +57,13 @@ private func request(_ line: String) -> [UInt8] {
         ])
     func lengthened(line: String, reply: String, expected: String) {
         let names = RoutedKeys.names(in: request(line).span, Self.routes)
-        #expect(String(decoding: RoutedKeys.lengthened(Array(reply.utf8), names), as: UTF8.self) == expected)
+        #expect(String(decoding: RoutedKeys.forClients(Array(reply.utf8), names), as: UTF8.self) == expected)
     }
 
     @Test("the reply to EXEC names keys as the client did, in each command's own reply")
     func lengthenedTransaction() {
         let names = [1: RoutedKeys.names(in: request("LMPOP 1 user:1 LEFT").span, Self.routes)]
-        let exec = { (reply: String) in String(decoding: RoutedKeys.lengthened(Array(reply.utf8), inElements: names), as: UTF8.self) }
+        let exec = { (reply: String) in String(decoding: RoutedKeys.forClients(Array(reply.utf8), inElements: names), as: UTF8.self) }
         let popped = { (key: String) in "*2\r\n$\(key.utf8.count)\r\n\(key)\r\n*1\r\n$1\r\n1\r\n" }
         #expect(exec("*3\r\n\(popped("1"))\(popped("1"))$1\r\n1\r\n") == "*3\r\n\(popped("1"))\(popped("user:1"))$1\r\n1\r\n")
         for reply in ["*-1\r\n", "_\r\n", "*0\r\n"] { #expect(exec(reply) == reply) }

@@ -35,7 +35,7 @@ enum ModelKeys {
 /// Each node answers by its own view of the slots, which may be old. A master that is replaced by plan answers nothing until it knows.
 final class ModelCluster {
     struct Mark: Hashable {
-        let slot: Int
+        let key: String
         let request: Int
     }
 
@@ -63,6 +63,10 @@ final class ModelCluster {
     private var lastWrites: [String: Int] = [:]
     /// The requests whose writes ran.
     private(set) var marks: Set<Mark> = []
+    /// How often each request may still write each of its keys: once for each time that it names it.
+    private var writesLeft: [Mark: Int] = [:]
+    /// The last DEL. If it is sent key by key, not every piece has its number.
+    private var lastDeletion = -1
     /// The keys that each FLUSHALL removed.
     private(set) var flushed: [Int: [String]] = [:]
     private var flushedShards: Set<[Int]> = []
@@ -140,10 +144,16 @@ final class ModelCluster {
         return Int(words[words.count - 1].split(separator: "#").last?.prefix { $0.isNumber } ?? "") ?? -1
     }
 
+    /// Notes that the client has sent a request.
+    func expect(_ words: [String]) {
+        if words[0] == "DEL" { lastDeletion = Self.request(of: words) }
+        for key in Self.keys(of: words) { writesLeft[Mark(key: key, request: Self.request(of: words)), default: 0] += 1 }
+    }
+
     private func wrote(_ words: [String], _ shard: Int) {
-        let request = Self.request(of: words)
+        let request = words[0] == "DEL" && Self.request(of: words) < 0 ? lastDeletion : Self.request(of: words)
         let keys = Self.keys(of: words)
-        guard let first = keys.first else {
+        guard !keys.isEmpty else {
             if !flushedShards.insert([request, shard]).inserted { violations.append("FLUSHALL \(request) ran twice") }
             flushed[request, default: []] += stores[shard].values.keys
             for key in stores[shard].values.keys { changed(key, shard) }
@@ -152,9 +162,11 @@ final class ModelCluster {
         for key in keys { changed(key, shard) }
         // The other client's writes have no number.
         guard request >= 0 else { return }
-        let slot = ModelKeys.slot(first)
-        if !marks.insert(Mark(slot: slot, request: request)).inserted { violations.append("request \(request) ran twice: \(words)") }
         for key in keys {
+            let mark = Mark(key: key, request: request)
+            marks.insert(mark)
+            writesLeft[mark, default: 0] -= 1
+            if writesLeft[mark, default: 0] < 0 { violations.append("request \(request) ran twice: \(words)") }
             if let last = lastWrites[key], last > request { violations.append("request \(request) ran after \(last): \(words)") }
             lastWrites[key] = request
         }

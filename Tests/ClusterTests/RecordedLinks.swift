@@ -40,6 +40,9 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
 extension ClusterLinks {
     var isMonitored: Bool { false }
     var restartsScans: Bool { false }
+    var splitsTransactions: Bool { false }
+    var writesShortScores: Bool? { nil }
+    func missedScript(_ node: ClusterMap.Node) {}
     func count(_ verdict: ReturnedRequest) {}
     func transactionRan(at node: ClusterMap.Node) {}
     func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }

@@ -102,6 +102,8 @@ LOST_REPLIES = Stage("calm", lose_replies)
 ENDLESS_SCRIPT = Stage("calm", run_endless_script)
 # With a second replica, the new master has one too.
 CRASH = Stage("crash", crash, replicas=2)
+# Its cells move slots, add masters and stop them. Each leaves the cluster in order, though not as it was.
+MOVING = Stage("moving")
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
@@ -112,4 +114,4 @@ SMALL_VALUES = Stage("calm", limit_values)
 WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES = [CRASH, MOVING, DURABLE, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

@@ -4,9 +4,10 @@ import hashlib
 import time
 
 import pytest
-from clients import RESP, RESP2, is_error
+from clients import RESP, RESP2, RESP3, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from stages import CALM, WITHOUT_HELLO
+from topologies import Cluster
 
 READS = {"HGET": ["code"], "HMGET": ["user", "missing", "code"], "HEXISTS": ["code"], "HSTRLEN": ["code"], "HGETALL": [], "HKEYS": [], "HVALS": []}
 AGE = "redis.call('SET', KEYS[1], 1) return redis.call('RESTORE', KEYS[1], 0, redis.call('DUMP', KEYS[1]), 'REPLACE', 'IDLETIME', 1000)"
@@ -76,3 +77,33 @@ def test_script_of_eval_reaches_other_masters_only_when_it_is_named(cell, comman
     if command == "EVALSHA":
         expect_equal(cell.connect().call("EVALSHA", digest.upper(), 1, cell.key(shard=other)), 7, "EVALSHA for a key of that master")
     expect_equal(client.call("SCRIPT", "EXISTS", digest), [1], "SCRIPT EXISTS")
+
+
+@promise(CALM, RESP, state=["new", "tracking", "watching", "subscribed"])
+def test_presented_cluster_is_one_in_every_state(cell, state):
+    client = cell.connect(cell.gate({"listen.presents": "cluster"}))
+    if state == "subscribed" and cell.protocol == RESP3:
+        client.send("SUBSCRIBE", cell.key())
+        client.message()
+    elif state in ("tracking", "watching"):
+        client.must(*(["WATCH", cell.key()] if state == "watching" else ["CLIENT", "TRACKING", "ON"]))
+    expect_equal(client.call("CLUSTER", "SLOTS")[0][:2], [0, 16383], "the slots")
+    expect("_mode:cluster" in client.call("INFO", "server"), "INFO server does not say cluster")
+    expect("cluster_enabled:1" in client.call("INFO", "cluster"), "INFO cluster does not say so")
+    expect("'cluster'" in str(client.call("HELLO")), "HELLO does not say cluster")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Cluster)
+def test_no_node_is_named_as_a_replica(cell):
+    client = cell.connect()
+    information = client.call("INFO", "replication")
+    expect("connected_slaves:0" in information and "slave0" not in information, f"INFO: {information}")
+    expect_equal(client.call("ROLE")[::2], ["master", []], "ROLE")
+
+
+@promise(CALM, RESP, where=lambda layout: layout is Cluster)
+def test_scores_of_several_masters_are_written_as_by_one(cell):
+    client, other = cell.connect(), cell.key(shard=cell.layout.other)
+    scores = ["0.1", "1700000000000000000", "1e21", "1e19", "1.5e-7", "0.000012", "123456.7890123", "-2.5e300", "4611686018427387904"]
+    client.must("ZADD", cell.key(), *(word for number, score in enumerate(scores) for word in (score, number)))
+    expect_equal(client.call("ZUNION", 2, cell.key(), other, "WITHSCORES"), client.call("ZUNION", 1, cell.key(), "WITHSCORES"), "ZUNION")

@@ -25,10 +25,16 @@ import Testing
                 == ["*2 10.0.0.1 6380", "$-1", "-ERR No such master with that name"])
     }
 
-    @Test("clients find every master and neither replicas nor other sentinels") func lists() throws {
+    @Test("clients find every master with a replica at the same address, and no other sentinels") func lists() throws {
         let found = try replies("SENTINEL MASTERS", "SENTINEL REPLICAS mymaster", "SENTINEL SENTINELS mymaster", "ROLE")
         #expect(found[0].hasPrefix("*2 *40 name mymaster ip 10.0.0.1 port 6379") && found[0].contains("flags master"))
-        #expect(Array(found.dropFirst()) == ["*0", "*0", "*2 sentinel *2 mymaster cache"])
+        #expect(found[1].hasPrefix("*1 *42 name 10.0.0.1:6379 ip 10.0.0.1 port 6379") && found[1].contains("flags slave"))
+        #expect(Array(found.dropFirst(2)) == ["*0", "*2 sentinel *2 mymaster cache"])
+    }
+
+    @Test("what libraries send to a sentinel when they connect is accepted") func handshake() throws {
+        #expect(
+            try replies("CLIENT TRACKING ON OPTIN", "CLIENT NO-EVICT ON", "CLIENT NO-TOUCH ON", "CLIENT CAPA redirect").allSatisfy { $0 == "+OK" })
     }
 
     @Test("subscriptions are confirmed one by one, also in RESP3, and counted together") func subscriptions() throws {

@@ -29,6 +29,22 @@ import Testing
         #expect(settings.pools[4].source == .routes([Settings.Route(prefix: "", removesPrefix: false, pool: "c")], faults: [fault]))
     }
 
+    @Test("a hash tag makes a route of its own, is printed, and must be a plain name")
+    func hashTag() throws {
+        let loaded = try SettingsFixture(Self.pools + "routes: [{pool: a, hash_tag: jobs}]").load()
+        #expect(try SettingsFixture(loaded.yaml).load().settings.pools.last?.routes.map(\.hashTag) == ["jobs"])
+        for name in ["''", "'{jobs}'", "'a*'"] {
+            #expect(throws: (any Error).self) { try SettingsFixture(Self.pools + "routes: [{pool: a, hash_tag: \(name)}]").load() }
+        }
+    }
+
+    @Test("a service may split transactions while others of its cluster do not")
+    func splitTransactions() throws {
+        let yaml = "pools: {a: {cluster: x}}\nservices: {one: {cross_slot_transactions: split}, other: {routes: [{pool: a}]}}"
+        let settings = try SettingsFixture(yaml).load().settings
+        #expect(settings.services.map { settings.pools[$0.pool].redis.splitsTransactions } == [true, false, false])
+    }
+
     @Test("the printed configuration has the same routes and faults")
     func printed() throws {
         let yaml =

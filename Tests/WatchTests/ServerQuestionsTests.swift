@@ -75,7 +75,7 @@ struct ServerQuestionsTests {
         }
         guard case .refused(refusal) = first.finding else { return #expect(Bool(false), "\(first.finding)") }
         #expect(questions.nodeTimeoutMilliseconds == 1500)
-        #expect(try round(&questions) { _ in .error(refusal) }.commands == ["CLUSTER NODES"])
+        #expect(try round(&questions) { _ in .error(refusal) }.commands == ["INFO server", "CLUSTER NODES"])
     }
 
     @Test("a server that does not report its replication is of no use")

@@ -3,7 +3,7 @@ import RESP
 
 /// SCAN over all masters, one after another. A cursor tells the master and its own cursor: `cursor × masters + master`.
 ///
-/// The master's number is its place in the order of slots, so a failover does not change it.
+/// The master's number is its place in ``ClusterMap/scanOrder``. The mark of the cursor tells whether that is still the same.
 /// Source: https://redis.io/docs/latest/commands/scan/
 struct ClusterScan {
     let master: Int

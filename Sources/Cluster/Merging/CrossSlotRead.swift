@@ -10,20 +10,26 @@ struct CrossSlotRead {
         let request: [UInt8]
     }
 
+    struct Manner {
+        var protocolVersion = 2
+        /// The most memory for the answer, in bytes.
+        var bytesMax = Int.max
+        /// Whether keys of one slot are asked for separately.
+        var isKeyByKey = false
+        /// See ``ClusterLinks/writesShortScores``.
+        var writesShortScores: Bool?
+    }
+
     let parts: [Part]
     let merge: ReplyMerge
 
     /// Returns nil for any other command.
-    ///
-    /// - Parameter bytesMax: the most memory for the answer, in bytes.
-    init?(_ request: Span<UInt8>, protocolVersion: Int = 2, bytesMax: Int = .max) {
+    init?(_ request: Span<UInt8>, _ manner: Manner = Manner()) {
         guard let ranges = CommandKeys.all(of: request) else { return nil }
         let arguments = RequestArguments.all(of: request)
-        let keys = ranges.map { range in
-            return [UInt8](request.extracting(range))
-        }
+        let keys = ranges.map { [UInt8](request.extracting($0)) }
         let name = String(decoding: arguments[0], as: UTF8.self).uppercased()
-        guard let read = CrossSlotRead(name, keys, arguments, protocolVersion: protocolVersion, bytesMax: bytesMax) else {
+        guard let read = CrossSlotRead(name, keys, arguments, manner) else {
             guard Self.hasOptions.contains(name), !Self.blocks(arguments) else { return nil }
             self.init(refusing: arguments, keys)
             return
@@ -38,40 +44,44 @@ struct CrossSlotRead {
         let first = keys.first ?? []
         let known = Set(keys)
         let request = arguments.enumerated().map { $0.offset > 0 && known.contains($0.element) ? first : $0.element }
-        self.init([Part(slot: HashSlot.of(first.span), request: Self.encoded(request))], .refusal)
+        self.init([Part(slot: HashSlot.of(first.span), request: CommandWriter.encode(request))], .refusal)
     }
 
     private static func blocks(_ arguments: [[UInt8]]) -> Bool { arguments.contains { CommandWord.equals($0, "BLOCK") } }
 
     /// Returns nil for a command that is not understood.
-    private init?(_ name: String, _ keys: [[UInt8]], _ arguments: [[UInt8]], protocolVersion: Int, bytesMax: Int) {
+    private init?(_ name: String, _ keys: [[UInt8]], _ arguments: [[UInt8]], _ manner: Manner) {
         // A server takes no number with zeros before it.
         if Self.isNumbered(name), arguments[1] != Array("\(keys.count)".utf8) { return nil }
         let options = name.hasPrefix("S") && name != "SINTERCARD" ? [] : Array(arguments.dropFirst(2 + keys.count))
         switch name {
-        case "SUNION": self.init(keys, .set(.union)) { _, keys in [Array("SUNION".utf8)] + keys }
-        case "SINTER": self.init(keys, .set(.intersection)) { _, keys in [Array("SINTER".utf8)] + keys }
-        case "SDIFF": self.init(keys, .set(.difference(hasScores: false))) { place, keys in [Array((place == 0 ? "SDIFF" : "SUNION").utf8)] + keys }
+        case "SUNION": self.init(keys, manner, .set(.union)) { _, keys in [Array("SUNION".utf8)] + keys }
+        case "SINTER": self.init(keys, manner, .set(.intersection)) { _, keys in [Array("SINTER".utf8)] + keys }
+        case "SDIFF":
+            self.init(keys, manner, .set(.difference(hasScores: false))) { place, keys in [Array((place == 0 ? "SDIFF" : "SUNION").utf8)] + keys }
         case "SINTERCARD":
             guard let limit = Self.limit(options) else { return nil }
-            self.init(keys, .set(.intersectionCount(limit: limit))) { _, keys in [Array("SINTER".utf8)] + keys }
+            self.init(keys, manner, .set(.intersectionCount(limit: limit))) { _, keys in [Array("SINTER".utf8)] + keys }
         case "ZINTERCARD":
             guard let limit = Self.limit(options) else { return nil }
-            self.init(keys, .set(.intersectionCount(limit: limit))) { _, keys in Self.numbered("ZINTER", keys) }
+            self.init(keys, manner, .set(.intersectionCount(limit: limit))) { _, keys in Self.numbered("ZINTER", keys) }
         case "ZDIFF":
             guard options.isEmpty || Self.isWithScores(options) else { return nil }
-            self.init(keys, .set(.difference(hasScores: !options.isEmpty))) { place, keys in
+            self.init(keys, manner, .set(.difference(hasScores: !options.isEmpty))) { place, keys in
                 place == 0 ? Self.numbered("ZDIFF", keys) + options : Self.numbered("ZUNION", keys)
             }
         case "ZUNION", "ZINTER":
-            guard let combination = ScoreCombination(isUnion: name == "ZUNION", keyCount: keys.count, options) else { return nil }
+            guard var combination = ScoreCombination(isUnion: name == "ZUNION", keyCount: keys.count, options) else { return nil }
             let parts = keys.enumerated().map { place, key in
-                Part(slot: HashSlot.of(key.span), request: Self.encoded(combination.command(key, at: place)))
+                Part(slot: HashSlot.of(key.span), request: CommandWriter.encode(combination.command(key, at: place)))
             }
+            combination.isShort = manner.writesShortScores
             self.init(parts, .scores(combination))
         case "PFCOUNT": self.init(Self.values(keys), .hyperLogLogs)
         case "LCS":
-            guard let operation = LongestSubsequence(Array(arguments.dropFirst(3)), protocolVersion: protocolVersion, bytesMax: bytesMax) else {
+            guard
+                let operation = LongestSubsequence(Array(arguments.dropFirst(3)), protocolVersion: manner.protocolVersion, bytesMax: manner.bytesMax)
+            else {
                 return nil
             }
             self.init(Self.values(keys), .subsequence(operation))
@@ -80,7 +90,7 @@ struct CrossSlotRead {
             guard !Self.blocks(Array(head)) else { return nil }
             let ids = Array(arguments.suffix(keys.count))
             // One for each, because a stream may be asked for twice.
-            let parts = zip(keys, ids).map { key, id in Part(slot: HashSlot.of(key.span), request: Self.encoded(head + [key, id])) }
+            let parts = zip(keys, ids).map { key, id in Part(slot: HashSlot.of(key.span), request: CommandWriter.encode(head + [key, id])) }
             self.init(parts, .streams)
         default: return nil
         }
@@ -89,9 +99,10 @@ struct CrossSlotRead {
     private init(_ parts: [Part], _ merge: ReplyMerge) { (self.parts, self.merge) = (parts, merge) }
 
     /// - Parameter command: returns the command for some of the keys, of which the first has the given place among all.
-    private init(_ keys: [[UInt8]], _ merge: ReplyMerge, _ command: (Int, [[UInt8]]) -> [[UInt8]]) {
-        let parts = Self.bySlot(keys).map { slot, places in
-            Part(slot: slot, request: Self.encoded(command(places[0], places.map { keys[$0] })))
+    private init(_ keys: [[UInt8]], _ manner: Manner, _ merge: ReplyMerge, _ command: (Int, [[UInt8]]) -> [[UInt8]]) {
+        let groups = manner.isKeyByKey ? keys.enumerated().map { (HashSlot.of($1.span), [$0]) } : Self.bySlot(keys)
+        let parts = groups.map { slot, places in
+            Part(slot: slot, request: CommandWriter.encode(command(places[0], places.map { keys[$0] })))
         }
         self.init(parts, merge)
     }
@@ -116,14 +127,10 @@ struct CrossSlotRead {
 
     /// Returns the requests for the values of `keys`.
     private static func values(_ keys: [[UInt8]]) -> [Part] {
-        keys.map { Part(slot: HashSlot.of($0.span), request: encoded([Array("GET".utf8), $0])) }
+        keys.map { Part(slot: HashSlot.of($0.span), request: CommandWriter.encode([Array("GET".utf8), $0])) }
     }
 
     private static func numbered(_ name: String, _ keys: [[UInt8]]) -> [[UInt8]] { [Array(name.utf8), Array("\(keys.count)".utf8)] + keys }
-
-    private static func encoded(_ arguments: [[UInt8]]) -> [UInt8] {
-        return CommandWriter.encode(arguments)
-    }
 
     private static func isWithScores(_ options: [[UInt8]]) -> Bool { options.count == 1 && CommandWord.equals(options[0], "WITHSCORES") }
 

@@ -10,7 +10,7 @@ import Routing
 /// Source: https://redis.io/docs/latest/commands/info/
 enum InformationMerge {
     private static let added: Set<String> = [
-        "blocked_clients", "connected_clients", "tracking_clients", "clients_in_timeout_table", "connected_slaves", "used_memory", "used_memory_rss",
+        "blocked_clients", "connected_clients", "tracking_clients", "clients_in_timeout_table", "used_memory", "used_memory_rss",
         "used_memory_peak", "maxmemory", "used_memory_overhead", "used_memory_dataset", "used_memory_lua", "used_memory_scripts",
         "used_memory_functions",
         "total_connections_received", "total_commands_processed", "instantaneous_ops_per_sec", "total_net_input_bytes", "total_net_output_bytes",
@@ -41,7 +41,9 @@ enum InformationMerge {
         var lines: [String] = []
         for line in first.split(separator: "\r\n", omittingEmptySubsequences: false) {
             let name = line.prefix { $0 != ":" }
-            if databases[name] != nil || statistics[name] != nil { continue }
+            // A client would go to a replica by its address, and get MOVED.
+            let isReplica = name.hasPrefix("slave") && name.dropFirst(5).allSatisfy(\.isNumber)
+            if isReplica || databases[name] != nil || statistics[name] != nil { continue }
             let readable = name.hasSuffix("_human") ? sums[name.dropLast("_human".count)].map { "\(name):\(size($0))" } : nil
             lines.append(fixed[name] ?? readable ?? sums[name].map { "\(name):\($0)" } ?? String(line))
             if line == "# Commandstats" || line == "# Errorstats" {
@@ -90,6 +92,7 @@ enum InformationMerge {
 
     private static let fixed: [Substring: String] = [
         "redis_mode": "redis_mode:standalone", "server_mode": "server_mode:standalone", "cluster_enabled": "cluster_enabled:0", "role": "role:master",
+        "connected_slaves": "connected_slaves:0",
     ]
 
     private static func text(_ reply: [UInt8]) -> String? {

@@ -46,10 +46,11 @@ public enum ReplyMerge: Sendable, Equatable {
         case .by(.pairs): return Self.combined(replies) { $0.reduce(0, &+) }
         case .by(.joined): return Self.list(replies.flatMap(Self.elements))
         case .by(.any): return replies.filter { !Self.isNull($0) }.randomElement() ?? first
+        case .by(.role): return Self.list(Self.elements(first).prefix(2) + [Array("*0\r\n".utf8)[...]])
         case .by(.information): return InformationMerge.merged(replies)
         case .cursor(let master, let count): return ClusterScan.marked(first, master: master, of: count)
-        case .named(let names): return RoutedKeys.lengthened(first, names)
-        case .transaction(let names): return RoutedKeys.lengthened(first, inElements: names)
+        case .named(let names): return RoutedKeys.forClients(first, names)
+        case .transaction(let names): return RoutedKeys.forClients(first, inElements: names)
         case .keyList(let listing): return listing.list(replies)
         case .keyPage(let listing, let master, let count): return listing.page(ClusterScan.marked(first, master: master, of: count))
         case .anyKey(let listing): return listing.any(replies)

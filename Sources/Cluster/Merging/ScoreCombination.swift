@@ -11,6 +11,8 @@ public struct ScoreCombination: Sendable, Equatable {
     private var weights: [Double]
     private var aggregate = Aggregate.sum
     private var hasScores = false
+    /// See ``ClusterLinks/writesShortScores``. If that is not known, the scores of the replies tell.
+    var isShort: Bool?
 
     /// Returns nil if the options are not valid.
     init?(isUnion: Bool, keyCount: Int, _ options: [[UInt8]]) {
@@ -69,7 +71,7 @@ public struct ScoreCombination: Sendable, Equatable {
         let members = scores.filter { isUnion || $0.value.count == sets.count }.sorted {
             $0.value.score != $1.value.score ? $0.value.score < $1.value.score : $0.key.lexicographicallyPrecedes($1.key)
         }
-        let isLong = sets.joined().contains { Self.isLong($0.scored) }
+        let isLong = isShort.map(!) ?? sets.joined().contains { Self.isLong($0.scored) }
         return reply(members.map { ($0.key, Self.text(of: $0.value.score, isLong: isLong)) }, isRESP3: replies.contains(where: Self.hasPairs))
     }
 
@@ -132,9 +134,25 @@ public struct ScoreCombination: Sendable, Equatable {
     /// - Parameter isLong: whether 17 digits are written where fewer would tell the same number.
     private static func text(of score: Double, isLong: Bool) -> String {
         if score == 0 { return score.sign == .minus ? "-0" : "0" }
-        if let number = Int64(exactly: score), abs(score) < 0x1p53 { return "\(number)" }
         if score.isInfinite { return score < 0 ? "-inf" : "inf" }
-        let texts = (isLong ? 17...17 : 15...17).lazy.map { digits in SignificantDigits.text(of: score, count: digits) }
-        return texts.first { Double($0) == score } ?? "\(score)"
+        if isLong { return SignificantDigits.text(of: score, count: 17) }
+        if let number = Int64(exactly: score), abs(score) <= 0x1p62 { return "\(number)" }
+        return (score < 0 ? "-" : "") + shortest(abs(score))
+    }
+
+    /// Writes the fewest digits that tell a positive number, with an exponent where the server has one.
+    private static func shortest(_ number: Double) -> String {
+        let halves = number.description.split(separator: "e")
+        let mantissa = halves[0].split(separator: ".")
+        var digits = Substring(mantissa.joined()).drop { $0 == "0" }
+        // The number is the digits times ten to this power.
+        var power = (halves.dropFirst().first.flatMap { Int($0) } ?? 0) - (mantissa.dropFirst().first?.count ?? 0)
+        while digits.last == "0" { (digits, power) = (digits.dropLast(), power + 1) }
+        let (point, exponent) = (digits.count + power, digits.count + power - 1)
+        if power >= 0, exponent < digits.count + 7 { return digits + String(repeating: "0", count: power) }
+        if power < 0, power > -7 || abs(exponent) < 4 {
+            return point > 0 ? "\(digits.prefix(point)).\(digits.dropFirst(point))" : "0." + String(repeating: "0", count: -point) + digits
+        }
+        return "\(digits.prefix(1))\(digits.count > 1 ? "." : "")\(digits.dropFirst())e\(exponent < 0 ? "-" : "+")\(abs(exponent))"
     }
 }

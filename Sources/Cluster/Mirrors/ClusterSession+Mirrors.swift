@@ -79,7 +79,7 @@ extension ClusterSession {
         while let copy = copies.first, copy.place <= place {
             copies.dropFirst()
             guard copy.place == place, let pools = map.routes, let (requests, count) = copy.requests(after: answer) else { continue }
-            let short = pools.removesPrefixes && count == 1 ? RoutedKeys.shortened(requests.span, pools, commands) : nil
+            let short = pools.renamesKeys && count == 1 ? RoutedKeys.forServers(requests.span, pools, commands) : nil
             for mirror in copy.mirrors {
                 let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
                 let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil

@@ -26,6 +26,8 @@ public struct ClusterReport: Equatable, Sendable {
         public let masterID: String?
         public let epoch: UInt64
         public let slots: [ClosedRange<Int>]
+        /// The slots that it is giving away, and getting. Only the reporting node tells them.
+        public let (migrating, importing): ([Int], [Int])
     }
 
     public let nodes: [Node]
@@ -73,6 +75,11 @@ extension ClusterReport.Node {
         masterID = fields[3].elementsEqual([UInt8(ascii: "-")]) ? nil : text(fields[3])
         self.epoch = epoch
         slots = fields[8...].compactMap(Self.range)
+        // They are written as `[93->-id]` and `[93-<-id]`.
+        let moves = fields[8...].filter { $0.first == UInt8(ascii: "[") }
+        let slot = { (move: ArraySlice<UInt8>) in Int(text(move.dropFirst().prefix(while: ASCII.isDigit))) }
+        migrating = moves.filter { $0.contains(UInt8(ascii: ">")) }.compactMap(slot)
+        importing = moves.filter { $0.contains(UInt8(ascii: "<")) }.compactMap(slot)
     }
 
     /// Reads `7` or `0-5460`. Slots on the move, as in `[93->-id]`, are listed among the owner's as well.

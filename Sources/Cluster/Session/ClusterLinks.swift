@@ -34,6 +34,12 @@ public protocol ClusterLinks: AnyObject {
     func transactionRan(at node: ClusterMap.Node)
     /// Whether a scan whose key has moved begins again, instead of failing.
     var restartsScans: Bool { get }
+    /// Whether a transaction with keys of several slots runs as one for each slot.
+    var splitsTransactions: Bool { get }
+    /// Whether the servers write a score with as few digits as tell it, as they do since Redis 7.2; nil if that is not known.
+    var writesShortScores: Bool? { get }
+    /// `node` was not there when the others were given a script.
+    func missedScript(_ node: ClusterMap.Node)
     /// A node has refused a command for a slot that the map gives it.
     func mapIsDoubted()
     /// Whether the client's reads may go to other links than its writes.

@@ -17,7 +17,8 @@ extension ClusterSession {
     /// Returns the node for the current request: the owner of `slot`, or a replica of it. Nil if there is none now.
     @inline(__always) func server(of slot: Int) -> ClusterMap.Node? {
         guard let owner = map.owner(of: slot) else { return nil }
-        guard mayAskReplica else { return owner }
+        // A replica does not know which keys have left already.
+        guard mayAskReplica, !map.isMoving(slot) else { return owner }
         return switch chooseServer(for: owner) {
         case .master: owner
         case .replica(let node): node
@@ -43,7 +44,9 @@ extension ClusterSession {
 
     /// Sends a read to a replica or its owner. Returns nil if the owner is to have it, false if it must wait.
     func startRead(_ request: WaitingRequest) -> Bool? {
-        guard request.mayAskReplica, case .owner = request.target, request.slot >= 0, let owner = map.owner(of: request.slot) else { return nil }
+        guard request.mayAskReplica, case .owner = request.target, request.slot >= 0, !map.isMoving(request.slot),
+            let owner = map.owner(of: request.slot)
+        else { return nil }
         switch chooseServer(for: owner) {
         case .master: return nil
         case .later: return false

@@ -87,7 +87,7 @@ extension ClusterSession {
     /// Lets the reply whose turn it is pass in parts if it is large, reaches the client unchanged, and nothing else needs the whole of it.
     private func stopGatheringIfLarge(_ lane: ReplyLane) {
         guard let beginning = gathered[head]?.largeBeginning, units[head].map({ !$0.isTrial && $0.names.isEmpty }) != false, delayedCount == 0,
-            refusedScripts[head] == nil, !silentPlaces.contains(head), !waiting.contains(where: { $0.follows == head }),
+            refusedScripts[head] == nil, !silentPlaces.contains(head), observers[head] == nil,
             !copies.all.contains(where: { $0.place == head && $0.needsWholeReply }), let index = nodes.firstIndex(of: lane.node)
         else { return }
         // An EXEC must not be sent again without its transaction.
@@ -98,7 +98,8 @@ extension ClusterSession {
     }
 
     func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
-        if units[place]?.isTrial == true { return acceptTrial(place) }
+        // Only a split transaction must know that a master is gone: none of its parts may run then.
+        if units[place]?.isTrial == true, failure != noMaster || observers[place] == nil { return acceptTrial(place) }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
         if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
@@ -111,7 +112,7 @@ extension ClusterSession {
     func ended(_ answer: GatheredAnswer) {
         guard answer.isComplete, !repeatsTransaction(answer) else { return }
         if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
-        if !waiting.isEmpty { settleFollowers(of: answer) }
+        if !observers.isEmpty { observers.removeValue(forKey: answer.place)?(answer) }
         if !units.isEmpty { noteOutcome(answer) }
         if hasBlockingCopies { holdIfWoken(answer) }
         if answer.place == head { passOnReady() }
@@ -183,7 +184,10 @@ extension ClusterSession {
         var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
         let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
         gathered[next.place] = answer
-        if answer.refusedSince == 0 { answer.refusedSince = now }
+        // A command that has blocked since its last refusal may wait for as long again.
+        if answer.refusedSince == 0 || answer.sentAt > 0 && now - answer.sentAt > Self.substituteMilliseconds { answer.refusedSince = now }
+        if NotMasterReply.isStreamGone(error) { answer.unblocking = [UInt8](error) }
+        if Redirection(error) == .tryAgain, Int(next.part) < answer.partCount, sendKeyByKey(again, answer) { return pump(now: now) }
         // A cursor means nothing to the node that has the key now.
         if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
             guard links.restartsScans else {

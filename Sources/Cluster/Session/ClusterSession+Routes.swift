@@ -3,7 +3,7 @@ import Forwarding
 import RESP
 import Routing
 
-/// Commands for several pools, among which keys are divided by their prefixes. A server may know its keys without them.
+/// Commands for several pools, among which keys are divided by their prefixes. A server may know its keys by other names.
 extension ClusterSession {
     func submit(_ request: Span<UInt8>, _ name: Span<UInt8>, _ kind: CommandKind, to pools: KeyRoutes, _ route: CommandRoute, _ traits: CommandTraits)
     {
@@ -37,7 +37,7 @@ extension ClusterSession {
     func send(_ request: Span<UInt8>, _ name: Span<UInt8>, slot: Int) {
         guard slot != ClusterMap.noSlot else { return answer(ClusterReply.noRoute) }
         guard slot >= 0 else { return sendToOneMaster(request) }
-        guard let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) else {
+        guard let pools = map.routes, pools.renamesKeys, let short = RoutedKeys.forServers(request, pools, commands) else {
             return send(request, slot: slot)
         }
         guard RoutedKeys.namesKeys(name) else { return send(short.span, slot: slot) }
@@ -51,7 +51,7 @@ extension ClusterSession {
         let listing = KeyListing(routes: pools, pools: pools.pools, pattern: isRandom ? nil : arguments.last)
         let place = expectGathered(partCount: pools.pools.count, isRandom ? .anyKey(listing) : .keyList(listing))
         // A pattern for the clients' names says little about the servers'.
-        let sent = isRandom || !pools.removesPrefixes ? [UInt8](request) : CommandWriter.encode("KEYS", "*")
+        let sent = isRandom || !pools.renamesKeys ? [UInt8](request) : CommandWriter.encode("KEYS", "*")
         for (part, pool) in pools.pools.enumerated() {
             wait(WaitingRequest(place: place, part: part, slot: pool, request: sent, target: .owner))
         }
@@ -63,7 +63,7 @@ extension ClusterSession {
         var pattern: [UInt8]?
         if let word = arguments.indices.dropFirst(2).first(where: { CommandWord.equals(arguments[$0], "MATCH") }), word + 1 < arguments.count {
             pattern = arguments[word + 1]
-            if pools.removesPrefixes { arguments.removeSubrange(word...(word + 1)) }
+            if pools.renamesKeys { arguments.removeSubrange(word...(word + 1)) }
         }
         let sent = CommandWriter.encode(arguments)
         let pool = pools.pools[scan.master]

@@ -26,10 +26,39 @@ extension ClusterSession {
             partCount: parts.count, merge, keyPlaces: merge == .by(.values) ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
         for (index, part) in parts.enumerated() {
             let whole = part.request
-            let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(whole.span, $0, commands) : nil }
+            let short = map.routes.flatMap { $0.renamesKeys ? RoutedKeys.forServers(whole.span, $0, commands) : nil }
             wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
         }
         return true
+    }
+
+    /// Sends a command for each key of one that a node has refused, because only some of them have moved. Returns false if it cannot be divided.
+    func sendKeyByKey(_ refused: WaitingRequest, _ answer: GatheredAnswer) -> Bool {
+        let arguments = RequestArguments.all(of: refused.request.span)
+        guard arguments.count > 2, case (let name, let second) = (arguments[0], arguments[1]) else { return false }
+        let (requests, pieces): ([[UInt8]], GatheredAnswer)
+        if case (.split(let merge), let traits) = commands.route(of: name.span, second: second.span) {
+            requests = stride(from: 1, to: arguments.count, by: traits.keyStep).map {
+                CommandWriter.encode([name] + arguments[$0...].prefix(traits.keyStep))
+            }
+            pieces = GatheredAnswer(place: answer.place, partCount: requests.count, .by(merge), changesData: !traits.isReadOnly)
+        } else if let read = crossSlotRead(refused.request.span, isKeyByKey: true), read.merge != .refusal {
+            requests = read.parts.map(\.request)
+            pieces = GatheredAnswer(place: answer.place, partCount: requests.count, read.merge, changesData: false, bytesMax: crossSlotBytesMax)
+        } else {
+            return false
+        }
+        let first = answer.divide(max(0, refused.part), into: pieces)
+        for (index, request) in requests.enumerated() {
+            insert(WaitingRequest(place: answer.place, part: first + index, slot: refused.slot, request: request, target: .owner))
+        }
+        return true
+    }
+
+    func crossSlotRead(_ request: Span<UInt8>, isKeyByKey: Bool = false) -> CrossSlotRead? {
+        let manner = CrossSlotRead.Manner(
+            protocolVersion: protocolVersion, bytesMax: crossSlotBytesMax, isKeyByKey: isKeyByKey, writesShortScores: links.writesShortScores)
+        return CrossSlotRead(request, manner)
     }
 
     /// Sends one command for each slot, if nothing is in the way of any: the usual case, which copies nothing twice. Returns false if
@@ -41,7 +70,7 @@ extension ClusterSession {
     private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, into groups: inout KeyGroups) -> Bool {
         var reader = ReplyReader()
         let (map, step) = (map, traits.keyStep)
-        guard companion.isEmpty, map.routes?.removesPrefixes != true, case .array(let count)? = reader.next(in: request), count > step,
+        guard companion.isEmpty, map.routes?.renamesKeys != true, case .array(let count)? = reader.next(in: request), count > step,
             (count - 1) % step == 0, (count - 1) / step <= KeyGroups.keysMax
         else { return false }
         let nameStart = reader.offset

@@ -13,6 +13,9 @@ struct ClusterTransaction {
     var requests: [UInt8]
     /// Number of requests in ``requests``.
     var count = 1
+    /// Where each command after MULTI runs, and whether that is in several slots.
+    var placements: [SplitTransaction.Placement] = []
+    var isSplit = false
     /// Commands that the other masters get as well, once it has run.
     var companions: [[UInt8]] = []
     /// The clients' names for the keys in replies, by the place of the command.
@@ -45,6 +48,14 @@ struct SentTransaction {
     var merge: ReplyMerge { names.isEmpty ? .by(.succeeded) : .transaction(names) }
 }
 
+extension SentTransaction {
+    /// Lets a node queue one command, and discard it.
+    init(trying request: Span<UInt8>, slot: Int, for transaction: Int? = nil) {
+        let requests = OwnCommand.encode("MULTI") + [UInt8](request) + OwnCommand.encode("DISCARD")
+        self.init(slot: slot, requests: requests, count: 3, answerIndex: 1, triedFor: transaction)
+    }
+}
+
 /// A slot with watched keys, and the link that watches them.
 struct WatchedSlot {
     let slot: Int
@@ -56,7 +67,8 @@ struct WatchedSlot {
     var sentCount = 0
 }
 
-/// MULTI, WATCH and what belongs to them. A transaction runs on one node, so all its keys must be in one slot.
+/// MULTI, WATCH and what belongs to them. A transaction runs on one node, so all its keys must be in one slot, unless it becomes a
+/// ``SplitTransaction``.
 ///
 /// Source: https://redis.io/docs/latest/develop/interact/transactions/
 extension ClusterSession {
@@ -79,7 +91,8 @@ extension ClusterSession {
         case .spending
         where ASCII.equalsIgnoringCase(request.extracting(frame.name), "CLIENT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "LIST"):
             return abort(ClusterReply.connectionInMulti)
-        case .select where map.isAcrossPools: return abort(ClusterReply.connectionInMulti)
+        case .select where map.isAcrossPools || Decimal.parse(request.extracting(frame.second)) != Int64(sender.database):
+            return abort(ClusterReply.connectionInMulti)
         default: break
         }
         let (route, traits) = commands.route(at: known.row)
@@ -89,16 +102,17 @@ extension ClusterSession {
             add(request)
             return tryOut(request, slot: -1)
         }
+        var placement = SplitTransaction.Placement.anywhere
         switch route {
         case .firstArgument, .keys, .split:
-            guard let slot = slot(of: request, traits), slot < 0 || transaction?.slot.map({ $0 == slot }) ?? true else {
-                return abort(map.crossSlot)
-            }
-            if slot == ClusterMap.noSlot { return abort(ClusterReply.noRoute) }
-            if slot >= 0 { transaction?.slot = slot }
+            guard let found = place(request, route, traits, argumentCount: frame.argumentCount) else { return abort(map.crossSlot) }
+            if found == .slot(ClusterMap.noSlot) { return abort(ClusterReply.noRoute) }
+            placement = found
         case _ where traits.flags.contains(.noMulti): return abort(ClusterReply.notInMulti)
-        case .everyMaster(.succeeded), .everyNode(.succeeded): transaction?.companions.append([UInt8](request))
-        case .everyMaster, .everyNode, .everyServing: return abort(ClusterReply.wholeInMulti)
+        case .everyMaster(.succeeded), .everyNode(.succeeded), .everyPresent(.succeeded):
+            guard transaction?.isSplit == false else { return abort(ClusterReply.wholeInMulti) }
+            transaction?.companions.append([UInt8](request))
+        case .everyMaster, .everyNode, .everyPresent, .everyServing: return abort(ClusterReply.wholeInMulti)
         case .oneMaster where ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCAN"): return abort(ClusterReply.wholeInMulti)
         case .refused(let reply): return abort(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
         case .oneMaster, .channelMaster: break
@@ -110,25 +124,46 @@ extension ClusterSession {
             if !traits.isReadOnly { transaction?.isRead = false }
         }
         // Servers may know the keys by other names.
-        if let pools = map.routes, pools.removesPrefixes, let short = RoutedKeys.shortened(request, pools, commands) {
+        if let pools = map.routes, pools.renamesKeys, let short = RoutedKeys.forServers(request, pools, commands) {
             if let sent = transaction, RoutedKeys.namesKeys(request.extracting(frame.name)) {
                 transaction?.names[sent.count - 1] = RoutedKeys.names(in: request, pools, commands)
             }
-            return enqueue(short.span, fits: fits)
+            return enqueue(short.span, placement, fits: fits)
         }
-        enqueue(request, fits: fits)
+        enqueue(request, placement, fits: fits)
+    }
+
+    /// Returns where a command of the open transaction runs; nil if its keys do not go with each other, or with those before.
+    private func place(_ request: Span<UInt8>, _ route: CommandRoute, _ traits: CommandTraits, argumentCount: Int) -> SplitTransaction.Placement? {
+        let slot = slot(of: request, traits)
+        if slot == -1 { return .anywhere }
+        if let slot, slot < 0 || transaction?.slot ?? slot == slot {
+            if slot >= 0 { transaction?.slot = slot }
+            return .slot(slot)
+        }
+        guard !map.isAcrossPools, links.splitsTransactions, transaction?.companions.isEmpty == true else { return nil }
+        transaction?.isSplit = true
+        if let slot { return .slot(slot) }
+        guard case .split(let merge) = route, (argumentCount - 1) % traits.keyStep == 0 else { return nil }
+        return .eachKey(step: traits.keyStep, merge)
     }
 
     /// - Parameter fits: whether it has as many arguments as the table expects. If not, a server must say whether it takes them.
-    private func enqueue(_ request: Span<UInt8>, fits: Bool) {
-        add(request)
+    private func enqueue(_ request: Span<UInt8>, _ placement: SplitTransaction.Placement, fits: Bool) {
+        add(request, placement)
         // A trial would end the watching of keys, so only another master can make it.
         if let watch { return !fits && trialMaster != map.owner(of: watch.slot) ? tryOut(request, slot: -1) : answer(ClusterReply.queued) }
         // Whoever has sent more already reads the outcome of EXEC.
-        if hasMoreInput && fits { answer(ClusterReply.queued) } else { tryOut(request, slot: transaction?.slot ?? -1) }
+        if hasMoreInput && fits { return answer(ClusterReply.queued) }
+        switch placement {
+        case .slot(let slot): tryOut(request, slot: slot)
+        case .anywhere: tryOut(request, slot: transaction?.slot ?? -1)
+        case .eachKey: answer(ClusterReply.queued)
+        }
     }
 
-    private func add(_ request: Span<UInt8>) {
+    private func add(_ request: Span<UInt8>, _ placement: SplitTransaction.Placement = .anywhere) {
+        transaction?.placements.append(placement)
         transaction?.requests.append(request)
         transaction?.count += 1
     }
@@ -146,29 +181,8 @@ extension ClusterSession {
         transaction?.isAborted = true
     }
 
-    /// Lets what follows a transaction go to the other masters, or drops it if the transaction did not run.
-    func settleFollowers(of answer: GatheredAnswer) {
-        let followers = waiting.filter { $0.follows == answer.place }
-        guard !followers.isEmpty else { return }
-        let hasRun = answer.reply.first == UInt8(ascii: "*") && !answer.reply.starts(with: ClusterReply.nullArray)
-        if hasRun {
-            for index in waiting.indices where waiting[index].follows == answer.place {
-                waiting[index].follows = nil
-                waiting[index].target = .every(.everyServing(except: answer.node))
-            }
-        } else {
-            waiting.removeAll { $0.follows == answer.place }
-            for follower in followers { complete(follower.place, ClusterReply.ok) }
-        }
-    }
-
     /// Lets one master say what it thinks of a command in a transaction, without running it.
-    private func tryOut(_ request: Span<UInt8>, slot: Int) {
-        var requests = OwnCommand.encode("MULTI")
-        requests.append(request)
-        requests += OwnCommand.encode("DISCARD")
-        submit(SentTransaction(slot: slot, requests: requests, count: 3, answerIndex: 1, triedFor: transaction?.number))
-    }
+    private func tryOut(_ request: Span<UInt8>, slot: Int) { submit(SentTransaction(trying: request, slot: slot, for: transaction?.number)) }
 
     private func execute(_ exec: Span<UInt8>) {
         guard let sent = transaction else { return }
@@ -177,19 +191,22 @@ extension ClusterSession {
             endWatch()
             return links.isMonitored ? showAborted(sent, exec) : answer(ClusterReply.aborted)
         }
+        if sent.isSplit { return SplitTransaction(sent, self).start() }
         let former = watch
         watch = nil
         var requests = sent.requests
         requests.append(exec)
         var unit = SentTransaction(slot: sent.slot ?? -1, requests: requests, count: sent.count + 1, answerIndex: sent.count, watch: former)
         unit.names = sent.names
-        let place = submit(unit)
+        let outcome = sent.companions.isEmpty ? nil : Precondition()
+        if let outcome { observers[nextPlace] = { outcome.state = $0.isResult ? .met(at: $0.node) : .failed } }
+        submit(unit)
         mirror(sent, requests)
         for request in sent.companions {
             let own = expectGathered()
             silentPlaces.insert(own)
             var follower = WaitingRequest(place: own, slot: -1, request: request, target: .every(.everyServing(except: nil)))
-            follower.follows = place
+            follower.precondition = outcome
             follower.runsAlone = true
             wait(follower)
         }
@@ -201,12 +218,12 @@ extension ClusterSession {
         submit(SentTransaction(slot: -1, requests: multi + CommandWriter.encode("GET") + [UInt8](exec), count: 3, answerIndex: 2))
     }
 
-    @discardableResult
-    private func submit(_ unit: SentTransaction) -> Int {
+    /// - Parameter isSilent: whether the client does not get its answer.
+    func submit(_ unit: SentTransaction, isSilent: Bool = false, after precondition: Precondition? = nil) {
         let place = expectGathered(unit.merge)
         units[place] = unit
-        wait(WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction))
-        return place
+        if isSilent { silentPlaces.insert(place) }
+        wait(WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction, precondition: precondition))
     }
 
     func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
@@ -293,7 +310,7 @@ extension ClusterSession {
         guard slots.count == 1, let slot = slots.first, watch.map({ $0.slot == slot }) ?? true else { return answer(map.crossSlot) }
         if slot == ClusterMap.noSlot { return answer(ClusterReply.noRoute) }
         watch = watch ?? WatchedSlot(slot: slot)
-        let short = map.routes.flatMap { $0.removesPrefixes ? RoutedKeys.shortened(request, $0, commands) : nil }
+        let short = map.routes.flatMap { $0.renamesKeys ? RoutedKeys.forServers(request, $0, commands) : nil }
         var waiting = WaitingRequest(place: expectGathered(), slot: slot, request: short ?? [UInt8](request), target: .owner)
         waiting.isWatch = true
         wait(waiting)
@@ -331,8 +348,21 @@ extension ClusterSession {
             waiting.removeAll { $0.place == request.place }
             complete(request.place, ClusterReply.ok)
         }
-        guard former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
-        lane(of: former.node).append(
-            CommandWriter.encode("UNWATCH").span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+        if former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber {
+            prepare(former.node, by: CommandWriter.encode("UNWATCH"))
+        }
+    }
+
+    /// Ends the watching of keys for a transaction that is not sent after all.
+    private func unwatch(for unit: SentTransaction) {
+        guard let former = unit.watch, former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
+        endWatchOfOthers(at: former.node, except: -1)
+        prepare(former.node, by: CommandWriter.encode("UNWATCH"))
+    }
+
+    /// Answers for a request that is not sent, because of what has become of earlier ones.
+    func drop(_ place: Int) {
+        units.removeValue(forKey: place).map(unwatch)
+        complete(place, ClusterReply.aborted)
     }
 }

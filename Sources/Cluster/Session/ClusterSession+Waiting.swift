@@ -33,8 +33,8 @@ struct WaitingRequest {
     var isRerun = false
     /// Whether it is a WATCH.
     var isWatch = false
-    /// The place of the transaction whose outcome decides whether it is sent; nil for none.
-    var follows: Int?
+    /// Decides whether it is sent; nil if nothing does.
+    var precondition: Precondition?
     /// See ``ClusterSession/companion``.
     var companion: [UInt8] = []
     /// Whether it is about all keys, so that everything before it must have run, and nothing after it.
@@ -72,6 +72,17 @@ struct WaitingRequest {
         }
         if slot < 0 { target = .oneMaster }
     }
+}
+
+/// What the answers to earlier requests say of later ones: whether to send them.
+final class Precondition {
+    enum State: Equatable {
+        case open, failed
+        /// With the node that has answered.
+        case met(at: ClusterMap.Node)
+    }
+
+    var state = State.open
 }
 
 /// Requests that wait: for a master, for an earlier request of their slot, or for a slot on its way to another node.
@@ -168,7 +179,7 @@ extension ClusterSession {
 
     /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
     private func awaitsReplies(_ request: WaitingRequest) -> Bool {
-        if request.follows != nil || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
+        if request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
         if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) { return true }
         return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
     }
@@ -178,6 +189,10 @@ extension ClusterSession {
 
     /// Sends a request if that is possible now, or gives it up. Returns false if it must wait.
     private func start(_ request: WaitingRequest) -> Bool {
+        if request.precondition?.state == .failed {
+            drop(request.place)
+            return true
+        }
         guard !awaitsReplies(request) else { return false }
         if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
             failed(request.place, request.part, noMaster)
@@ -189,6 +204,7 @@ extension ClusterSession {
             answerLostWatch(request.place)
             return true
         }
+        if case .every = request.target, case .met(let node)? = request.precondition?.state { return spread(request, .everyServing(except: node)) }
         if case .every(let route) = request.target { return spread(request, route) }
         if case .written = request.target { return startWait(request) }
         if request.mayAskReplica, let isSent = startRead(request) { return isSent }
@@ -213,8 +229,11 @@ extension ClusterSession {
         if !request.companion.isEmpty {
             lane.append(request.companion.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
         }
+        let answer = gathered[request.place]
+        answer?.sentAt = now
+        let bytes = answer?.streamEnds?.inserted(into: request.request) ?? request.request
         if request.isWatch { watchBegins(request, at: node) }
-        if let unit = units[request.place] { send(unit, awaited, lane) } else { lane.append(request.request.span, awaited) }
+        if let unit = units[request.place] { send(unit, awaited, lane) } else { lane.append(bytes.span, awaited) }
         return true
     }
 
@@ -242,9 +261,16 @@ extension ClusterSession {
     /// The master for what has no key: always the same, as long as it is there.
     var oneMaster: ClusterMap.Node? { map.isAcrossPools ? map.masters.first : map.masters.first { links.isServing($0) } ?? map.masters.first }
 
+    /// The masters that are there; all of them if none is.
+    public var presentMasters: [ClusterMap.Node] {
+        let present = map.masters.filter { map.isAcrossPools || links.isServing($0) && map.states[$0]?.isAnswering != false }
+        return present.isEmpty ? map.masters : present
+    }
+
     /// The master that tries out commands: preferably not the one that watches keys, because DISCARD would end that.
     var trialMaster: ClusterMap.Node? {
-        guard let watching = watch?.node, watching == oneMaster else { return oneMaster }
+        let watched = watch ?? units.values.lazy.compactMap(\.watch).first
+        guard let watching = watched.flatMap({ map.owner(of: $0.slot) }), watching == oneMaster else { return oneMaster }
         return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
     }
 
@@ -263,7 +289,7 @@ extension ClusterSession {
     /// all are asked.
     private func startWait(_ request: WaitingRequest) -> Bool {
         let written = map.masters.filter(links.hasWritten)
-        let targets = written.isEmpty ? map.masters : written
+        let targets = written.isEmpty ? map.masters.filter { map.slot(of: $0) != nil } : written
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
         guard targets.allSatisfy({ awaitedCount(of: $0) == 0 && links.isBetweenReplies($0) }) else { return false }
         gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, .by(.least), changesData: false)
@@ -281,6 +307,7 @@ extension ClusterSession {
             switch route {
             case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, .by(merge))
             case .everyMaster(let merge): (map.masters, .by(merge))
+            case .everyPresent(let merge): (presentMasters, .by(merge))
             case .everyServing(let excepted): (map.masters.filter { $0 != excepted && links.isServing($0) }, .by(.succeeded))
             default: ([], .by(.succeeded))
             }
@@ -293,6 +320,7 @@ extension ClusterSession {
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
         gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, merge, request: request.request)
         if request.runsAlone { lonePlace = request.place }
+        if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1
             lane(of: node).append(

@@ -81,6 +81,8 @@ public final class ClusterSession {
     /// Transactions in flight, by the place of their EXEC.
     var units: [Int: SentTransaction] = [:]
 
+    /// What must hear of the answers at these places.
+    var observers: [Int: (GatheredAnswer) -> Void] = [:]
     /// The large requests that have lost a link before they were sent whole.
     var cutShort: [(place: Int, part: Int32)] = []
     /// The place of the last WAIT.
@@ -170,9 +172,15 @@ public final class ClusterSession {
         case .firstArgument: send(request, slot: map.slot(of: second))
         case .keys:
             guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
-            if slot >= 0 { send(request, slot: slot) } else { sendToOneMaster(request) }
+            guard slot >= 0 else { return sendToOneMaster(request) }
+            guard kind == .readBlocksWhenTold, kind.blocks(request), let ends = StreamEnds(request, slot: slot, self) else {
+                return send(request, slot: slot)
+            }
+            let place = expectGathered(changesData: false)
+            gathered[place]?.streamEnds = ends
+            wait(WaitingRequest(place: place, slot: slot, request: [UInt8](request), target: .owner))
         case .split(let merge): _ = split(request, name, traits, .by(merge))
-        case .everyMaster, .everyNode, .everyServing:
+        case .everyMaster, .everyNode, .everyPresent, .everyServing:
             var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route))
             waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
             wait(waiting)
@@ -261,7 +269,7 @@ public final class ClusterSession {
     }
 
     private func readAcrossSlots(_ request: Span<UInt8>) {
-        guard let read = CrossSlotRead(request, protocolVersion: protocolVersion, bytesMax: crossSlotBytesMax) else {
+        guard let read = crossSlotRead(request) else {
             return answer(ClusterReply.crossSlot)
         }
         let place = expectGathered()
@@ -275,8 +283,9 @@ public final class ClusterSession {
     private func scan(_ request: Span<UInt8>) {
         guard let scan = ClusterScan(request, masterCount: map.masters.count) else { return sendToOneMaster(request) }
         let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
+        let (master, slot) = (map.scanOrder[scan.master], map.slot(of: map.scanOrder[scan.master]))
         // By a slot, so that it finds the successor of a master that is gone.
-        wait(WaitingRequest(place: place, slot: map.slot(of: map.masters[scan.master]) ?? -1, request: scan.request, target: .owner))
+        wait(WaitingRequest(place: place, slot: slot ?? -1, request: scan.request, target: slot == nil ? .node(master) : .owner))
     }
 
     /// Returns the slot of all keys; -1 if there are none, nil if they are in several slots.

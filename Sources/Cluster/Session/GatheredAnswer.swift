@@ -9,6 +9,12 @@ final class GatheredAnswer {
     var node: ClusterMap.Node = -1
     /// Since when a node has refused the request, in monotonic milliseconds; 0 if none has.
     var refusedSince = 0
+    /// When it was last sent after it had to wait, in monotonic milliseconds.
+    var sentAt = 0
+    /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
+    var unblocking: [UInt8]?
+    /// Where the streams of an XREAD ended when it began to wait.
+    var streamEnds: StreamEnds?
     /// Whether the parts are the same request to several masters, of which the first reply counts.
     var isAnsweredByFirst = false
     /// How long it is held back once it is complete, and until when, in monotonic milliseconds; 0 before that is known.
@@ -25,6 +31,8 @@ final class GatheredAnswer {
     private let changesData: Bool
     private let bytesMax: Int
     private var isTooLarge = false
+    /// Parts that are asked for again in pieces. The pieces have the numbers from `first` on, after those of all parts.
+    private var divisions: [(part: Int, first: Int, answer: GatheredAnswer)] = []
 
     /// - Parameter keyPlaces: which keys of the request each part is about; empty if each is about the next one.
     init(
@@ -48,10 +56,29 @@ final class GatheredAnswer {
         let isVerbatim = replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete
         return isVerbatim && replies.byteCount > 16 << 10 && !isError(0) ? Array(replies[0]) : nil
     }
+    var partCount: Int { replies.count }
     var hasFailed: Bool { failure != nil }
     var isComplete: Bool { missingCount <= 0 }
 
+    /// Lets `pieces` gather the reply to `part`. Returns the number of its first piece.
+    func divide(_ part: Int, into pieces: GatheredAnswer) -> Int {
+        let first = divisions.last.map { $0.first + $0.answer.partCount } ?? partCount
+        divisions.append((part, first, pieces))
+        return first
+    }
+
+    /// Applies `change` to the answer of which `number` is a piece, and takes that over once it is complete.
+    private func changePiece(_ number: Int, _ change: (GatheredAnswer, Int) -> Void) {
+        guard let (part, first, pieces) = divisions.last(where: { $0.first <= number }), !pieces.isComplete else { return }
+        change(pieces, number - first)
+        guard pieces.isComplete else { return }
+        if let failure = pieces.verdict { return failed(part, failure) }
+        pieces.reply.withUnsafeBytes { append($0, to: part) }
+        completed(part)
+    }
+
     func append(_ bytes: UnsafeRawBufferPointer, to part: Int) {
+        guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.append(bytes, to: $1) } }
         guard !isAnsweredByFirst || !isComplete else { return }
         guard !isTooLarge, replies.byteCount + bytes.count <= bytesMax else {
             if !isTooLarge { replies.removeAll() }
@@ -62,7 +89,7 @@ final class GatheredAnswer {
     }
 
     /// Whether ``append(run:from:ends:_:)`` may be used.
-    var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete }
+    var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete && divisions.isEmpty }
 
     /// Adds the whole replies from `start` on that are parts of this answer. Returns their number.
     ///
@@ -76,6 +103,7 @@ final class GatheredAnswer {
     }
 
     func restart(_ part: Int) {
+        guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.restart($1) } }
         if !isComplete { replies.remove(part) }
     }
 
@@ -86,6 +114,7 @@ final class GatheredAnswer {
     }
 
     func completed(_ part: Int) {
+        guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.completed($1) } }
         guard isAnsweredByFirst else {
             missingCount -= 1
             return
@@ -101,6 +130,7 @@ final class GatheredAnswer {
     func giveUp() { missingCount = 0 }
 
     func failed(_ part: Int, _ failure: RequestFailure) {
+        guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.failed($1, failure) } }
         if isAnsweredByFirst {
             guard !isComplete else { return }
             missingCount = 1
@@ -121,10 +151,13 @@ final class GatheredAnswer {
     /// Whether the server has answered every part, and none with an error.
     var isSuccess: Bool { failure == nil && !isTooLarge && !(0..<replies.count).contains(where: isError) }
 
+    /// Whether it is the result of a transaction that has run.
+    var isResult: Bool { isSuccess && replies[0].first == UInt8(ascii: "*") && !replies[0].starts(with: ClusterReply.nullArray) }
+
     private func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
 
     /// What the client must be told in place of a reply; nil if every part has one. If one part ran, "not executed" would be a lie.
-    private var verdict: RequestFailure? {
+    var verdict: RequestFailure? {
         failure != nil && changesData && (0..<replies.count).contains { !replies[$0].isEmpty } ? .unknown : failure
     }
 
@@ -132,6 +165,7 @@ final class GatheredAnswer {
     var reply: [UInt8] {
         if let verdict { return verdict.reply }
         if isTooLarge { return Self.tooLarge }
+        if let unblocking, replies[0].starts(with: "-NOGROUP".utf8) { return unblocking }
         if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart { return error }
         if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)

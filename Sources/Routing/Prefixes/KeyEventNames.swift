@@ -1,4 +1,4 @@
-/// The names in events about the keys of a pool that knows some of them without their prefixes.
+/// The names in events about the keys of a pool that knows some of them by other names.
 ///
 /// Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
 public struct KeyEventNames {
@@ -10,7 +10,7 @@ public struct KeyEventNames {
 
     /// Returns nil if the pool knows all keys as clients do.
     public init?(_ routes: KeyRoutes?, pool: Int) {
-        guard let routes, routes.removesPrefix(for: pool) else { return nil }
+        guard let routes, routes.renamesKeys(of: pool) else { return nil }
         (self.routes, self.pool) = (routes, pool)
     }
 
@@ -18,8 +18,8 @@ public struct KeyEventNames {
     public func serverChannel(for channel: [UInt8]) -> [UInt8] {
         guard let start = Self.startOfKey(in: channel) else { return channel }
         let key = Array(channel[start...])
-        guard let route = routes.route(of: key.span), route.pool == pool, route.removesPrefix else { return channel }
-        return Array(channel[..<start] + key.dropFirst(route.prefix.count))
+        guard let route = routes.route(of: key.span), route.pool == pool else { return channel }
+        return Array(channel[..<start] + route.serverName(of: key.span))
     }
 
     /// Returns a pattern that matches at the server all that a client expects of `pattern`, and perhaps more.

@@ -10,6 +10,8 @@ public final class KeyRoutes: Sendable, Equatable {
         public let pool: Int
         /// Whether the servers know the keys without the prefix.
         public let removesPrefix: Bool
+        /// What the servers know the keys with in front, braces included, so that all are in one slot; empty for nothing.
+        public let hashTag: [UInt8]
         /// Pools that get the same commands, whose answers nobody sees.
         public let mirrors: [Mirror]
         /// Whether letters of either case match those of the prefix.
@@ -19,20 +21,36 @@ public final class KeyRoutes: Sendable, Equatable {
         /// The prefix as it was configured.
         public private(set) var name: [UInt8]
 
-        public init(prefix: [UInt8], pool: Int, removesPrefix: Bool, mirrors: [Mirror] = [], ignoresCase: Bool = false) {
+        public init(prefix: [UInt8], pool: Int, removesPrefix: Bool, hashTag: [UInt8] = [], mirrors: [Mirror] = [], ignoresCase: Bool = false) {
             (self.prefix, self.pool, self.removesPrefix, self.mirrors) = (prefix, pool, removesPrefix && !prefix.isEmpty, mirrors)
-            (self.ignoresCase, name) = (ignoresCase, prefix)
+            (self.hashTag, self.ignoresCase, name) = (hashTag, ignoresCase, prefix)
+        }
+
+        /// Whether the servers know the keys by other names than the clients.
+        public var renamesKeys: Bool { removesPrefix || !hashTag.isEmpty }
+
+        /// Returns the servers' name for one of its keys.
+        public func serverName(of key: Span<UInt8>) -> [UInt8] {
+            var name = hashTag
+            name.append(key, in: (removesPrefix ? prefix.count : 0)..<key.count)
+            return name
+        }
+
+        /// Returns the key that the servers would know as `name`; nil if there is none.
+        fileprivate func clientName(of name: [UInt8]) -> [UInt8]? {
+            name.starts(with: hashTag) ? (removesPrefix ? prefix : []) + name.dropFirst(hashTag.count) : nil
         }
 
         /// What it does with its keys.
-        fileprivate var way: Way { Way(pool: pool, removesPrefix: removesPrefix, mirrors: mirrors) }
+        fileprivate var way: Way { Way(pool: pool, renamesKeys: renamesKeys, mirrors: mirrors) }
 
         /// The route for keys that begin with the other case of the prefix's first letter; nil if there are none.
         var alias: Route? {
             guard ignoresCase, let first = prefix.first else { return nil }
             let other = ASCII.lowercased(first) == first ? ASCII.uppercased(first) : ASCII.lowercased(first)
             guard other != first else { return nil }
-            var alias = Route(prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, mirrors: mirrors, ignoresCase: true)
+            var alias = Route(
+                prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, hashTag: hashTag, mirrors: mirrors, ignoresCase: true)
             alias.name = name
             return alias
         }
@@ -40,7 +58,7 @@ public final class KeyRoutes: Sendable, Equatable {
 
     fileprivate struct Way: Hashable {
         let pool: Int
-        let removesPrefix: Bool
+        let renamesKeys: Bool
         let mirrors: [Mirror]
     }
 
@@ -69,14 +87,15 @@ public final class KeyRoutes: Sendable, Equatable {
     /// For each first byte, the second bytes of its prefixes, as bits of a small hash.
     private let seconds: [UInt64]
     private let otherwise: Route?
+    private let renaming: [Route]
     /// For each route, the place of the first one with the same pool and mirrors.
     private let ways: [Int]
     /// All pools, that of the remaining keys first. It gets what has no key.
     public let pools: [Int]
     /// The pools that get copies of commands.
     public let mirrors: Set<Int>
-    /// Whether any route removes its prefix, and whether any has mirrors.
-    public let removesPrefixes: Bool
+    /// Whether any route renames its keys, and whether any has mirrors.
+    public let renamesKeys: Bool
     public let hasMirrors: Bool
     /// Whether any mirror gets reads as well.
     let mirrorsReads: Bool
@@ -98,7 +117,8 @@ public final class KeyRoutes: Sendable, Equatable {
         ways = prefixed.map { $0.way == otherwise?.way ? -1 : firsts[$0.way] ?? -1 }
         var seen: Set<Int> = []
         pools = ((otherwise.map { [$0] } ?? []) + routes).map(\.pool).filter { seen.insert($0).inserted }
-        removesPrefixes = routes.contains(where: \.removesPrefix)
+        renamesKeys = routes.contains(where: \.renamesKeys)
+        renaming = routes.filter(\.renamesKeys)
         mirrors = Set(routes.flatMap { $0.mirrors.map(\.pool) })
         hasMirrors = routes.contains { !$0.mirrors.isEmpty }
         mirrorsReads = routes.contains { $0.mirrors.contains { !$0.excludesReads } }
@@ -125,7 +145,10 @@ public final class KeyRoutes: Sendable, Equatable {
             }
     }
 
-    func removesPrefix(for pool: Int) -> Bool { removesPrefixes && routes.contains { $0.pool == pool && $0.removesPrefix } }
+    func renamesKeys(of pool: Int) -> Bool { renaming.contains { $0.pool == pool } }
+
+    /// Returns the name by which the servers know `key`.
+    public func serverName(of key: Span<UInt8>) -> [UInt8] { route(of: key)?.serverName(of: key) ?? [UInt8](key) }
 
     /// Whether a key decides anything.
     public var hasPrefixes: Bool { !routes.isEmpty }
@@ -177,12 +200,14 @@ public final class KeyRoutes: Sendable, Equatable {
 
     /// Returns the names by which clients can reach `key` of `pool`: usually one, or none if other routes take it.
     public func names(of key: [UInt8], in pool: Int) -> [[UInt8]] {
-        var names: [[UInt8]] = []
-        if let own = route(of: key.span), own.pool == pool, !own.removesPrefix { names.append(key) }
-        for removing in routes where removing.pool == pool && removing.removesPrefix && !removing.isAlias {
-            let name = removing.prefix + key
-            if route(of: name.span) == removing { names.append(name) }
+        var (names, isTagged) = ([[UInt8]](), false)
+        for other in renaming where other.pool == pool {
+            guard let name = other.clientName(of: key), route(of: name.span)?.name == other.name else { continue }
+            names.append(name)
+            isTagged = isTagged || !other.hashTag.isEmpty
         }
-        return names
+        // Another route may lead to a key with its tag, which no client expects to see.
+        guard !isTagged, let own = route(of: key.span), own.pool == pool, !own.renamesKeys else { return names }
+        return [key] + names
     }
 }

@@ -126,7 +126,7 @@ public final class HotKeys {
     /// faults are injected, which are meant for the clients' reads.
     private var masters: [Int] {
         guard let group = pool.cluster else { return [pool.index] }
-        return group.map.hasReplicas || group.map.hasFaults || group.map.routes?.removesPrefixes == true ? [] : group.servers.map(\.index)
+        return group.map.hasReplicas || group.map.hasFaults || group.map.routes?.renamesKeys == true ? [] : group.servers.map(\.index)
     }
 
     private func listener(to number: Int) -> ChangeListener? {

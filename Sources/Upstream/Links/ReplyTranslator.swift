@@ -54,15 +54,17 @@ final class ReplyTranslator {
         switch translation {
         case .cursor:
             return ScanCursor.marked(head, continuedMark ?? mark() ?? ScanCursor.unmarked, isStale: continuedMark.map { $0 != mark() } ?? false)
-        case .information where pool.settings.redis.countsClientsInInfo:
-            return InformationReply.counted(head, difference: pool.clientsLessLinks, presentsCluster: pool.context.settings.listen.presentsCluster)
+        case .information:
+            let (counts, presentsCluster) = (pool.settings.redis.countsClientsInInfo, pool.context.settings.listen.presentsCluster)
+            guard counts || presentsCluster else { return .asItIs }
+            return InformationReply.counted(head, difference: counts ? pool.clientsLessLinks : 0, presentsCluster: presentsCluster)
         // Redis has permitted the CLIENT KILL, but does not know the client itself.
         case .client(let client) where client.action == .kill || client.action == .killOthers:
             guard head.count >= 4 else { return .incomplete }
             guard head.begins(with: ":0\r\n") else { return .asItIs }
             pool.context.kill(client.number, pool: pool.index)
             return .replaced(count: 4, by: Array(":1\r\n".utf8))
-        case .client, .information: return .asItIs
+        case .client: return .asItIs
         }
     }
 }

@@ -10,6 +10,12 @@ public final class Greetings {
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
+    /// The numbers of the server's version; nil until it has told them.
+    var version: [Int]? {
+        let elements = facts.values.lazy.compactMap { $0.told?.elements }.first ?? []
+        return elements.drop { $0.text != "version" }.dropFirst().first?.text?.split(separator: ".").compactMap { Int($0) }
+    }
+
     func forget() { facts = [:] }
 
     func serverReconfigured() {

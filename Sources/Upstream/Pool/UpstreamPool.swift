@@ -228,7 +228,6 @@ public final class UpstreamPool {
     /// Returns whether Redis accepts links with `state`, by opening a shared one. Of several servers, one speaks for all.
     public func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
         guard let cluster else { return sharedLinks.link(carrying: state, slot: slot) }
-        guard cluster.map.isAcrossPools || state.database == 0 else { return .refused("ERR SELECT is not allowed in cluster mode") }
         guard let first = cluster.map.isAcrossPools ? cluster.masters.first : cluster.spokesman, let there = cluster.state(state, at: first) else {
             return .waiting
         }

@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import Forwarding
 import RESP
+import Routing
 
 /// What a client behind routes or a cluster has set up on its connection, and the commands about that. Before one master, Redis keeps it on
 /// the client's own link; here no single server can.
@@ -144,8 +145,8 @@ final class ConnectionState {
         tracking.proceed()
     }
 
-    func mapChanged(keysMoved: Bool) {
-        tracking.mapChanged(keysMoved: keysMoved)
+    func mapChanged(from former: ClusterMap) {
+        tracking.mapChanged(from: former)
         subscriptions.mapChanged()
     }
 

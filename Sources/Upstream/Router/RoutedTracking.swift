@@ -22,6 +22,9 @@ final class RoutedTracking {
     /// Whether tracking was lost, and does not stand everywhere yet.
     private var hasGap = false
 
+    /// The slots that the client has read since it was last told to forget everything.
+    private var readSlots: Set<Int> = []
+
     init(_ router: Router) { self.router = router }
 
     var isOn: Bool { !accepted.isEmpty }
@@ -36,7 +39,7 @@ final class RoutedTracking {
 
     /// Sends CLIENT TRACKING to all masters. Returns false until they have answered.
     func change(_ arguments: [[UInt8]]) -> Bool {
-        let (links, session, masters) = (router.links, router.session, router.group.map.masters)
+        let (links, session, masters) = (router.links, router.session, router.session.presentMasters)
         guard session.unansweredCount == 0 else { return false }
         if let former = former.take() {
             guard router.lastAnswerWasError else { return true }
@@ -51,7 +54,9 @@ final class RoutedTracking {
         guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else { return false }
         session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
         former = exchange(&accepted, with: isOn ? accepted.filter { $0 != arguments } + [arguments] : [])
-        links.setTracking(isOn)
+        links.setTracking(false)
+        for node in masters where isOn { links.setTracking(true, at: node) }
+        needsRetry = isOn && masters.count < router.group.map.masters.count
         return false
     }
 
@@ -85,6 +90,13 @@ final class RoutedTracking {
         return true
     }
 
+    /// Notes a command that may make a master track its keys.
+    func noteKeys(of request: Span<UInt8>) {
+        let map = router.session.map
+        guard !map.isAcrossPools, !has("BCAST") else { return }
+        for key in router.session.commands.keys(of: request) ?? [] { readSlots.insert(map.slot(of: request.extracting(key))) }
+    }
+
     // MARK: Messages
 
     /// Passes on the keys that `node` reports as changed. Returns false if the message is about something else.
@@ -98,7 +110,11 @@ final class RoutedTracking {
         return true
     }
 
-    private func invalidate(_ keys: [UInt8]) { if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) } }
+    private func invalidate(_ keys: [UInt8]) {
+        // What is in flight is read afterwards.
+        if keys == Self.allKeys, router.session.unansweredCount == 0 { readSlots = [] }
+        if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
+    }
 
     /// Tells the client that the one that its invalidations go to has left.
     func redirectionEnded(_ target: Int) {
@@ -114,12 +130,19 @@ final class RoutedTracking {
         needsRetry = isOn
     }
 
-    /// Nobody reports what the client has read in another pool, or by another name.
-    func mapChanged(keysMoved: Bool) {
+    /// Nobody reports what the client has read in another pool or by another name, nor a key that did not exist when its slot moved.
+    func mapChanged(from former: ClusterMap) {
         needsRetry = isOn
-        guard isOn, keysMoved else { return }
-        router.links.setTracking(false)
-        invalidate(Self.allKeys)
+        guard isOn else { return }
+        let map = router.session.map
+        let hasOtherRoutes = map.routes != former.routes
+        if hasOtherRoutes { router.links.setTracking(false) }
+        // If the former owner is no master any longer, the end of its link tells the client.
+        let hasMoved = { (slot: Int) in
+            map.isMoving(slot) != former.isMoving(slot)
+                || former.owner(of: slot).map { $0 != map.owner(of: slot) && map.masters.contains($0) } == true
+        }
+        if hasOtherRoutes || readSlots.contains(where: hasMoved) { invalidate(Self.allKeys) }
     }
 
     /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.

@@ -207,7 +207,9 @@ public final class Router: MasterWaiter {
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.evaluates([UInt8](bytes.extracting(request.frame.second))) }
         guard let translation, !session.isInTransaction else { return send(bytes, request) }
-        let translator = ReplyTranslator(translation, pool) { [group] in group.cursorMark }
+        let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
+        let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : nil
+        let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }
@@ -219,6 +221,7 @@ public final class Router: MasterWaiter {
         if request.kind != .read, request.kind != .eval, !group.evaluatedScripts.isEmpty {
             for load in group.scriptLoads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
         }
+        connection?.activeTracking?.noteKeys(of: bytes)
         links.choose(for: bytes, request, isQueued: session.isInTransaction)
         session.submit(bytes, request, now: context.loop.nowMilliseconds)
     }
@@ -336,9 +339,9 @@ public final class Router: MasterWaiter {
 
     func mapChanged(_ map: ClusterMap) {
         guard !isClosed else { return }
-        let keysMoved = session.map.routes != map.routes
+        let former = session.map
         session.mapChanged(map, now: context.loop.nowMilliseconds)
-        connection?.mapChanged(keysMoved: keysMoved)
+        connection?.mapChanged(from: former)
         proceed()
     }
 

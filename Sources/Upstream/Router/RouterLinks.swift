@@ -178,7 +178,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     private func newLink(to server: UpstreamPool) -> (any NodeLink)? {
         guard server.hasRoute, let there = router.group.state(state, at: server) else { return nil }
-        if let group = server.cluster { return there.database == 0 ? NestedRouter(group, there, under: self, client: router.client) : nil }
+        if let group = server.cluster { return NestedRouter(group, there, under: self, client: router.client) }
         guard usesOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
         let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
@@ -237,6 +237,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
     var restartsScans: Bool { context.settings.failover.restartsScans }
+    var splitsTransactions: Bool { pool.settings.redis.splitsTransactions }
+    var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
+    func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted() { router.group.mapIsDoubted() }
     /// A replica does not track keys for the client.
     var mayAskReplicas: Bool { tracking == nil }

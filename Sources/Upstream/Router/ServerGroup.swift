@@ -170,8 +170,15 @@ public final class ServerGroup: MasterWaiter {
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }
 
-    /// The mark of cursors. A scan outlives no master, so the addresses of all stand for them.
-    var cursorMark: ScanCursor.Mark { ScanCursor.mark(of: masters.flatMap(\.masterAddresses).joined(separator: " ").utf8) }
+    /// Returns a text that stays the same as long as the cursors of a scan keep their meaning.
+    ///
+    /// - Parameter key: the key whose elements are scanned; nil for a scan of all keys.
+    func scanned(_ key: [UInt8]?) -> String {
+        let home = key.flatMap { map.master(of: $0.span) }
+        guard let routes = map.routes else { return home.flatMap { map.states[$0]?.identity } ?? map.layout }
+        let name = key.map { routes.serverName(of: $0.span) }
+        return masters.filter { home ?? $0.index == $0.index }.map { $0.cluster?.scanned(name) ?? $0.masterAddresses[0] }.joined(separator: " ")
+    }
 
     /// Takes over a new map.
     public func mapChanged(_ map: ClusterMap) {

@@ -61,7 +61,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         router.group.routeTally.count(bytes, frame, at: row, map.commands)
 
         let full = [UInt8](key)
-        self.key = (full, Array(full.dropFirst(route?.removesPrefix == true ? route?.prefix.count ?? 0 : 0)))
+        self.key = (full, route?.serverName(of: key) ?? full)
         var rewritten = [UInt8](bytes.extracting(0..<(frame.name.upperBound + 2)))
         self.key.short.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &rewritten) }
         head = (rewritten, frame.second.upperBound + 2)

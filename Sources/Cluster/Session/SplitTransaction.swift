@@ -1,0 +1,140 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// A transaction with keys of several slots, which runs as one for each slot (`redis.cross_slot_transactions: split`).
+///
+///     each command is queued at its node, and discarded ──▶ the part with the watched keys ──▶ all other parts ──▶ one result
+///                         └──one is refused──▶ EXECABORT            └──a key has changed──▶ null       └──only some ran──▶ UNKNOWN
+///
+/// A connection can hold only one open transaction, and a node may have several parts. So they are queued twice.
+final class SplitTransaction {
+    /// Where a command runs.
+    enum Placement: Equatable {
+        /// With the command before it.
+        case anywhere
+        case slot(Int)
+        /// A piece of it in the slot of each key, to which so many arguments belong.
+        case eachKey(step: Int, MergePolicy)
+    }
+
+    private struct Part {
+        let slot: Int
+        var commands: [[UInt8]] = []
+        var answer: GatheredAnswer?
+    }
+
+    /// Where the result of one of the client's commands is found.
+    private struct Source {
+        var pieces: [(part: Int, index: Int)]
+        var merge = MergePolicy.succeeded
+        var keyPlaces: [[Int]] = []
+    }
+
+    private unowned let session: ClusterSession
+    private var parts: [Part] = []
+    private var partsBySlot: [Int: Int] = [:]
+    private var sources: [Source] = []
+    private let isWatched: Bool
+    private let (queued, watchHeld) = (Precondition(), Precondition())
+    private var trialsLeft = 0
+    /// The first trial that has kept the parts from running.
+    private var refusal: GatheredAnswer?
+    /// The place of the client's EXEC; nil until all parts have theirs.
+    private var place: Int?
+
+    init(_ transaction: ClusterTransaction, _ session: ClusterSession) {
+        (self.session, isWatched) = (session, session.watch != nil)
+        if let slot = transaction.slot { _ = index(of: slot) }
+        var last = 0
+        for (command, placement) in zip(KeptRequest.all(in: transaction.requests.span).dropFirst(), transaction.placements) {
+            switch placement {
+            case .anywhere:
+                if parts.isEmpty { _ = index(of: -1) }
+                sources.append(Source(pieces: [add(command, to: last)]))
+            case .slot(let slot):
+                last = index(of: slot)
+                sources.append(Source(pieces: [add(command, to: last)]))
+            case .eachKey(let step, let merge):
+                let pieces = CommandSplit(RequestArguments.all(of: command.span), step: step).parts
+                sources.append(
+                    Source(pieces: pieces.map { add($0.request, to: index(of: $0.slot)) }, merge: merge, keyPlaces: pieces.map(\.keyPlaces)))
+            }
+        }
+    }
+
+    private func index(of slot: Int) -> Int {
+        if let known = partsBySlot[slot] { return known }
+        partsBySlot[slot] = parts.count
+        parts.append(Part(slot: slot))
+        return parts.count - 1
+    }
+
+    private func add(_ command: [UInt8], to part: Int) -> (part: Int, index: Int) {
+        parts[part].commands.append(command)
+        return (part, parts[part].commands.count - 1)
+    }
+
+    func start() {
+        tryOut()
+        let (multi, exec) = (CommandWriter.encode("MULTI"), CommandWriter.encode("EXEC"))
+        for (index, part) in parts.enumerated() {
+            let count = part.commands.count + 2
+            let unit = SentTransaction(
+                slot: part.slot, requests: multi + part.commands.joined() + exec, count: count, answerIndex: count - 1, watch: session.watch.take())
+            session.observers[session.nextPlace] = { [self] in partEnded(index, $0) }
+            session.submit(unit, isSilent: true, after: isWatched && index > 0 ? watchHeld : queued)
+        }
+        place = session.expect()
+        finishIfOver()
+    }
+
+    /// The part with the watched keys runs first, and aborts itself. A trial at its node would end the watching, so another node makes it.
+    private func tryOut() {
+        let watching = session.watch.flatMap { session.map.owner(of: $0.slot) }
+        var trials: [SentTransaction] = []
+        for part in parts.dropFirst(isWatched ? 1 : 0) {
+            let isElsewhere = isWatched && (part.slot < 0 || session.map.owner(of: part.slot) == watching)
+            guard !isElsewhere || session.trialMaster != watching else { continue }
+            trials += part.commands.map { SentTransaction(trying: $0.span, slot: isElsewhere ? -1 : part.slot) }
+        }
+        trialsLeft = trials.count
+        if trials.isEmpty { queued.state = .met(at: -1) }
+        for trial in trials {
+            session.observers[session.nextPlace] = { [self] in trialEnded($0) }
+            session.submit(trial, isSilent: true)
+        }
+    }
+
+    private func trialEnded(_ answer: GatheredAnswer) {
+        trialsLeft -= 1
+        if refusal == nil, answer.reply != ClusterReply.queued { refusal = answer }
+        guard trialsLeft == 0 else { return }
+        queued.state = refusal == nil ? .met(at: -1) : .failed
+    }
+
+    private func partEnded(_ index: Int, _ answer: GatheredAnswer) {
+        parts[index].answer = answer
+        if index == 0 { watchHeld.state = answer.isResult ? .met(at: -1) : .failed }
+        finishIfOver()
+    }
+
+    private func finishIfOver() {
+        guard let place, parts.allSatisfy({ $0.answer != nil }) else { return }
+        let answers = parts.compactMap(\.answer)
+        if answers.allSatisfy(\.isResult) { return session.complete(place, result(answers.map { ReplyMerge.elements($0.reply) })) }
+        // If a node has refused MULTI, it has run the command of the trial.
+        if answers.contains(where: { $0.isResult || $0.verdict == .unknown }) || refusal?.isSuccess == true { return session.fail(place, .unknown) }
+        if let failure = (refusal ?? answers[0]).verdict { return session.fail(place, failure) }
+        session.complete(place, answers[0].reply)
+    }
+
+    private func result(_ results: [[ArraySlice<UInt8>]]) -> [UInt8] {
+        ReplyMerge.list(
+            sources.map { source in
+                let pieces = source.pieces.compactMap { results[$0.part].dropFirst($0.index).first }
+                return pieces.count == 1 ? pieces[0] : ReplyMerge.by(source.merge).merged(pieces.map { Array($0) }, places: source.keyPlaces)[...]
+            })
+    }
+}

@@ -1,0 +1,167 @@
+"""A cluster answers like one server while its slots and masters change."""
+
+import itertools
+
+from clients import HTTP, RESP2, RESP3, is_error
+from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually, wait_until
+from slots import Move, empty_master, slot_of
+from stages import MOVING
+from topologies import Cluster
+
+NUMBERS = itertools.count()
+
+
+def on_a_cluster(protocols=(RESP2,), **variants):
+    return promise(MOVING, protocols, lambda layout: layout is Cluster, **variants)
+
+
+class Slot:
+    """A slot of `shard` that no other cell uses."""
+
+    def __init__(self, cell, shard):
+        self.master, self.masters = shard.master, [each.master for each in cell.layout.shards]
+        self.tag = next(tag for tag in (f"{{t{next(NUMBERS)}}}" for _ in range(1000)) if not is_error(self.master.direct.call("EXISTS", tag)))
+        self.number = slot_of(self.master, self.tag)
+
+    def begin(self, target):
+        return Move(self.number, self.master, target)
+
+
+def await_blocked(master):
+    wait_until(lambda: master.info("clients")["blocked_clients"] != "0", "the client is blocked")
+
+
+@on_a_cluster([RESP2, HTTP])
+def test_keys_of_a_moving_slot_are_answered_one_by_one(cell):
+    client, slot = cell.connect(), Slot(cell, cell.home)
+    stays, gone, absent, left, right = (slot.tag + name for name in ("stays", "gone", "absent", "left", "right"))
+    client.must("MSET", stays, 1, gone, 2)
+    for key in (left, right):
+        client.must("SADD", key, key, "both")
+    move = slot.begin(cell.layout.other.master)
+    move.carry(gone, left)
+    try:
+        expect_equal(client.call("MGET", stays, cell.key(), gone, absent), ["1", None, "2", None], "MGET")
+        expect_equal(client.call("SINTER", left, right), ["both"], "SINTER")
+        expect_equal(client.call("MSET", stays, 3, absent, 4, gone, 5), "OK", "MSET")
+        expect_equal(client.call("MGET", absent, gone, stays), ["4", "5", "3"], "MGET after MSET")
+        expect_equal(client.call("DEL", stays, gone, absent, gone), 3, "DEL")
+    finally:
+        move.finish(slot.masters)
+
+
+@on_a_cluster(policy=["prefer_replica", "replica"])
+def test_moving_slot_is_read_at_its_master(cell, policy):
+    client, slot = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home)
+    cell.home.master.direct.must("MSET", slot.tag + "gone", "value", slot.tag + "stays", "value")
+    move = slot.begin(cell.layout.other.master)
+    move.carry(slot.tag + "gone")
+    cell.home.settle()
+    try:
+        expect(eventually(lambda: client.call("GET", slot.tag + "gone") == "value", cell.patience), "GET does not find the key")
+        expect_equal(client.pipeline(["GET", slot.tag + "gone"], ["MGET", slot.tag + "gone", cell.key()]), ["value", ["value", None]], "the replies")
+    finally:
+        move.finish(slot.masters)
+
+
+@on_a_cluster([RESP2, HTTP], command=["XREAD", "XREADGROUP"])
+def test_blocked_reader_misses_no_entry(cell, command):
+    reader, writer, slot = cell.connect(), cell.connect(), Slot(cell, cell.home)
+    key = slot.tag + "stream"
+    writer.must("XADD", key, "1-1", "n", "old")
+    writer.must("XGROUP", "CREATE", key, "group", "$")
+    reader.send(
+        *([command, "GROUP", "group", "reader"] if command == "XREADGROUP" else [command]), "BLOCK", 0, "STREAMS", key, ">$"[command == "XREAD"]
+    )
+    await_blocked(slot.master)
+    move = slot.begin(cell.layout.other.master)
+    move.carry(key)
+    writer.must("XADD", key, "2-1", "n", "new")
+    move.finish(slot.masters)
+    reply = reader.receive()
+    expect("2-1" in str(reply) and "1-1" not in str(reply), f"{command}: {reply}")
+
+
+@on_a_cluster()
+def test_reader_of_a_deleted_stream_is_told_so(cell):
+    needs_version(7, 0, feature="the end of XREADGROUP with its stream")
+    reader, key = cell.connect(), Slot(cell, cell.home).tag
+    reader.must("XGROUP", "CREATE", key, "group", "$", "MKSTREAM")
+    reader.send("XREADGROUP", "GROUP", "group", "reader", "BLOCK", 0, "STREAMS", key, ">")
+    await_blocked(cell.home.master)
+    cell.connect().must("DEL", key)
+    reply = reader.receive()
+    expect(is_error(reply, "UNBLOCKED", "NOGROUP"), f"XREADGROUP: {reply}")
+
+
+@on_a_cluster([RESP3], state=["moving", "moved"])
+def test_absent_key_is_invalidated_when_its_slot_moves(cell, state):
+    client, slot = cell.connect(), Slot(cell, cell.home)
+    client.must("CLIENT", "TRACKING", "ON")
+    assert client.call("GET", slot.tag) is None
+    move = slot.begin(cell.layout.other.master)
+    if state == "moved":
+        move.finish(slot.masters)
+    cell.connect(protocol=RESP2).must("SET", slot.tag, 1)
+    message = client.message()
+    if state == "moving":
+        move.finish(slot.masters)
+    expect(message in (["invalidate", None], ["invalidate", [slot.tag]]), f"the message: {message}")
+
+
+@on_a_cluster(state=["moving", "moved"], mode=["plain", "restart"])
+def test_scan_misses_no_key_that_moves_to_an_earlier_master(cell, state, mode):
+    gate, slot = cell.gate({"scan.restart": mode == "restart"}), Slot(cell, cell.layout.bare)
+    client, keys = cell.connect(gate), {f"{slot.tag}{number}" for number in range(20)}
+    client.must("MSET", *(word for key in keys for word in (key, 1)))
+    scan = lambda cursor: client.call("SCAN", cursor, "MATCH", slot.tag + "*", "COUNT", 10_000)  # noqa: E731
+    # The first master is done.
+    cursor, found = scan(0)
+    move = slot.begin(cell.home.master)
+    move.carry()
+    if state == "moved":
+        move.finish(slot.masters)
+    wait_until(lambda: scan(0)[0] != cursor, "Mastergate has noticed the move")
+    for _ in range(20):
+        if is_error(reply := scan(cursor)):
+            break
+        cursor, found = reply[0], found + reply[1]
+        if cursor == "0":
+            break
+    if state == "moving":
+        move.finish(slot.masters)
+    expect(set(found) == keys or (mode == "plain" and is_error(reply) and "cursor" in reply.text), f"{len(set(found))} keys, then {reply}")
+
+
+@on_a_cluster()
+def test_master_without_slots_belongs_to_the_cluster(cell):
+    client, slot = cell.connect(), Slot(cell, cell.home)
+    with empty_master(cell.home.workspace, slot.masters) as new:
+        move = slot.begin(new)
+        try:
+            expect_equal(client.call("SET", slot.tag, "value"), "OK", "SET")
+            expect_equal(new.direct.must("DBSIZE"), 1, "the keys of the new master")
+            expect_equal(client.call("KEYS", slot.tag), [slot.tag], "KEYS")
+            client.must("FLUSHALL")
+            expect_equal(new.direct.must("DBSIZE"), 0, "its keys after FLUSHALL")
+        finally:
+            move.source.direct.must("CLUSTER", "SETSLOT", slot.number, "STABLE")
+    expect(eventually(lambda: isinstance(client.call("DBSIZE"), int), cell.patience), "DBSIZE fails once it has left")
+
+
+@on_a_cluster()
+def test_shard_that_is_gone_delays_no_greeting(cell):
+    gate, bare = cell.own_gate(), cell.layout.bare
+    key = Slot(cell, bare).tag
+    bare.master.kill()
+    try:
+        gate.catch_up()
+        client = cell.connect(gate, RESP3)
+        expect("redis_version" in client.call("INFO", "server"), "INFO fails")
+        expect_equal(client.call("CLIENT", "TRACKING", "ON"), "OK", "CLIENT TRACKING")
+        digest = client.must("SCRIPT", "LOAD", f"return 1 -- {cell.name}")
+    finally:
+        bare.master.start()
+        bare.settle()
+    expect_equal(cell.connect(gate).call("EVALSHA", digest, 1, key), 1, "EVALSHA at the master that is back")

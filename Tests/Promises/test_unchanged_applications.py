@@ -1,0 +1,96 @@
+"""Applications that are written for one server run on a cluster: with split transactions, or with all their keys under one hash tag."""
+
+from clients import RESP, RESP2, RESP3, is_error
+from matrix import expect, expect_equal, promise
+from servers import READER
+from stages import CALM
+from topologies import Cluster
+
+SPLIT = {"redis.cross_slot_transactions": "split"}
+
+
+def is_cluster(layout):
+    return layout is Cluster
+
+
+def keys_of_all_masters(cell):
+    # The last one is in another slot of the first master.
+    return [cell.key(shard=shard) for shard in cell.layout.shards] + [f"{{f}}{cell.name}"]
+
+
+def routed(cell, *routes, **settings):
+    return cell.gate({"cluster": [], "pools": {"main": cell.layout.settings()}, "routes": list(routes)} | settings)
+
+
+@promise(CALM, where=is_cluster, way=["cluster", "route"])
+def test_split_transaction_has_the_replies_of_one_server(cell, way):
+    client = cell.connect(cell.gate(SPLIT) if way == "cluster" else routed(cell, {"prefix": "{", "pool": "main"}, **SPLIT))
+    a, b, c, d = keys_of_all_masters(cell)
+    results = client.transaction(
+        ["PING"], ["MSET", a, 1, b, 2, d, 4], ["INCR", b], ["RPUSH", c, "x"], ["INCR", c], ["MGET", d, b, a], ["DEL", a, c, d]
+    )
+    expect(is_error(results.pop(4), "WRONGTYPE"), "INCR of a list has no error")
+    expect_equal(results, ["PONG", "OK", 3, 1, ["4", "3", "1"], 3], "the results")
+
+
+@promise(CALM, where=is_cluster)
+def test_transaction_over_several_slots_is_refused_by_default(cell):
+    a, b, _, _ = keys_of_all_masters(cell)
+    reply = cell.connect().transaction(["SET", a, 1], ["SET", b, 1])
+    expect(is_error(reply, "EXECABORT", "CROSSSLOT"), f"EXEC: {reply}")
+    expect_equal(cell.stored(a), None, "the first value")
+
+
+@promise(CALM, [RESP2], where=is_cluster, fault=["arity", "rights", "rename"])
+def test_refused_command_aborts_every_part(cell, fault):
+    a, b, c, d = keys_of_all_masters(cell)
+    user = (cell.name, "secret")
+    for shard in cell.layout.shards:
+        shard.master.direct.must("ACL", "SETUSER", user[0], "on", ">secret", "+@all", f"~{a}", f"~{b}", f"~{c}")
+    client = cell.connect(cell.gate(SPLIT), login=user)
+    last = {"arity": ["GET"], "rights": ["INCR", d], "rename": ["RENAME", a, b]}[fault]
+    replies = client.pipeline(["MULTI"], ["INCR", a], ["INCR", b], last, ["EXEC"], ["MGET", a, b])
+    expect(is_error(replies[-2], "EXECABORT"), f"EXEC: {replies[-2]}")
+    expect_equal(replies[-1], [None, None], "the values")
+
+
+@promise(CALM, RESP, where=is_cluster, rival=["changes", "rests"])
+def test_watched_part_decides_for_all(cell, rival):
+    client, (a, b, c, d) = cell.connect(cell.gate(SPLIT)), keys_of_all_masters(cell)
+    client.must("WATCH", a)
+    if rival == "changes":
+        cell.home.master.direct.must("SET", a, 7)
+    expect_equal(client.transaction(["INCR", b], ["INCR", d], ["INCR", a]), None if rival == "changes" else [1, 1, 1], "EXEC")
+    expect_equal(client.call("MGET", b, d), [None, None] if rival == "changes" else ["1", "1"], "the other values")
+    expect(is_error(client.call("WATCH", b, c), "CROSSSLOT"), "keys of several slots are watched")
+
+
+@promise(CALM, [RESP2], where=is_cluster)
+def test_aborted_split_transaction_watches_no_longer(cell):
+    client, (a, b, _, _) = cell.connect(cell.gate(SPLIT), login=READER), keys_of_all_masters(cell)
+    client.must("WATCH", a)
+    expect(is_error(client.pipeline(["MULTI"], ["GET", a], ["INCR", b], ["EXEC"])[-1], "EXECABORT"), "EXEC has run")
+    cell.home.master.direct.must("SET", a, 1)
+    expect_equal(client.transaction(["GET", a]), ["1"], "the next transaction")
+
+
+@promise(CALM, where=is_cluster, prefix=["none", "kept", "removed"])
+def test_keys_under_a_hash_tag_are_those_of_one_server(cell, prefix):
+    route = {"pool": "main", "hash_tag": "b"} | {"none": {}, "kept": {"prefix": "q:"}, "removed": {"prefix": "q:", "remove_prefix": True}}[prefix]
+    client = cell.connect(routed(cell, route, *[{"pool": "main"}] * (prefix != "none")))
+    high, low, done = (f"q:{cell.name}:{name}" for name in ("high", "{low}", "done"))
+    expect_equal(client.transaction(["RPUSH", low, "one", "two"], ["SET", done, 0]), [2, "OK"], "the transaction")
+    expect_equal(client.call("BRPOP", high, low, 1), [low, "two"], "BRPOP")
+    expect_equal(client.call("EVAL", "return redis.call('RPOPLPUSH', KEYS[1], KEYS[2])", 2, low, high), "one", "the script")
+    expect_equal(sorted(client.call("KEYS", f"*{cell.name}:*")), [done, high], "KEYS")
+    expect_equal(cell.stored("{b}" + done.removeprefix("q:" if prefix == "removed" else "")), "0", "the value at the master")
+
+
+@promise(CALM, [RESP3], where=is_cluster)
+def test_invalidation_names_a_key_without_its_tag(cell):
+    gate = routed(cell, {"pool": "main", "hash_tag": "b"})
+    client = cell.connect(gate)
+    client.must("CLIENT", "TRACKING", "ON")
+    client.must("GET", cell.name)
+    cell.connect(gate).must("SET", cell.name, 1)
+    expect_equal(client.message(), ["invalidate", [cell.name]], "the message")
