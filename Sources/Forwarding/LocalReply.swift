@@ -15,7 +15,7 @@ public enum LocalReply {
     static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
 
     /// Returns the null of the protocol version.
-    static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }
+    public static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }
 
     /// Returns Redis's error for a wrong number of arguments.
     public static func wrongCount(_ command: String) -> [UInt8] { Array("-ERR wrong number of arguments for '\(command)' command\r\n".utf8) }

@@ -75,7 +75,7 @@ extension RealServers {
             // One key of two has moved, so the node answers TRYAGAIN.
             try client.command("SET", key, "old")
             #expect(try node.command("CLUSTER", "SETSLOT", "\(slot)", "MIGRATING", cluster.id(1)) == .ok)
-            try client.send("MSET", key, "late", key + "2", "late")
+            try client.send("RENAME", key, key + "2")
             client.stream.shutdownWriting()
             #expect(try client.stream.read().isEmpty)
             #expect(try node.command("GET", key) == .bulk("old"))

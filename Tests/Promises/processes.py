@@ -56,7 +56,7 @@ class Ports:
     """A block of ports. Listening on its first one claims it against other workers and other runs."""
 
     ALL = range(10000, 15000)
-    BLOCK = 100
+    BLOCK = 200
 
     def __init__(self):
         for first in self.ALL[:: self.BLOCK]:

@@ -165,3 +165,34 @@ def test_shard_that_is_gone_delays_no_greeting(cell):
         bare.master.start()
         bare.settle()
     expect_equal(cell.connect(gate).call("EVALSHA", digest, 1, key), 1, "EVALSHA at the master that is back")
+
+
+@on_a_cluster()
+def test_shard_that_freezes_delays_no_greeting(cell):
+    gate, master = cell.own_gate({"redis.probe_timeout": "1s"}), cell.layout.bare.master
+    commands = [["INFO", "server"], ["SCRIPT", "LOAD", "return 2"], ["CLIENT", "TRACKING", "ON"]]
+    clients = [cell.connect(gate, RESP3) for _ in commands]
+    for client in clients:
+        client.must("INFO", "server")
+    master.process.freeze()
+    try:
+        for client, command in zip(clients, commands, strict=True):
+            client.send(*command)
+        replies = [client.receive() for client in clients]
+    finally:
+        master.process.thaw()
+    expect(all(isinstance(reply, str) for reply in replies), f"the replies: {replies}"[:300])
+
+
+@on_a_cluster()
+def test_split_transaction_without_a_master_holds_nothing_up(cell):
+    gate, bare = cell.own_gate({"redis.cross_slot_transactions": "split", "failover.hold": "1s"}), cell.layout.bare
+    alive, dead = Slot(cell, cell.home).tag, Slot(cell, bare).tag
+    bare.master.kill()
+    try:
+        gate.catch_up()
+        replies = cell.connect(gate).pipeline(["MULTI"], ["INCR", alive], ["INCR", dead], ["EXEC"], ["GET", alive])
+    finally:
+        bare.master.start()
+        bare.settle()
+    expect(is_error(replies[3], "NOMASTER") and replies[4] is None, f"the replies: {replies}")

@@ -3,7 +3,7 @@
 Those that are sent to a frozen master have a Mastergate of their own: another client could take the link that they need.
 """
 
-from clients import RESP, is_error, verdict
+from clients import RESP, RESP2, is_error, verdict
 from matrix import expect, expect_equal, promise
 from stages import CALM, CRASH, LOST_REPLIES, Moment
 
@@ -94,3 +94,10 @@ def test_wrong_arguments_are_refused_while_keys_are_watched(cell):
         expect(is_error(reply, "ERR") or (may_be_queued and reply == "QUEUED"), f"{command[0]}: {reply}")
         reply = client.call("EXEC")
         expect(is_error(reply, "EXECABORT"), f"EXEC: {reply}")
+
+
+@promise(CALM, [RESP2])
+def test_exec_with_an_argument_ends_the_transaction(cell):
+    client = cell.connect()
+    replies = [client.call(*command) for command in (["MULTI"], ["INCR", cell.key()], ["EXEC", "x"], ["GET", cell.key()])]
+    expect(is_error(replies[2], "EXECABORT") and replies[3] is None, f"the replies: {replies}")

@@ -83,6 +83,7 @@ def test_keys_under_a_hash_tag_are_those_of_one_server(cell, prefix):
     expect_equal(client.call("BRPOP", high, low, 1), [low, "two"], "BRPOP")
     expect_equal(client.call("EVAL", "return redis.call('RPOPLPUSH', KEYS[1], KEYS[2])", 2, low, high), "one", "the script")
     expect_equal(sorted(client.call("KEYS", f"*{cell.name}:*")), [done, high], "KEYS")
+    expect(is_error(client.call("FLUSHDB"), "ERR"), "FLUSHDB is not refused")
     expect_equal(cell.stored("{b}" + done.removeprefix("q:" if prefix == "removed" else "")), "0", "the value at the master")
 
 
@@ -94,3 +95,9 @@ def test_invalidation_names_a_key_without_its_tag(cell):
     client.must("GET", cell.name)
     cell.connect(gate).must("SET", cell.name, 1)
     expect_equal(client.message(), ["invalidate", [cell.name]], "the message")
+
+
+@promise(CALM, RESP, where=is_cluster)
+def test_random_key_is_none_without_the_tag(cell):
+    cell.home.master.direct.must("SET", cell.key(), 1)
+    expect_equal(cell.connect(routed(cell, {"pool": "main", "hash_tag": "unused"})).call("RANDOMKEY"), None, "RANDOMKEY")

@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 import Routing
 
@@ -8,6 +9,7 @@ public struct KeyListing: Sendable, Equatable {
     let pools: [Int]
     /// Nil for all keys.
     let pattern: [UInt8]?
+    var protocolVersion = 2
 
     /// Returns the keys in all replies to KEYS.
     func list(_ replies: [[UInt8]]) -> [UInt8] {
@@ -27,7 +29,8 @@ public struct KeyListing: Sendable, Equatable {
             guard case .bulkString(let key)? = Self.value(reply) else { return [] }
             return routes.names(of: key, in: pool)
         }
-        guard let name = names.randomElement() else { return replies.first { $0.first != UInt8(ascii: "-") } ?? replies[0] }
+        // Clients have no name for a key that no route leads to.
+        guard let name = names.randomElement() else { return LocalReply.null(protocolVersion: protocolVersion) }
         var output: [UInt8] = []
         name.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
         return output

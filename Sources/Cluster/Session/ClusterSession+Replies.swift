@@ -245,7 +245,7 @@ extension ClusterSession {
         for request in requests {
             guard let next = lane.awaited.first else { break }
             lane.awaited.dropFirst()
-            guard next.place >= head else { continue }
+            guard next.place >= head, !doWithout(next) else { continue }
             if next.slot == ReplyLane.bound { endBound(next) } else { returned(next.place == waitPlace ? .unknown : request, next) }
         }
         pump(now: now)

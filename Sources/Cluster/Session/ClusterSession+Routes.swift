@@ -16,6 +16,7 @@ extension ClusterSession {
             guard split(request, name, traits, .by(merge)) else { return }
             mirror(request, name, kind, traits, split: traits.keyStep, pools)
         case .refused where pools.pools.count == 1:
+            guard !pools.hasHashTags else { return answer(ClusterReply.beyondHashTag) }
             sendToOneMaster(request)
             mirror(request, name, kind, traits, split: nil, pools)
         case .everyMaster:
@@ -48,7 +49,7 @@ extension ClusterSession {
     /// Asks all pools for their keys.
     private func list(_ request: Span<UInt8>, _ pools: KeyRoutes, isRandom: Bool) {
         let arguments = RequestArguments.all(of: request)
-        let listing = KeyListing(routes: pools, pools: pools.pools, pattern: isRandom ? nil : arguments.last)
+        let listing = KeyListing(routes: pools, pools: pools.pools, pattern: isRandom ? nil : arguments.last, protocolVersion: protocolVersion)
         let place = expectGathered(partCount: pools.pools.count, isRandom ? .anyKey(listing) : .keyList(listing))
         // A pattern for the clients' names says little about the servers'.
         let sent = isRandom || !pools.renamesKeys ? [UInt8](request) : CommandWriter.encode("KEYS", "*")

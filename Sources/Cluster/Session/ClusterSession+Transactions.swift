@@ -77,10 +77,10 @@ extension ClusterSession {
         let frame = known.frame
         switch known.kind {
         case .exec where frame.argumentCount == 1: return execute(request)
-        case .discard where frame.argumentCount == 1:
+        case .discard where frame.argumentCount == 1, .exec:
             transaction = nil
             endWatch()
-            return answer(ClusterReply.ok)
+            return answer(known.kind == .exec ? ClusterReply.abortedByExec : ClusterReply.ok)
         case .multi where frame.argumentCount == 1: return answer(ClusterReply.nestedMulti)
         case .watch where frame.argumentCount > 1: return answer(ClusterReply.watchInMulti)
         // They would hold for one master only.
@@ -105,7 +105,10 @@ extension ClusterSession {
         var placement = SplitTransaction.Placement.anywhere
         switch route {
         case .firstArgument, .keys, .split:
-            guard let found = place(request, route, traits, argumentCount: frame.argumentCount) else { return abort(map.crossSlot) }
+            guard let found = place(request, route, traits, argumentCount: frame.argumentCount) else {
+                let isForAll = !map.isAcrossPools && links.splitsTransactions && transaction?.companions.isEmpty == false
+                return abort(isForAll ? ClusterReply.wholeInMulti : map.crossSlot)
+            }
             if found == .slot(ClusterMap.noSlot) { return abort(ClusterReply.noRoute) }
             placement = found
         case _ where traits.flags.contains(.noMulti): return abort(ClusterReply.notInMulti)

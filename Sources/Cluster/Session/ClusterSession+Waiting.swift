@@ -112,7 +112,15 @@ extension ClusterSession {
         if map.isAcrossPools != self.map.isAcrossPools { learned = nil }
         self.map = map
         unsettledUntil = nextPlace
+        for lane in lanes where map.states[lane.node]?.isAnswering == false { for awaited in Array(lane.awaited.all) { _ = doWithout(awaited) } }
         pump(now: now)
+    }
+
+    /// Lets an answer do without the reply of a master that is gone. Returns false if it needs that.
+    func doWithout(_ awaited: ReplyLane.Awaited) -> Bool {
+        guard let answer = gathered[awaited.place], answer.skip(Int(awaited.part)) else { return false }
+        ended(answer)
+        return true
     }
 
     /// Tries waiting requests again, because links or time have changed.
@@ -126,14 +134,17 @@ extension ClusterSession {
         waiting = []
         waitingBytes = bytes
         var blocked: Set<Int> = []
+        // The time for finding a master does not run for a request that waits for replies, nor for those behind a part of a transaction.
+        var excused: Set<Int> = []
         for var request in all {
-            if awaitsReplies(request) { request.since = now }
+            if awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
             let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
             guard isBlocked || !start(request) else {
                 waitingBytes -= request.request.count
                 continue
             }
             blocked.insert(request.isForAll ? .max : request.slot)
+            if request.precondition?.state == .open { excused.insert(request.slot) }
             waiting.append(request)
         }
         flush()
@@ -320,6 +331,7 @@ extension ClusterSession {
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
         gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, merge, request: request.request)
         if request.runsAlone { lonePlace = request.place }
+        if case .everyPresent = route { gathered[request.place]?.needsEveryPart = false }
         if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1

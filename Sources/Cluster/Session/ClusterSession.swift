@@ -204,6 +204,7 @@ public final class ClusterSession {
         self.now = now
         let place = expect()
         gathered[place] = GatheredAnswer(place: place, partCount: requests.count)
+        gathered[place]?.needsEveryPart = false
         for (part, request) in requests.enumerated() {
             wait(WaitingRequest(place: place, part: part, slot: ReplyLane.bound, request: request.request, target: .node(request.node)))
         }

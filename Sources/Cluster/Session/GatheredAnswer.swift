@@ -9,6 +9,9 @@ final class GatheredAnswer {
     var node: ClusterMap.Node = -1
     /// Since when a node has refused the request, in monotonic milliseconds; 0 if none has.
     var refusedSince = 0
+    /// If not, the replies of the masters that are left will do.
+    var needsEveryPart = true
+    private var skipped: Set<Int> = []
     /// When it was last sent after it had to wait, in monotonic milliseconds.
     var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
@@ -79,7 +82,7 @@ final class GatheredAnswer {
 
     func append(_ bytes: UnsafeRawBufferPointer, to part: Int) {
         guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.append(bytes, to: $1) } }
-        guard !isAnsweredByFirst || !isComplete else { return }
+        guard !isAnsweredByFirst || !isComplete, skipped.isEmpty || !skipped.contains(part) else { return }
         guard !isTooLarge, replies.byteCount + bytes.count <= bytesMax else {
             if !isTooLarge { replies.removeAll() }
             isTooLarge = true
@@ -89,7 +92,7 @@ final class GatheredAnswer {
     }
 
     /// Whether ``append(run:from:ends:_:)`` may be used.
-    var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete && divisions.isEmpty }
+    var takesRuns: Bool { !isAnsweredByFirst && bytesMax == .max && !isComplete && divisions.isEmpty && skipped.isEmpty }
 
     /// Adds the whole replies from `start` on that are parts of this answer. Returns their number.
     ///
@@ -116,7 +119,7 @@ final class GatheredAnswer {
     func completed(_ part: Int) {
         guard divisions.isEmpty || part < partCount else { return changePiece(part) { $0.completed($1) } }
         guard isAnsweredByFirst else {
-            missingCount -= 1
+            if skipped.isEmpty || !skipped.contains(part) { missingCount -= 1 }
             return
         }
         guard !isComplete else { return }
@@ -124,6 +127,16 @@ final class GatheredAnswer {
         replies = ReplyParts(count: 1)
         first.withUnsafeBytes { replies.append($0, to: 0) }
         missingCount = 0
+    }
+
+    /// Gives up on a part whose reply has not ended. Returns false if it is needed, as the last one always is.
+    func skip(_ part: Int) -> Bool {
+        guard !skipped.contains(part) else { return true }
+        guard !needsEveryPart, skipped.count + 1 < partCount else { return false }
+        skipped.insert(part)
+        replies.remove(part)
+        missingCount -= 1
+        return true
     }
 
     /// Completes an answer that nobody gets without its missing parts.
@@ -166,6 +179,7 @@ final class GatheredAnswer {
         if let verdict { return verdict.reply }
         if isTooLarge { return Self.tooLarge }
         if let unblocking, replies[0].starts(with: "-NOGROUP".utf8) { return unblocking }
+        if !skipped.isEmpty { return merge.merged(replies.all.filter { !$0.isEmpty }, request: request) }
         if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart { return error }
         if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)

@@ -145,6 +145,9 @@ public final class KeyRoutes: Sendable, Equatable {
             }
     }
 
+    /// Whether any route has a hash tag, so that its pool is likely to hold the keys of others too.
+    public var hasHashTags: Bool { renaming.contains { !$0.hashTag.isEmpty } }
+
     func renamesKeys(of pool: Int) -> Bool { renaming.contains { $0.pool == pool } }
 
     /// Returns the name by which the servers know `key`.
