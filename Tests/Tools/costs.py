@@ -26,7 +26,11 @@ MEASURES = {
     "replicas": ROUTED,
     "mirror": "set,set_p16",
     "cache": "ping1,get,get_p16,keys,keys_p16,setkeys_p16",
+    "tag": "set,set_p16",
+    "split": "ten,ten_multi",
 }
+TEN = [f"SET key{number} {turns.VALUE}" for number in range(10)]
+turns.MEASURES.update(ten=turns.Measure(turns.resp(*TEN)), ten_multi=turns.Measure(turns.resp("MULTI", *TEN, "EXEC")))
 
 
 @dataclass
@@ -54,6 +58,11 @@ class Bench:
             time.sleep(0.1)
         raise SystemExit("the replica does not follow its master")
 
+    def cluster(self) -> list[str]:
+        nodes = [self.another_server(f"--cluster-enabled yes --cluster-port {free_port()}") for _ in range(3)]
+        subprocess.run(["redis-cli", "--cluster", "create", *nodes, "--cluster-yes"], stdout=subprocess.DEVNULL, check=True, timeout=60)
+        return nodes
+
     def commands(self, table: str) -> list[str]:
         """The programs to compare, the yardstick first."""
         master = f"127.0.0.1:{self.redis}"
@@ -61,6 +70,12 @@ class Bench:
         if table == "floor":
             tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
             return [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}", plain]
+        if table == "split":
+            return [self.mastergate(table, {"cluster": self.cluster(), "redis": {"cross_slot_transactions": "split"}})]
+        if table == "tag":
+            ways: dict[str, dict[str, object]] = {"removed": {"remove_prefix": True}, "tagged": {"hash_tag": "jobs"}}
+            pools = {"main": {"servers": [master]}}
+            return [self.mastergate(name, {"pools": pools, "routes": [{"prefix": "k", "pool": "main", **way}]}) for name, way in ways.items()]
         settings: dict[str, object]
         if table == "cache":
             settings = {"upstream": master, "cache": {"keys": ["key*"]}}
