@@ -55,11 +55,15 @@ def test_keys_of_a_moving_slot_are_answered_one_by_one(cell):
 def test_moving_slot_is_read_at_its_master(cell, policy):
     client, slot = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home)
     cell.home.master.direct.must("MSET", slot.tag + "gone", "value", slot.tag + "stays", "value")
+    wait_until(lambda: client.must("GET", slot.tag + "gone") and cell.home.replicas[0].calls().get("get"), "the replica answers reads")
+    cursor = client.must("SCAN", 0, "COUNT", 10_000)[0]
     move = slot.begin(cell.layout.other.master)
     move.carry(slot.tag + "gone")
     cell.home.settle()
     try:
-        expect(eventually(lambda: client.call("GET", slot.tag + "gone") == "value", cell.patience), "GET does not find the key")
+        # A cursor stands for the slots and their moves.
+        wait_until(lambda: client.must("SCAN", 0, "COUNT", 10_000)[0] != cursor, "Mastergate has noticed the move")
+        expect_equal(client.call("GET", slot.tag + "gone"), "value", "GET")
         expect_equal(client.pipeline(["GET", slot.tag + "gone"], ["MGET", slot.tag + "gone", cell.key()]), ["value", ["value", None]], "the replies")
     finally:
         move.finish(slot.masters)
