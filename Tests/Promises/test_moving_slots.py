@@ -200,3 +200,23 @@ def test_split_transaction_without_a_master_holds_nothing_up(cell):
         bare.master.start()
         bare.settle()
     expect(is_error(replies[3], "NOMASTER") and replies[4] is None, f"the replies: {replies}")
+
+
+@on_a_cluster()
+def test_first_page_keeps_the_order_of_masters_that_it_began_with(cell):
+    gate, slot = cell.own_gate(), Slot(cell, cell.layout.bare)
+    client, other = cell.connect(gate), cell.connect(gate)
+    before = other.must("SCAN", 0, "COUNT", 10_000)[0]
+    # The master that is asked first holds the page back behind a blocked command.
+    blocker = Slot(cell, cell.home).tag
+    client.send_all([["BLPOP", blocker, 0], ["SCAN", 0, "COUNT", 10_000]])
+    await_blocked(cell.home.master)
+    move = slot.begin(cell.home.master)
+    try:
+        wait_until(lambda: other.must("SCAN", 0, "COUNT", 10_000)[0] != before, "Mastergate has noticed the move")
+        other.must("RPUSH", blocker, 1)
+        _, (cursor, _) = client.receive(), client.receive()
+        reply = client.call("SCAN", cursor)
+    finally:
+        move.finish(slot.masters)
+    expect(is_error(reply) and "cursor" in reply.text, f"the second page: {reply}"[:200])

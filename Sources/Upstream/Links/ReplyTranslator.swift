@@ -8,6 +8,8 @@ final class ReplyTranslator {
     private let mark: () -> ScanCursor.Mark?
     /// The mark of the cursor with which the scan continues; nil if it begins.
     private var continuedMark: ScanCursor.Mark?
+    /// Whether the server for a first page is chosen when the request comes, so that its cursor means nothing under a later mark.
+    var choosesServerAtOnce = false
     /// The first bytes of the reply, until there are enough.
     private var head: [UInt8] = []
     /// Whether the rest of the reply passes as it is.
@@ -21,6 +23,7 @@ final class ReplyTranslator {
     func request(_ request: [UInt8]) -> [UInt8]? {
         guard translation == .cursor else { return request }
         guard let mark = mark() else { return nil }
+        if choosesServerAtOnce { continuedMark = mark }
         switch ScanCursor.verdict(on: request.span, mark: mark) {
         case .asItIs: return request
         case .rewritten(let rewritten):

@@ -210,6 +210,7 @@ public final class Router: MasterWaiter {
         let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
         let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : nil
         let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
+        translator.choosesServerAtOnce = !isOfKey && (!group.map.isAcrossPools || group.masters.contains { $0.cluster != nil })
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }
