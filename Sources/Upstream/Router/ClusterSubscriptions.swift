@@ -189,7 +189,8 @@ final class ClusterSubscriptions {
     }
 
     /// How the names of channels for such messages begin.
-    private static let eventChannels = ["__keyspace@", "__keyevent@", "__subkey"].map { Array($0.utf8) }
+    private static let eventPrefixes: [StaticString] = ["__keyspace@", "__keyevent@", "__subkey"]
+    private static let eventChannels = eventPrefixes.map { Array($0.description.utf8) }
 
     private func listener(at node: ClusterMap.Node) -> PersistentLink {
         if let known = listeners[node] { return known }
@@ -279,7 +280,7 @@ final class ClusterSubscriptions {
         if isPattern, case .bulkString(let place)? = reader.next(in: message) { channel = place }
         // Other masters are asked for events about their keys only.
         let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
-        let isEvent = ["__keyspace@", "__keyevent@", "__subkey"].contains { message.extracting(channel).begins(with: $0) }
+        let isEvent = Self.eventPrefixes.contains { message.extracting(channel).begins(with: $0) }
         guard isOrdinary || isEvent else { return }
         if !message.extracting(word).spells("smessage"), let names = keyNames(at: node), case .bulkString(let payload)? = reader.next(in: message) {
             let heard = Topic(kind: isPattern ? .pattern : .channel, name: [UInt8](message.extracting(name)))
