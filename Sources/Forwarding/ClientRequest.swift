@@ -48,13 +48,10 @@ struct ClientRequest {
 
     /// Returns a CLIENT TRACKING … REDIRECT with the link's id in place of a client number; any other request unchanged.
     func redirected(_ knownLinkIDs: KnownLinkIDs) -> ClientRequest {
-        guard kind == .clientTracking, let place = arguments.firstIndex(where: { ASCII.equalsIgnoringCase($0, "REDIRECT") }),
-            place + 1 < arguments.count,
-            let id = Decimal.parseIndex(arguments[place + 1]), ClientNumber(id) != nil, let link = knownLinkIDs.link(id)
-        else { return self }
-        var arguments = arguments
-        arguments[place + 1] = Array("\(link)".utf8)
-        return ClientRequest(self, arguments)
+        guard kind == .clientTracking, let id = TrackingRequest.target(of: arguments), let link = knownLinkIDs.link(id), link != id else {
+            return self
+        }
+        return ClientRequest(self, TrackingRequest.redirected(arguments, to: link))
     }
 
     private init(_ request: ClientRequest, _ arguments: [[UInt8]]) {

@@ -142,6 +142,18 @@ extension ClientSession {
     /// Whether the client needs a link to restore its state, even if it sends nothing.
     public var needsRestoration: Bool { aftermath?.restoration != nil }
 
+    /// Whether the client gets the invalidations of others, which must find it on its next link.
+    public var listensToInvalidations: Bool { pinBox?.subscriptions.includesInvalidations == true }
+
+    /// The client that gets this one's invalidations; nil for none.
+    public var listener: ClientNumber? { pinBox?.session.options.contains(.tracking) == true ? pinBox?.tracking?.listener : nil }
+
+    /// Whether that one has got another link, so that they go nowhere.
+    public var hasListenerMoved: Bool { listener != nil && pinBox?.tracking?.isOutdated(rules.knownLinkIDs) == true }
+
+    /// Lets the restoration name the current link of that one. Returns false while it has none.
+    public func followListener() -> Bool { aftermath?.restoration?.tracking?.followListener(rules.knownLinkIDs) ?? true }
+
     /// The requests that restore the state on the client's new link.
     public var restorationRequests: [UInt8] { aftermath?.restoration?.requests ?? [] }
 
@@ -158,8 +170,9 @@ extension ClientSession {
         box.subscriptions = restoration.subscriptions
         box.tracking = restoration.tracking
         box.session.restored(restoration)
+        if listensToInvalidations { noteLinkIDKnown() }
         // The client's cached keys may have changed unnoticed. A null tells it to drop all of them.
-        return restoration.tracking == nil ? [] : Array(">2\r\n$10\r\ninvalidate\r\n_\r\n".utf8)
+        return restoration.tracking == nil || listener != nil ? [] : TrackingRequest.message(TrackingRequest.allKeys, protocolVersion: 3)
     }
 }
 

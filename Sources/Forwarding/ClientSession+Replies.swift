@@ -46,7 +46,9 @@ extension ClientSession {
             if rules.keepsClients { box.firstAnswered() }
             return .none
         }
-        if case .tracking(isOn: true)? = box.session.awaited.first, marker != UInt8(ascii: "-") { box.tracking = box.sent.firstRequest }
+        if case .tracking(isOn: true)? = box.session.awaited.first, marker != UInt8(ascii: "-") {
+            box.tracking = box.sent.firstRequest.map { TrackingRequest(RequestArguments.all(of: $0.span), rules.knownLinkIDs) }
+        }
         let awaitedBefore = box.session.awaited.count
         defer { if rules.keepsClients { box.replyTaken(awaitedBefore: awaitedBefore) } }
         switch box.session.replyArrived(marker: marker, edges: edges, protocolVersion: state.protocolVersion) {

@@ -7,7 +7,7 @@ import RESP
 @usableFromInline struct LinkRestoration: Equatable {
     var subscriptions: Subscriptions
     /// The CLIENT TRACKING request that was in effect.
-    var tracking: [UInt8]?
+    var tracking: TrackingRequest?
     var isNotEvicted = false
     var isNotTouching = false
     /// Whether the client was running MONITOR.
@@ -28,7 +28,7 @@ import RESP
         var output: [UInt8] = []
         if isNotEvicted { CommandWriter.append("CLIENT", "NO-EVICT", "ON", to: &output) }
         if isNotTouching { CommandWriter.append("CLIENT", "NO-TOUCH", "ON", to: &output) }
-        if let tracking { output += tracking }
+        if let tracking { output += CommandWriter.encode(tracking.arguments) }
         if isMonitoring { CommandWriter.append("MONITOR", to: &output) }
         return output + subscriptions.requests
     }

@@ -27,7 +27,7 @@ final class PinnedBox {
     /// Changes to the server's scripts since the connection last asked.
     var scripts: [ScriptEvent] = []
     /// The last CLIENT TRACKING that was accepted.
-    var tracking: [UInt8]?
+    var tracking: TrackingRequest?
     /// The error in a request that was partly sent to Redis. It is reported once everything before it is answered.
     var failure: RequestError?
     /// Whether any reply was an error.

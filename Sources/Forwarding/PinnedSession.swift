@@ -109,9 +109,8 @@ struct PinnedSession: ~Copyable {
     /// reply was sent.
     ///
     /// - Parameter tracking: the CLIENT TRACKING request in effect.
-    func canLoseLink(protocolVersion: Int, tracking: [UInt8]?) -> Bool {
-        // In RESP2, invalidations go to another connection, whose id is lost as well.
-        if options.contains(.tracking), protocolVersion != 3 || tracking == nil { return false }
+    func canLoseLink(protocolVersion: Int, tracking: TrackingRequest?) -> Bool {
+        if options.contains(.tracking), tracking == nil || protocolVersion != 3 && tracking?.listener == nil { return false }
         return (!isEndless || isMonitoring) && silence != .all && !isUnconfirmed && tie != .irreplaceable && !awaited.contains(.replyOn)
     }
 

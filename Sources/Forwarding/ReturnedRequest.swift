@@ -49,6 +49,14 @@ public enum ReturnedRequest: Sendable, Equatable {
     /// its limits. In bytes.
     public static let largeBytes = 512 << 10
 
+    /// Returns the verdict on a request of `byteCount` bytes, with the bound for large ones.
+    ///
+    /// - Parameter wasCutShort: notes that a large request was cut short, and returns whether that has happened before.
+    public func bounded(byteCount: Int? = nil, wasCutShort: () -> Bool) -> ReturnedRequest {
+        guard case .resend(let request) = self, byteCount ?? request.count > Self.largeBytes else { return self }
+        return wasCutShort() ? .notExecuted : self
+    }
+
     /// The verdict if it must not be sent again after all. A transaction has one for each command.
     var afterGivingUp: [ReturnedRequest] {
         guard case .resend(let request) = self else { return [self] }

@@ -42,6 +42,7 @@ struct Subscriptions: Equatable {
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
     var isEmpty: Bool { bytes == 0 }
+    var includesInvalidations: Bool { names[SubscriptionKind.channel.rawValue].contains(TrackingRequest.channel) }
     var count: Int { names.reduce(0) { $0 + $1.count } }
     /// The number of names by kind.
     var counts: SubscriptionCounts {

@@ -15,6 +15,9 @@ final class OwnLink: UpstreamLinkOwner {
     private var touched = TouchedKeys()
     /// Whether the link is held for the client's name, whether or not its commands use it.
     private let showsName: Bool
+    /// Since when the restoration has waited for the client that gets the invalidations, in monotonic milliseconds.
+    private var listenerAwaitedSince: Int?
+    private static let listenerPatienceMilliseconds = 2000
 
     private var pool: UpstreamPool { client.pool }
     private var context: LoopContext { client.context }
@@ -116,9 +119,30 @@ final class OwnLink: UpstreamLinkOwner {
         }
         guard let own = client.own, own.takesRequests else { return false }
         guard let replies = client.session.restorationReplies(nestingDepthMax: client.pool.settings.nestingDepthMax) else { return true }
+        guard client.session.followListener() else {
+            own.listenerAwaitedSince = own.listenerAwaitedSince ?? client.context.loop.nowMilliseconds
+            client.waitForLink()
+            return false
+        }
+        own.listenerAwaitedSince = nil
         own.replies.restoration = RestoringLink(replies)
         own.link?.send(client.session.restorationRequests)
         return false
+    }
+
+    /// Lets redirected invalidations follow their client to another link.
+    func sweep(now: Int) {
+        if let listenerAwaitedSince, now - listenerAwaitedSince > Self.listenerPatienceMilliseconds { return client.leave() }
+        if client.session.hasListenerMoved, client.session.awaitedCount == 0, let link {
+            link.discard()
+            lost(unsentBytes: 0)
+        }
+    }
+
+    /// Tells a client that listens to invalidations that it may have missed some. If no message fits in, the end of its connection does.
+    private static func reportGap(to client: RESPConnection) {
+        guard client.own?.isBetweenReplies == true, client.session.listensToInvalidations else { return client.leave() }
+        client.answer(TrackingRequest.message(TrackingRequest.allKeys, protocolVersion: client.session.state.protocolVersion))
     }
 
     func linkBecameReady(_ link: UpstreamLink) {
@@ -239,7 +263,7 @@ final class OwnLink: UpstreamLinkOwner {
                 if isWhole { replacement = withClientNumber(reply) }
             case .linkID(let id):
                 if isWhole, client.knowsNumber { replacement = Array(":\(client.number.value)\r\n".utf8) }
-                link.isKnown(by: id, as: replacement == nil ? nil : client.number)
+                link.isKnown(by: id, as: client.number)
             case .serverReconfigured: context.serverReconfigured(pool)
             case .loginRefused(let user): ConnectionCommands(client: client).noteRefusalByRedis(user: user)
             case .serverPaused(let milliseconds): context.serverPaused(pool, milliseconds: milliseconds)
@@ -332,6 +356,8 @@ final class OwnLink: UpstreamLinkOwner {
         case .restored(let rest):
             replies.restoration = nil
             client.answer(client.session.restored())
+            if client.session.listensToInvalidations, let id = link.serverID { link.isKnown(by: id, as: client.number) }
+            if let listener = client.session.listener { context.tell(listener, pool: pool.index) { ($0 as? RESPConnection).map(Self.reportGap) } }
             if client.session.isEndless { replies.monitors(context.ownTraffic, Monitor(pool.census)) }
             if !rest.isEmpty { rest.withUnsafeBytes { self.link(link, received: $0) } }
             client.processPending()
@@ -380,7 +406,8 @@ final class OwnLink: UpstreamLinkOwner {
             case .fenced: (true, true)
             case .handshake, .unreachable: (false, false)
             }
-        if wasReady, pool.settings.keepsClients, !client.session.keepsLink || !pool.settings.endsKnownClients {
+        if wasReady, pool.settings.keepsClients, !client.session.keepsLink || !pool.settings.endsKnownClients || client.session.listensToInvalidations
+        {
             return lost(unsentBytes: link.unsentBytes, closedBy: isFenced ? nil : link.generation)
         }
         forget()

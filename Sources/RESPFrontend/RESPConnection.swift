@@ -465,6 +465,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
         if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
         guard let slowPath else { return }
+        slowPath.own?.sweep(now: now)
         if slowPath.isDraining { closeWhenSettled() }
         if slowPath.waitsForMemory { balanceReading() }
         // The beginning of a request has waited too long for memory.

@@ -108,7 +108,7 @@ import Testing
         #expect(text(standIn).contains("REFUSED-BY-MASTERGATE"))
         session.answered("-ERR unknown command\r\n")
         session.runs("DISCARD")
-        knownLinkIDs.insert(7)
+        knownLinkIDs.insert(7, of: ClientNumber(loop: 0, RequestLedger.Owner(slot: 1, generation: 1)))
         session.sends("CLIENT TRACKING on REDIRECT 7")
         expect(session.isLinkSpent)
         var odd: [UInt8] = []

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
 import servers
-from clients import PROTOCOLS, RESP2
+from clients import PROTOCOLS
 
 
 @dataclass(frozen=True)
@@ -25,11 +25,7 @@ class Issue:
     valkey: bool = True
 
 
-DIRECT = ("single", "sentinels", "cache")
-
-ISSUES = [
-    Issue("tracking_is_restored", DIRECT, "a client that tracks with REDIRECT, or its listener, is disconnected", "closed", (RESP2,)),
-]
+ISSUES = []
 
 
 def find(promise, topology, protocol, variants):

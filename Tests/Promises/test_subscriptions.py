@@ -175,3 +175,20 @@ def test_tracking_is_restored(cell):
     expect_equal(client.call("GET", new), None, "GET")
     cell.home.master.direct.must("SET", new, 1)
     expect_invalidation(listener, new, by_name=True)
+
+
+@promise(CALM, (RESP2,))
+def test_invalidations_follow_a_listener_that_has_lost_its_link(cell):
+    client, listener = cell.connect(), cell.connect()
+    number = listener.must("CLIENT", "ID")
+    subscribe(listener, "SUBSCRIBE", "__redis__:invalidate")
+    # Another thread may serve the listener.
+    wait_until(lambda: client.call("CLIENT", "TRACKING", "ON", "REDIRECT", number) == "OK", "the listener is known")
+    old, new = cell.key("old"), cell.key("new")
+    client.must("GET", old)
+    cell.home.master.direct.must("CLIENT", "KILL", "TYPE", "pubsub")
+    cell.home.master.direct.must("SET", old, 1)
+    expect_invalidation(listener, old, by_name=False)
+    expect_equal(client.call("GET", new), None, "GET")
+    cell.home.master.direct.must("SET", new, 1)
+    expect_invalidation(listener, new, by_name=True)

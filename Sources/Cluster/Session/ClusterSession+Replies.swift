@@ -275,43 +275,26 @@ extension ClusterSession {
 
     private func endBound(_ next: ReplyLane.Awaited) { complete(next.place, ClusterReply.ok, part: Int(next.part)) }
 
-    /// Returns whether a large request was cut short for the second time.
-    private func isCutShortAgain(_ next: ReplyLane.Awaited, byteCount: Int) -> Bool {
-        guard byteCount > ReturnedRequest.largeBytes else { return false }
-        cutShort.removeAll { $0.place < head }
-        if cutShort.contains(where: { $0 == (next.place, next.part) }) { return true }
-        cutShort.append((next.place, next.part))
-        return false
-    }
-
+    /// Puts a request back in line for its slot, or answers it.
     private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
-        let part = Int(next.part)
-        if case .resend(let bytes) = request, isCutShortAgain(next, byteCount: units[next.place]?.requests.count ?? bytes.count) {
-            return failed(next.place, part, .cutShort)
+        let (part, unit) = (Int(next.part), units[next.place])
+        let verdict = request.bounded(byteCount: unit?.requests.count) {
+            cutShort = cutShort.filter { $0.place >= head } + [(next.place, next.part)]
+            return cutShort.dropLast().contains { $0 == (next.place, next.part) }
         }
-        if units[next.place] != nil {
-            guard case .resend = request else { return failed(next.place, part, request == .notExecuted ? .cutShort : .unknown) }
-            return repeatTransaction(next.place)
-        }
-        switch request {
-        case .resend(let bytes), .rerun(let bytes):
-            let isRerun = if case .rerun = request { true } else { false }
-            guard !isRerun || !next.isRerun else { return failed(next.place, part, .unknown) }
-            if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
-            var again = WaitingRequest(place: next.place, part: part, slot: Int(next.slot), request: bytes, target: .owner)
+        if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
+        switch Recovery(verdict, mayRerun: !next.isRerun && unit == nil) {
+        case .send where unit != nil: repeatTransaction(next.place)
+        case .send(let bytes, let isRerun):
+            var again = WaitingRequest(
+                place: next.place, part: part, slot: Int(next.slot), request: bytes, target: next.slot < 0 ? .oneMaster : .owner)
             links.count(request)
-            again.isRerun = isRerun
+            (again.isRerun, again.isWatch, again.mayAskReplica) = (isRerun, next.isWatch, next.isRead)
             // The other links of a server that has died end a moment later, and a read gets only one more try.
             if isRerun, !next.isRead { again.notBefore = now + WaitingRequest.pauseMilliseconds }
-            again.isWatch = next.isWatch
-            again.mayAskReplica = next.isRead
-            if next.slot < 0 { again.target = .oneMaster }
             insert(again)
-        case .unknown: failed(next.place, part, .unknown)
-        case .notExecuted: failed(next.place, part, .cutShort)
-        case .reply(let reply):
-            if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
-            complete(next.place, reply, part: part)
+        case .answer(let reply): complete(next.place, reply, part: part)
+        case .fail(let failure): failed(next.place, part, failure)
         }
     }
 }

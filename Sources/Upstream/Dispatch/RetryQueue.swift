@@ -31,10 +31,7 @@ public final class RetryQueue {
     ///
     /// - Parameter pool: counts them; nil for redirections, which are no fault.
     public func add(_ returned: [ReturnedRequest], countingAt pool: UpstreamPool?) {
-        let bounded = returned.map { verdict in
-            guard case .resend(let request) = verdict, request.count > ReturnedRequest.largeBytes else { return verdict }
-            return exchange(&wasCutShort, with: true) ? .notExecuted : verdict
-        }
+        let bounded = returned.map { $0.bounded { exchange(&wasCutShort, with: true) } }
         for verdict in bounded { pool?.count(verdict) }
         verdicts.putFirst(bounded)
     }
@@ -48,21 +45,18 @@ public final class RetryQueue {
     public func run(for client: some RetryingClient, at pool: UpstreamPool, isOverdue: Bool) -> Bool {
         while let verdict = verdicts.first {
             if case .resend = verdict {} else if client.awaitsReplies { return false }
-            switch verdict {
-            case .rerun where isOverdue || !pool.dedicatedLinks.mayRerun:
-                pool.count(.unknown)
-                client.answerReturned(with: .unknown)
-            case .resend(let requests), .rerun(let requests):
-                let isRerun = if case .rerun = verdict { true } else { false }
+            switch Recovery(verdict, mayRerun: !isOverdue && pool.dedicatedLinks.mayRerun) {
+            case .send(let requests, let isRerun):
                 let taken = client.sendAgain(requests, isRerun: isRerun)
                 guard taken >= requests.count else {
                     // A transaction may go command by command now.
                     if taken > 0 { verdicts.first = (isRerun ? ReturnedRequest.rerun : ReturnedRequest.resend)(Array(requests[taken...])) }
                     return false
                 }
-            case .reply(let reply): client.answerReturned(with: reply)
-            case .unknown: client.answerReturned(with: .unknown)
-            case .notExecuted: client.answerReturned(with: .cutShort)
+            case .answer(let reply): client.answerReturned(with: reply)
+            case .fail(let failure):
+                if verdict.isToRun { pool.count(.unknown) }
+                client.answerReturned(with: failure)
             }
             verdicts.dropFirst()
         }

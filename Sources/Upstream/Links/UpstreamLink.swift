@@ -49,7 +49,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Whether its server is no longer the master, and the link is kept only until its blocking command ends.
     public private(set) var isUnblocking = false
     /// The link's id at the server, if a client was told it.
-    private var knownID: (id: Int, number: ClientNumber?)?
+    private var knownID: (id: Int, number: ClientNumber)?
     /// Whether it only checks if Redis serves clients without a password, and is not for any client.
     var isForAccessCheck = false
     /// The last commands on it, if links are checked.
@@ -171,7 +171,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     /// Notes that a client was told the link's id, or its own number in place of it.
-    public func isKnown(by id: Int, as number: ClientNumber?) {
+    public func isKnown(by id: Int, as number: ClientNumber) {
         guard knownID == nil else { return }
         isSpent = true
         knownID = (id, number)

@@ -37,10 +37,10 @@ extension LoopContext {
     /// Disconnects the client with `number`, on any loop.
     func kill(_ number: ClientNumber, pool: Int) {
         if let client = client(number, pool: pool) { return client.kill() }
-        _ = tell(number.loop) { $0.client(number, pool: pool)?.kill() }
+        tell(number, pool: pool) { $0.kill() }
     }
 
-    private func client(_ number: ClientNumber, pool: Int) -> (any FrontConnection)? {
+    func client(_ number: ClientNumber, pool: Int) -> (any FrontConnection)? {
         guard number.loop == index, let client = clients[number], client.front == .resp, client.pool.index == pool else { return nil }
         return client
     }

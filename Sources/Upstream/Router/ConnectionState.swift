@@ -83,7 +83,7 @@ final class ConnectionState {
         switch request.kind {
         case .monitor: subscriptions.monitor(place: session.expect())
         case .clientID:
-            if !exchange(&isNumberKnown, with: true) { router.context.noteLinkID(router.number.value, as: nil, pool: router.pool.index) }
+            if !exchange(&isNumberKnown, with: true) { router.context.noteLinkID(router.number.value, as: router.number, pool: router.pool.index) }
             session.answer(Array(":\(router.number.value)\r\n".utf8))
         case .clientReply where says("ON") || says("OFF") || says("SKIP"):
             silence = says("ON") ? .none : says("OFF") || silence == .all ? .all : .next
@@ -132,12 +132,8 @@ final class ConnectionState {
 
     /// Tells the client which keys have changed: an array of them, or null for all.
     func invalidate(_ keys: [UInt8]) {
-        if router.session.protocolVersion == 3 {
-            router.session.push((Array(">2\r\n$10\r\ninvalidate\r\n".utf8) + keys).span)
-        } else if subscriptions.count > 0 {
-            let payload = keys == RoutedTracking.allKeys ? Array("$-1\r\n".utf8) : keys
-            router.session.push((Array("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n".utf8) + payload).span)
-        }
+        let version = router.session.protocolVersion
+        if version == 3 || subscriptions.count > 0 { router.session.push(TrackingRequest.message(keys, protocolVersion: version).span) }
     }
 
     func proceed() {
@@ -156,6 +152,6 @@ final class ConnectionState {
         (unfinished, clientCommand) = (nil, nil)
         subscriptions.stop()
         tracking.stopRelay()
-        if isNumberKnown { router.context.forgetLinkID(router.number.value, as: nil, pool: router.pool.index) }
+        if isNumberKnown { router.context.forgetLinkID(router.number.value, as: router.number, pool: router.pool.index) }
     }
 }

@@ -70,24 +70,6 @@ final class InvalidationRelay {
 
     /// Returns the client's request with the id of the listener at `node` in place of the other client's; nil while it has none.
     func redirected(_ arguments: [[UInt8]], at node: ClusterMap.Node) -> [[UInt8]]? {
-        guard let id = listeners[node]?.serverID else { return nil }
-        var own = arguments
-        if let place = Self.place(in: arguments) { own[place] = Array("\(id)".utf8) }
-        return own
-    }
-
-    /// Returns where CLIENT TRACKING names another client; nil if it does not.
-    private static func place(in arguments: [[UInt8]]) -> Int? {
-        var index = 3
-        while index + 1 < arguments.count {
-            if CommandWord.equals(arguments[index], "REDIRECT") { return index + 1 }
-            index += CommandWord.equals(arguments[index], "PREFIX") ? 2 : 1
-        }
-        return nil
-    }
-
-    /// Returns the number of the client that `arguments` redirect to; nil for none.
-    static func target(of arguments: [[UInt8]]) -> Int? {
-        place(in: arguments).flatMap { Int(String(decoding: arguments[$0], as: UTF8.self)) }.flatMap { $0 == 0 ? nil : $0 }
+        listeners[node]?.serverID.map { TrackingRequest.redirected(arguments, to: $0) }
     }
 }

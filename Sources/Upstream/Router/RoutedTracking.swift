@@ -8,8 +8,6 @@ import Routing
 ///
 /// Source: https://redis.io/docs/latest/commands/client-tracking/
 final class RoutedTracking {
-    static let allKeys = Array("_\r\n".utf8)
-
     unowned let router: Router
     /// Each CLIENT TRACKING ON of the client, which every link must know.
     private var accepted: [[[UInt8]]] = []
@@ -44,12 +42,12 @@ final class RoutedTracking {
         if let former = former.take() {
             guard router.lastAnswerWasError else { return true }
             accepted = former
-            redirect(to: former.last.flatMap(InvalidationRelay.target))
+            redirect(to: former.last.flatMap(TrackingRequest.target))
             if !isOn { links.setTracking(false) }
             return true
         }
         let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
-        redirect(to: isOn ? InvalidationRelay.target(of: arguments) : nil)
+        redirect(to: isOn ? TrackingRequest.target(of: arguments) : nil)
         links.useOwn(leavingTraces: true)
         guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else { return false }
         session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
@@ -112,7 +110,7 @@ final class RoutedTracking {
 
     private func invalidate(_ keys: [UInt8]) {
         // What is in flight is read afterwards.
-        if keys == Self.allKeys, router.session.unansweredCount == 0 { readSlots = [] }
+        if keys == TrackingRequest.allKeys, router.session.unansweredCount == 0 { readSlots = [] }
         if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
     }
 
@@ -142,13 +140,13 @@ final class RoutedTracking {
             map.isMoving(slot) != former.isMoving(slot)
                 || former.owner(of: slot).map { $0 != map.owner(of: slot) && map.masters.contains($0) } == true
         }
-        if hasOtherRoutes || readSlots.contains(where: hasMoved) { invalidate(Self.allKeys) }
+        if hasOtherRoutes || readSlots.contains(where: hasMoved) { invalidate(TrackingRequest.allKeys) }
     }
 
     /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
     func linkWasLost(hasTracked: Bool) {
         (needsRetry, hasGap) = (true, true)
-        if hasTracked { invalidate(Self.allKeys) }
+        if hasTracked { invalidate(TrackingRequest.allKeys) }
     }
 
     /// Makes every master track for the client, also those that it has not asked for anything.
@@ -157,7 +155,7 @@ final class RoutedTracking {
         relay?.follow()
         needsRetry = isOn && !router.group.map.masters.allSatisfy { router.links.canSend(to: $0) }
         // A broadcast also stands for what the client has read over other connections meanwhile.
-        if !needsRetry, exchange(&hasGap, with: false), has("BCAST") { invalidate(Self.allKeys) }
+        if !needsRetry, exchange(&hasGap, with: false), has("BCAST") { invalidate(TrackingRequest.allKeys) }
     }
 
     func stopRelay() { relay = nil }
