@@ -10,6 +10,9 @@ public final class ClientLibrary: Sendable, Hashable {
 
     init(name: [UInt8] = [], version: [UInt8] = []) { (self.name, self.version) = (name, version) }
 
+    /// Whether it drops a connection whose first INFO names another role than it has asked the sentinels for. It accepts one that names none.
+    public var checksRole: Bool { name.starts(with: "ioredis".utf8) || name.starts(with: "iovalkey".utf8) }
+
     public static func == (left: ClientLibrary, right: ClientLibrary) -> Bool { left.name == right.name && left.version == right.version }
 
     public func hash(into hasher: inout Hasher) {

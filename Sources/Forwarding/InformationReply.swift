@@ -15,7 +15,9 @@ public enum InformationReply {
     /// - Parameters:
     ///   - difference: the proxy's clients minus its connections to the server.
     ///   - presentsCluster: whether clients are told that the server is a cluster.
-    public static func counted(_ bytes: Span<UInt8>, difference: Int, presentsCluster: Bool = false) -> ReplyTranslation.Outcome {
+    public static func counted(_ bytes: Span<UInt8>, difference: Int, presentsCluster: Bool = false, hidesRole: Bool = false)
+        -> ReplyTranslation.Outcome
+    {
         guard bytes.count > 0 else { return .incomplete }
         // A bulk string, or a verbatim string of RESP3.
         guard bytes[0] == UInt8(ascii: "$") || bytes[0] == UInt8(ascii: "=") else { return .asItIs }
@@ -28,10 +30,11 @@ public enum InformationReply {
             // At least the client that asks.
             let (sum, overflows) = counted.addingReportingOverflow(difference)
             text.replaceSubrange(place, with: "\(overflows ? counted : max(1, sum))".utf8)
-        } else if !presentsCluster {
+        } else if !presentsCluster, !hidesRole {
             return .asItIs
         }
         if presentsCluster { presentCluster(&text) }
+        if hidesRole { replace("\nrole:master\r", by: "", in: &text) }
         return .replaced(count: end, by: [bytes[0]] + Array("\(text.count)\r\n".utf8) + text)
     }
 
@@ -39,10 +42,13 @@ public enum InformationReply {
         for (name, own, shown) in [
             ("\ncluster_enabled:", "0", "1"), ("\nredis_mode:", "standalone", "cluster"), ("\nserver_mode:", "standalone", "cluster"),
         ] {
-            let line = Array((name + own).utf8)
-            guard let start = text.indices.first(where: { text[$0...].starts(with: line) }) else { continue }
-            text.replaceSubrange(start..<(start + line.count), with: (name + shown).utf8)
+            replace(name + own, by: name + shown, in: &text)
         }
+    }
+
+    private static func replace(_ line: String, by other: String, in text: inout [UInt8]) {
+        guard let start = text.indices.first(where: { text[$0...].starts(with: line.utf8) }) else { return }
+        text.replaceSubrange(start..<(start + line.utf8.count), with: other.utf8)
     }
 
     private static func number(_ text: Span<UInt8>) -> Int? { Decimal.parse(text).flatMap { $0 >= 0 ? Int($0) : nil } }

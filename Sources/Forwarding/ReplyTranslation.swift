@@ -4,6 +4,8 @@ public enum ReplyTranslation: Sendable, Equatable {
     case cursor
     /// The number of clients in the text of INFO (``InformationReply``).
     case information
+    /// The same without the role, for a library that checks by its first INFO whether it has reached what the Sentinel port has named.
+    case readyCheck
     /// The result of CLIENT KILL or CLIENT UNBLOCK for a client of the proxy (``NamedClient``).
     case client(NamedClient)
 
@@ -11,7 +13,7 @@ public enum ReplyTranslation: Sendable, Equatable {
     public var kind: CommandKind {
         switch self {
         case .cursor: .scan
-        case .information: .information
+        case .information, .readyCheck: .information
         case .client: .namesClient
         }
     }

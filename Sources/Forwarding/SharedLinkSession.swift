@@ -41,14 +41,16 @@ public struct SharedLinkSession: ~Copyable {
         public var isClusterNode: Bool
         /// Whether the link is for reads at a replica.
         let isReplica: Bool
+        /// Whether several clients may use the link.
+        let isShared: Bool
         /// Counts the errors that are passed on as well, if the client belongs to another pool.
         let clientTally: CommandTally?
 
         public init(
             believesDenials: Bool, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false,
-            isReplica: Bool = false, clientTally: CommandTally? = nil
+            isReplica: Bool = false, isShared: Bool = false, clientTally: CommandTally? = nil
         ) {
-            self.isReplica = isReplica
+            (self.isReplica, self.isShared) = (isReplica, isShared)
             self.clientTally = clientTally
             self.isClusterNode = isClusterNode
             self.believesDenials = believesDenials
@@ -156,6 +158,10 @@ public struct SharedLinkSession: ~Copyable {
                 }
                 if marker == UInt8(ascii: "-") {
                     let kind = nextKind
+                    // Everything that other clients have sent since would belong to it.
+                    if kind == .discard, trust().isShared {
+                        return count > 0 ? .replies(count: count, end: start, next: start) : .failed("a transaction that DISCARD did not end")
+                    }
                     tally.countError(kind)
                     trust().clientTally?.countError(kind)
                 }

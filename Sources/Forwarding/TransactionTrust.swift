@@ -9,6 +9,8 @@ public final class TransactionTrust {
     private static let identitiesMax = 64
     /// Whether the pool's links can carry the transactions of several clients at all.
     private let isPossible: Bool
+    /// Whether the server has ended a transaction of the proxy's own user with DISCARD.
+    public var discards = false
 
     public init(isPossible: Bool) { self.isPossible = isPossible }
 
@@ -23,5 +25,5 @@ public final class TransactionTrust {
     }
 
     /// Trusts nobody, because the server is another one, or may have changed its rules.
-    public func forget() { identities = [] }
+    public func forget() { (identities, discards) = ([], false) }
 }

@@ -24,7 +24,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case waits
     }
 
-    private enum Flag: UInt8 { case knowsNumber, hasEnded, hasLeft }
+    private enum Flag: UInt8 { case knowsNumber, hasAskedInformation, hasEnded, hasLeft }
 
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
@@ -82,6 +82,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         get { flags[.knowsNumber] }
         set { flags[.knowsNumber] = newValue }
     }
+
+    /// Returns the translation for this client. The Sentinel port names the same address as master and as replica.
+    func fitting(_ translation: ReplyTranslation) -> ReplyTranslation {
+        let isCheck = translation == .information && !flags[.hasAskedInformation] && session.library?.checksRole == true
+        return isCheck && context.settings.listen.sentinelAddress != nil ? .readyCheck : translation
+    }
+
+    func sent(_ translation: ReplyTranslation) { if translation.kind == .information { flags[.hasAskedInformation] = true } }
 
     var begunSlowPath: SlowPathState {
         let begun = slowPath ?? SlowPathState()

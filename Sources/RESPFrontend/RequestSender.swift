@@ -69,7 +69,7 @@ struct RequestSender {
     /// Sends a request on a link for itself, and translates its reply.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
         if client.isAccessOverdue { return refuseIfOverdue(1) }
-        var (translation, sent) = (translation, request)
+        var (translation, sent) = (client.fitting(translation), request)
         if case .client(let named) = translation {
             guard !client.isRefusing else { return refuseIfOverdue(1) }
             guard let found = context.search(for: named.number, by: client.owner, pool: pool.index) else { return .waits }
@@ -84,6 +84,7 @@ struct RequestSender {
         guard case .ready(let link) = answer else { return withoutLink(answer) }
         client.stopWaiting()
         if link.submitTranslated(sent, written: request, for: client.owner) {
+            client.sent(translation)
             context.counters.commands &+= 1
             pool.tally.count(translation.kind)
             client.session.shared(1)
@@ -140,7 +141,10 @@ struct RequestSender {
         var manner = Router.Manner()
         (manner.isRepeat, manner.isRerun) = (client.hasReturnedRequests, client.session.isRerunning)
         (manner.hasMore, manner.needsOwnLinks) = (hasMore, client.session.expectsLargeReplies)
-        if count == 1 { manner.translation = context.run.requests.first?.kind.translation }
+        if count == 1, let translation = context.run.requests.first?.kind.translation {
+            manner.translation = client.fitting(translation)
+            client.sent(translation)
+        }
         client.stopWaiting()
         context.counters.commands &+= count
         router.submit(requests.bindMemory(to: UInt8.self).span, context.run, manner)

@@ -39,7 +39,7 @@ import Testing
         let counts = counts(stride(from: part, to: Self.fixedSeeds, by: Int(Self.parts)))
         for what in [
             "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "READONLY", "links lost", "partial replies", "planned failovers", "masters killed",
-            "migrations", "UNKNOWN", "null EXEC",
+            "migrations", "UNKNOWN", "null EXEC", "trials that may share",
         ] { #expect(counts[what, default: 0] > 10, "\(what): \(counts)") }
         #expect(counts["replies together", default: 0] > 3, "\(counts)")
     }
@@ -74,7 +74,7 @@ struct SimulatedRun {
             if world.random.chance(30), !isPausing || world.session.unansweredCount == 0 {
                 isPausing = false
                 let count = world.random.number(1...8)
-                for number in 1...count where !isPausing {
+                for number in 1...count where !isPausing && !world.session.holdsUpRequests {
                     world.session.hasMoreInput = number < count
                     submit()
                 }

@@ -51,6 +51,12 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     private var triedAt = 0
     private(set) var counts: [String: Int] = [:]
     var violations: [String] = []
+    /// Whether the client has state on its links.
+    var keepsOwnLinks = false
+    /// Called for each request that a node answers, for each link that is lost, and with the former map.
+    var served: ([String], _ reply: String, ModelLink) -> Void = { _, _, _ in }
+    var lost: (ModelLink) -> Void = { _ in }
+    var mapChanged: (ClusterMap) -> Void = { _ in }
 
     init(seed: UInt64) {
         self.seed = seed
@@ -64,7 +70,14 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     }
 
     private var map: ClusterMap {
-        ClusterMap(owners: cluster.owners, replicas: (0..<cluster.nodeCount).filter { !cluster.isMaster($0) }, addresses: cluster.addresses)
+        var states: [Int: ClusterMap.MasterState] = [:]
+        for node in cluster.masters { states[node, default: .init()].identity = "node \(node)" }
+        if let migration = cluster.migration {
+            states[migration.source]?.migrating = [migration.slot]
+            states[migration.target]?.importing = [migration.slot]
+        }
+        let replicas = (0..<cluster.nodeCount).filter { !cluster.isMaster($0) }
+        return ClusterMap(owners: cluster.owners, states: states, replicas: replicas, addresses: cluster.addresses)
     }
 
     func count(_ what: String) {
@@ -79,6 +92,12 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     // MARK: ClusterLinks
 
     var splitsTransactions: Bool { true }
+    func useOwnLinks() { usesOwnLinks = true }
+    func sharesTrials(at node: Int) -> Bool {
+        defer { count("trials that may share") }
+        return !seed.isMultiple(of: 3)
+    }
+
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
 
     func canSend(to node: Int) -> Bool {
@@ -119,7 +138,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func submit(_ request: [UInt8]) {
         guard !isOver, let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()) else { return }
         let kind = CommandKinds.standard.kind(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
-        if !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
+        if keepsOwnLinks || ![.multi, .exec, .discard].contains(kind) && !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
         session.submit(request, now: now)
     }
 
@@ -168,10 +187,12 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
             let frame = RequestScanner.wholeRequest(link.handedOver.span, limits: RESPLimits())
         else { return false }
         let words = RequestArguments.all(of: link.handedOver.span.extracting(0..<frame.byteCount)).map { String(decoding: $0, as: UTF8.self) }
-        link.handedOver.removeFirst(frame.byteCount)
         var connection = link.connection
         let reply = cluster.run(words, at: link.node, &connection)
         link.connection = connection
+        served(words, reply, link)
+        guard reply != ModelServer.blocked else { return false }
+        link.handedOver.removeFirst(frame.byteCount)
         note("node \(link.node) link \(link.number) ran \(words.joined(separator: " ")): \(reply)")
         if reply.hasPrefix("-") { count(String(reply.dropFirst().prefix { $0 != " " })) }
         link.replies += Array(reply.utf8)
@@ -208,7 +229,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
 
     private func proceed() {
         if session.isWaiting { session.pump(now: now) } else { session.flush() }
-        guard usesOwnLinks, session.isIdle else { return }
+        guard usesOwnLinks, !keepsOwnLinks, session.isIdle else { return }
         links.removeAll(where: \.isOwn)
         usesOwnLinks = false
     }
@@ -218,6 +239,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         count("links lost")
         note("link \(link.number) to \(link.node)")
         links.removeAll { $0 === link }
+        self.lost(link)
         for lost in link.session.ended(unsentBytes: link.unsent.count, now: now) {
             session.returned(lost.requests, replyHasBegun: lost.replyHasBegun, from: link.node, now: now)
         }
@@ -248,7 +270,9 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func updateMap() {
         mapIsDue = 0
         note("map: \(cluster.masters), slots \(ModelKeys.slots.mapValues { cluster.owners[$0] })")
+        let former = session.map
         session.mapChanged(map, now: now)
+        mapChanged(former)
         session.flush()
     }
 }

@@ -104,12 +104,14 @@ final class ModelCluster {
     func run(_ words: [String], at node: Int, _ connection: inout ModelConnection) -> String {
         let store = stores[node % shardCount]
         store.refusal = { [unowned self] in refusal($0, $1, node) }
+        store.seed = node
         return store.run(words, &connection)
     }
 
     static func keys(of words: [String]) -> [String] {
         switch words[0].uppercased() {
         case "MGET", "DEL", "WATCH": Array(words.dropFirst())
+        case "XREAD": [words[4]]
         case "MSET": stride(from: 1, to: words.count, by: 2).map { words[$0] }
         case "PING", "DBSIZE", "KEYS", "SCAN", "FLUSHALL": []
         default: words.count > 1 ? [words[1]] : []

@@ -5,6 +5,8 @@ struct ModelConnection {
     var watched: Set<String> = []
     var isDirty = false
     var isAsking = false
+    /// How many entries the stream had when an XREAD began to wait.
+    var streamEnd: Int?
 }
 
 /// A small Redis server: lists, texts, transactions, watched keys. Alone it is the single server that a cluster must look like; with
@@ -16,6 +18,8 @@ final class ModelServer {
     var values: [String: [String]] = [:]
     /// Returns why a node does not run a command.
     var refusal: ([String], ModelConnection) -> String? = { _, _ in nil }
+    /// Each server keeps its keys in another order.
+    var seed = 0
     /// Called for each write that runs.
     var noteWrite: ([String]) -> Void = { _ in }
 
@@ -26,6 +30,7 @@ final class ModelServer {
     /// Runs one request and returns the reply.
     func run(_ words: [String], _ connection: inout ModelConnection) -> String {
         let name = words[0].uppercased()
+        if name == "XREAD" { return readStream(words, &connection) }
         defer { if name != "ASKING", connection.queue == nil { connection.isAsking = false } }
         switch name {
         case "ASKING": connection.isAsking = true
@@ -48,6 +53,18 @@ final class ModelServer {
         return "+OK\r\n"
     }
 
+    /// The reply of a command that waits, and is run again later.
+    static let blocked = ""
+
+    /// `XREAD BLOCK 0 STREAMS key id`. The id of an entry is its place, and the reply names the first new one only.
+    private func readStream(_ words: [String], _ connection: inout ModelConnection) -> String {
+        let count = values[words[4]]?.count ?? 0
+        let end = connection.streamEnd ?? Int(words[5].prefix { $0 != "-" }) ?? count
+        let reply = refusal(words, connection) ?? (count > end ? ":\(end + 1)\r\n" : Self.blocked)
+        if reply == Self.blocked { connection.streamEnd = end } else { connection = ModelConnection() }
+        return reply
+    }
+
     private func execute(_ connection: inout ModelConnection) -> String {
         guard let queue = connection.queue else { return "-ERR EXEC without MULTI\r\n" }
         let state = connection
@@ -67,6 +84,7 @@ final class ModelServer {
         case "RPUSH":
             values[key, default: []].append(words[2])
             return ":\(values[key]?.count ?? 0)\r\n"
+        case "XREVRANGE": return Self.list(values[key].map { [Self.list([Self.bulk("\($0.count)-0"), Self.list([])])] } ?? [])
         case "LLEN": return ":\(values[key]?.count ?? 0)\r\n"
         case "LRANGE": return Self.list((values[key] ?? []).map(Self.bulk))
         case "INCRBY":
@@ -90,10 +108,11 @@ final class ModelServer {
         }
     }
 
-    /// Returns a page of two keys.
+    /// Returns a page of about two keys. The cursor is a bucket, so it holds while keys come and go, but on this server only.
     private func scan(_ cursor: Int) -> String {
-        let page = values.keys.sorted().dropFirst(cursor).prefix(2)
-        let next = cursor + page.count < values.count ? cursor + page.count : 0
-        return "*2\r\n" + Self.bulk("\(next)") + Self.list(page.map(Self.bulk))
+        func bucket(_ key: String) -> Int { key.utf8.reduce(seed) { ($0 * 31 + Int($1) * (seed + 7)) % 997 } }
+        let buckets = Set(values.keys.map(bucket)).filter { $0 >= cursor }.sorted()
+        let page = values.keys.filter { buckets.prefix(2).contains(bucket($0)) }.sorted()
+        return "*2\r\n" + Self.bulk("\(buckets.dropFirst(2).first ?? 0)") + Self.list(page.map(Self.bulk))
     }
 }

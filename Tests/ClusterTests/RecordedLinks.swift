@@ -42,6 +42,9 @@ extension ClusterLinks {
     var restartsScans: Bool { false }
     var splitsTransactions: Bool { false }
     var writesShortScores: Bool? { nil }
+    func useOwnLinks() {}
+    func trialPassed(at node: ClusterMap.Node) {}
+    func sharesTrials(at node: ClusterMap.Node) -> Bool { false }
     func missedScript(_ node: ClusterMap.Node) {}
     func count(_ verdict: ReturnedRequest) {}
     func transactionRan(at node: ClusterMap.Node) {}

@@ -33,6 +33,55 @@ def test_split_transaction_has_the_replies_of_one_server(cell, way):
     expect_equal(results, ["PONG", "OK", 3, 1, ["4", "3", "1"], 3], "the results")
 
 
+def practised(cell):
+    """A client of a Mastergate that has seen every master discard a transaction."""
+    client = cell.connect(cell.own_gate(SPLIT))
+    keys = keys_of_all_masters(cell)
+    assert client.transaction(*(["DEL", key] for key in keys)) == [0] * 4
+    return client, keys
+
+
+@promise(CALM, where=is_cluster)
+def test_single_commands_of_a_split_transaction_have_their_own_results(cell):
+    client, (a, b, c, d) = practised(cell)
+    client.must("RPUSH", c, "x")
+    results = client.transaction(["SET", a, 1], ["INCRBY", b, 5], ["INCR", c], ["GET", d])
+    expect(is_error(results.pop(2), "WRONGTYPE"), "INCR of a list has no error")
+    expect_equal(results, ["OK", 5, None], "the results")
+    expect_equal(client.call("MGET", a, b), ["1", "5"], "the values")
+
+
+@promise(CALM, [RESP2], where=is_cluster, fault=["memory", "discard"])
+def test_master_that_begins_to_refuse_aborts_every_part(cell, fault):
+    client, (a, b, c, _) = practised(cell)
+    other = cell.connect(cell.last_gate)
+    change, undo = {
+        "memory": (["CONFIG", "SET", "maxmemory", 1], ["CONFIG", "SET", "maxmemory", 0]),
+        "discard": (["ACL", "SETUSER", "default", "-discard"], ["ACL", "SETUSER", "default", "+discard"]),
+    }[fault]
+    master = cell.layout.shards[2].master.direct
+    master.must(*change)
+    try:
+        replies = client.pipeline(["MULTI"], ["INCR", a], ["INCR", b], ["INCR", c], ["EXEC"])
+        expect_equal(other.call("GET", c), None, "another client's GET")
+    finally:
+        master.must(*undo)
+    if fault == "memory":
+        expect(is_error(replies[-1], "EXECABORT"), f"EXEC: {replies[-1]}")
+        expect_equal(other.call("MGET", a, b), [None, None], "the values")
+    else:
+        expect(is_error(replies[-1], "EXECABORT", "UNKNOWN"), f"EXEC: {replies[-1]}")
+
+
+@promise(CALM, RESP)
+def test_library_that_checks_the_role_finds_none_behind_the_sentinel_port(cell):
+    client = cell.connect(cell.gate({"listen.sentinel": f"127.0.0.1:{cell.scene.workspace.port()}"}))
+    client.must("CLIENT", "SETINFO", "LIB-NAME", "ioredis")
+    first, second = str(client.must("INFO")), str(client.must("INFO"))
+    expect("loading:0" in first and "role:" not in first, f"the first INFO: {first[:200]}")
+    expect("role:master" in second, "the second INFO has no role")
+
+
 @promise(CALM, where=is_cluster)
 def test_transaction_over_several_slots_is_refused_by_default(cell):
     a, b, _, _ = keys_of_all_masters(cell)

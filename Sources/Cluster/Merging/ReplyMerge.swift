@@ -18,6 +18,8 @@ public enum ReplyMerge: Sendable, Equatable {
     case named([[UInt8]: [UInt8]])
     /// The reply to EXEC, with such names for some of its elements.
     case transaction([Int: [[UInt8]: [UInt8]]])
+    /// The reply to EXEC, made of the replies to its commands.
+    case results
     /// Keys of all pools, of one after another, or of any.
     indirect case keyList(KeyListing)
     indirect case keyPage(KeyListing, master: Int, of: Int)
@@ -61,6 +63,7 @@ public enum ReplyMerge: Sendable, Equatable {
         case .streams: return Self.streams(replies)
         case .hyperLogLogs: return HyperLogLogUnion.reply(to: replies)
         case .subsequence(let operation): return operation.result(of: replies)
+        case .results: return Self.list(replies.map { $0[...] })
         case .refusal: return ClusterReply.crossSlot
         case .by(.histograms): return StatisticsMerge.histograms(replies)
         case .by(.latestEvents): return StatisticsMerge.latestEvents(replies)

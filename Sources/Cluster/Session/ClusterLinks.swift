@@ -32,6 +32,12 @@ public protocol ClusterLinks: AnyObject {
     func count(_ verdict: ReturnedRequest)
     /// `node` has answered an EXEC with a result.
     func transactionRan(at node: ClusterMap.Node)
+    /// The next requests, and all until the session is idle, need links that nobody else uses.
+    func useOwnLinks()
+    /// `node` has queued a command and discarded it.
+    func trialPassed(at node: ClusterMap.Node)
+    /// Returns whether it can be relied on to do so again, so that a trial may share a link.
+    func sharesTrials(at node: ClusterMap.Node) -> Bool
     /// Whether a scan whose key has moved begins again, instead of failing.
     var restartsScans: Bool { get }
     /// Whether a transaction with keys of several slots runs as one for each slot.

@@ -16,6 +16,8 @@ struct ClusterTransaction {
     /// Where each command after MULTI runs, and whether that is in several slots.
     var placements: [SplitTransaction.Placement] = []
     var isSplit = false
+    /// Those that only read or write one key: where they are in ``requests``.
+    var singleKeyCommands: [(bytes: Range<Int>, slot: Int)] = []
     /// Commands that the other masters get as well, once it has run.
     var companions: [[UInt8]] = []
     /// The clients' names for the keys in replies, by the place of the command.
@@ -25,6 +27,14 @@ struct ClusterTransaction {
     var isRead = true
     /// Whether a command was refused here, so that EXEC must fail.
     var isAborted = false
+
+    init(number: Int, slot: Int?, multi: Span<UInt8>) {
+        (self.number, self.slot, requests) = (number, slot, [])
+        requests.reserveCapacity(1000)
+        placements.reserveCapacity(16)
+        singleKeyCommands.reserveCapacity(16)
+        requests.append(multi)
+    }
 }
 
 /// Requests that were sent in one write and get one answer: a transaction, which is sent again if a node ran nothing of it.
@@ -105,12 +115,17 @@ extension ClusterSession {
         var placement = SplitTransaction.Placement.anywhere
         switch route {
         case .firstArgument, .keys, .split:
-            guard let found = place(request, route, traits, argumentCount: frame.argumentCount) else {
+            guard let found = place(request, frame, route, traits) else {
                 let isForAll = !map.isAcrossPools && links.splitsTransactions && transaction?.companions.isEmpty == false
                 return abort(isForAll ? ClusterReply.wholeInMulti : map.crossSlot)
             }
             if found == .slot(ClusterMap.noSlot) { return abort(ClusterReply.noRoute) }
             placement = found
+            if case (.firstArgument, .slot(let slot)) = (route, found), known.kind == .read || known.kind == .plain,
+                let start = transaction?.requests.count
+            {
+                transaction?.singleKeyCommands.append((start..<(start + request.count), slot))
+            }
         case _ where traits.flags.contains(.noMulti): return abort(ClusterReply.notInMulti)
         case .everyMaster(.succeeded), .everyNode(.succeeded), .everyPresent(.succeeded):
             guard transaction?.isSplit == false else { return abort(ClusterReply.wholeInMulti) }
@@ -137,8 +152,8 @@ extension ClusterSession {
     }
 
     /// Returns where a command of the open transaction runs; nil if its keys do not go with each other, or with those before.
-    private func place(_ request: Span<UInt8>, _ route: CommandRoute, _ traits: CommandTraits, argumentCount: Int) -> SplitTransaction.Placement? {
-        let slot = slot(of: request, traits)
+    private func place(_ request: Span<UInt8>, _ frame: RequestFrame, _ route: CommandRoute, _ traits: CommandTraits) -> SplitTransaction.Placement? {
+        let slot = if case .firstArgument = route { map.slot(of: request.extracting(frame.second)) } else { slot(of: request, traits) }
         if slot == -1 { return .anywhere }
         if let slot, slot < 0 || transaction?.slot ?? slot == slot {
             if slot >= 0 { transaction?.slot = slot }
@@ -147,7 +162,7 @@ extension ClusterSession {
         guard !map.isAcrossPools, links.splitsTransactions, transaction?.companions.isEmpty == true else { return nil }
         transaction?.isSplit = true
         if let slot { return .slot(slot) }
-        guard case .split(let merge) = route, (argumentCount - 1) % traits.keyStep == 0 else { return nil }
+        guard case .split(let merge) = route, (frame.argumentCount - 1) % traits.keyStep == 0 else { return nil }
         return .eachKey(step: traits.keyStep, merge)
     }
 
@@ -194,7 +209,10 @@ extension ClusterSession {
             endWatch()
             return links.isMonitored ? showAborted(sent, exec) : answer(ClusterReply.aborted)
         }
-        if sent.isSplit { return SplitTransaction(sent, self).start() }
+        if sent.isSplit {
+            spreading = SpreadCommands(sent, self)
+            return spreading == nil ? SplitTransaction(sent, self).start() : ()
+        }
         let former = watch
         watch = nil
         var requests = sent.requests
@@ -223,6 +241,7 @@ extension ClusterSession {
 
     /// - Parameter isSilent: whether the client does not get its answer.
     func submit(_ unit: SentTransaction, isSilent: Bool = false, after precondition: Precondition? = nil) {
+        links.useOwnLinks()
         let place = expectGathered(unit.merge)
         units[place] = unit
         if isSilent { silentPlaces.insert(place) }

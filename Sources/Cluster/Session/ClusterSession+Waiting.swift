@@ -126,6 +126,7 @@ extension ClusterSession {
     /// Tries waiting requests again, because links or time have changed.
     public func pump(now: Int) {
         self.now = now
+        if spreading?.isTried == true { spreading.take()?.run(in: self) }
         if !patience.isEmpty { giveUpOnSilentAnswers() }
         if delayedCount > 0 { beginDelays() }
         if !substitutes.isEmpty { askSubstitutes() }

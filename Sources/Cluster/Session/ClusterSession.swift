@@ -73,6 +73,8 @@ public final class ClusterSession {
     /// The place of the last request about all keys that was sent.
     var lonePlace = -1
     var transaction: ClusterTransaction?
+    /// A transaction that is being tried out, whose answer has no place yet.
+    var spreading: SpreadCommands?
     var watch: WatchedSlot?
     /// Whether a replica may answer the request that is being submitted.
     var mayAskReplica = false
@@ -115,9 +117,11 @@ public final class ClusterSession {
     public func awaitedCount(of node: ClusterMap.Node) -> Int { lanes.first { $0.node == node }?.awaited.count ?? 0 }
 
     /// Number of unanswered requests.
-    public var unansweredCount: Int { places.count }
+    public var unansweredCount: Int { places.count + (holdsUpRequests ? 1 : 0) }
+    /// Whether no request may be submitted now.
+    public var holdsUpRequests: Bool { spreading != nil }
     /// Whether nothing ties the client to its links.
-    public var isIdle: Bool { places.isEmpty && watch == nil && lanes.allSatisfy(\.awaited.isEmpty) }
+    public var isIdle: Bool { unansweredCount == 0 && watch == nil && lanes.allSatisfy(\.awaited.isEmpty) }
     /// Whether a request could not be sent yet.
     public var holdsRequests: Bool { !waiting.isEmpty }
     /// Bytes of requests that wait.
@@ -125,7 +129,7 @@ public final class ClusterSession {
     /// Bytes of replies that are not complete, or wait for earlier ones.
     public var heldReplyBytes: Int { lanes.reduce(0) { $0 + $1.held.count } + gathered.values.reduce(0) { $0 + $1.heldBytes } }
     /// Whether waiting requests must be tried again soon, even if nothing happens.
-    public var isWaiting: Bool { !waiting.isEmpty || !patience.isEmpty || !substitutes.isEmpty || delayedCount > 0 }
+    public var isWaiting: Bool { !waiting.isEmpty || !patience.isEmpty || !substitutes.isEmpty || delayedCount > 0 || holdsUpRequests }
 
     // MARK: Requests
 
@@ -144,7 +148,7 @@ public final class ClusterSession {
         if transaction != nil { return queue(request, known) }
         switch kind {
         case .multi where frame.argumentCount == 1:
-            transaction = ClusterTransaction(number: nextPlace, slot: watch?.slot, requests: [UInt8](request))
+            transaction = ClusterTransaction(number: nextPlace, slot: watch?.slot, multi: request)
             return answer(ClusterReply.ok)
         case .watch where frame.argumentCount > 1: return watch(request)
         case .unwatch where watch != nil:

@@ -167,7 +167,7 @@ final class GatheredAnswer {
     /// Whether it is the result of a transaction that has run.
     var isResult: Bool { isSuccess && replies[0].first == UInt8(ascii: "*") && !replies[0].starts(with: ClusterReply.nullArray) }
 
-    private func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
+    func isError(_ part: Int) -> Bool { replies[part].first == UInt8(ascii: "-") }
 
     /// What the client must be told in place of a reply; nil if every part has one. If one part ran, "not executed" would be a lie.
     var verdict: RequestFailure? {
@@ -180,15 +180,29 @@ final class GatheredAnswer {
         if isTooLarge { return Self.tooLarge }
         if let unblocking, replies[0].starts(with: "-NOGROUP".utf8) { return unblocking }
         if !skipped.isEmpty { return merge.merged(replies.all.filter { !$0.isEmpty }, request: request) }
-        if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart { return error }
+        if case .results = merge { return results }
+        if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart(where: isError) { return error }
         if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)
     }
 
-    /// The error for a write of which a part ran and another was refused; nil if all parts have the same fate.
-    private var refusalOfPart: [UInt8]? {
+    /// Errors by which a server would have refused to queue a command. Any other is one of the results of a transaction.
+    private static let refusals = ["-OOM ", "-NOPERM ", "-NOAUTH ", "-NOREPLICAS ", "-MISCONF ", "-BUSY "]
+
+    private var results: [UInt8] {
         let parts = 0..<replies.count
-        guard let refused = parts.first(where: isError), !parts.allSatisfy(isError) else { return nil }
+        func isRefused(_ part: Int) -> Bool { isError(part) && Self.refusals.contains { replies[part].starts(with: $0.utf8) } }
+        if parts.contains(where: isRefused) { return refusalOfPart(where: isRefused) ?? ClusterReply.aborted }
+        var list = Array("*\(parts.count)\r\n".utf8)
+        list.reserveCapacity(list.count + replies.byteCount)
+        for part in parts { list += replies[part] }
+        return list
+    }
+
+    /// Returns the error for a write of which a part ran and another was refused; nil if all parts have the same fate.
+    private func refusalOfPart(where isRefused: (Int) -> Bool) -> [UInt8]? {
+        let parts = 0..<replies.count
+        guard let refused = parts.first(where: isRefused), !parts.allSatisfy(isRefused) else { return nil }
         return Array("-UNKNOWN a part of the command was executed, and another refused: ".utf8) + replies[refused].dropFirst()
     }
 

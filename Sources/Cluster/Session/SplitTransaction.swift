@@ -116,6 +116,8 @@ final class SplitTransaction {
 
     private func partEnded(_ index: Int, _ answer: GatheredAnswer) {
         parts[index].answer = answer
+        // After a DISCARD that was refused, it would have no result.
+        if answer.isResult, !isWatched { session.links.trialPassed(at: answer.node) }
         if index == 0 { watchHeld.state = answer.isResult ? .met(at: -1) : .failed }
         finishIfOver()
     }

@@ -57,10 +57,11 @@ final class ReplyTranslator {
         switch translation {
         case .cursor:
             return ScanCursor.marked(head, continuedMark ?? mark() ?? ScanCursor.unmarked, isStale: continuedMark.map { $0 != mark() } ?? false)
-        case .information:
+        case .information, .readyCheck:
             let (counts, presentsCluster) = (pool.settings.redis.countsClientsInInfo, pool.context.settings.listen.presentsCluster)
-            guard counts || presentsCluster else { return .asItIs }
-            return InformationReply.counted(head, difference: counts ? pool.clientsLessLinks : 0, presentsCluster: presentsCluster)
+            guard counts || presentsCluster || translation == .readyCheck else { return .asItIs }
+            return InformationReply.counted(
+                head, difference: counts ? pool.clientsLessLinks : 0, presentsCluster: presentsCluster, hidesRole: translation == .readyCheck)
         // Redis has permitted the CLIENT KILL, but does not know the client itself.
         case .client(let client) where client.action == .kill || client.action == .killOthers:
             guard head.count >= 4 else { return .incomplete }

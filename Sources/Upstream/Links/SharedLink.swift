@@ -312,7 +312,8 @@ public final class SharedLink: UpstreamLinkOwner {
     private func trust(for user: (any FrontConnection)?) -> SharedLinkSession.Trust {
         SharedLinkSession.Trust(
             believesDenials: pool.believesDenials, awaitsReplicas: pool.awaitsReplicas, endsWaits: link?.isUnblocking == true,
-            isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, clientTally: otherPool(of: user)?.tally)
+            isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, isShared: !isOwn && !isDedicated,
+            clientTally: otherPool(of: user)?.tally)
     }
 
     /// Returns the pool of a client that uses the link of another pool, whose metrics count its commands as well; nil for any other.

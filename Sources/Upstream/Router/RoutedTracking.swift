@@ -21,7 +21,7 @@ final class RoutedTracking {
     private var hasGap = false
 
     /// The slots that the client has read since it was last told to forget everything.
-    private var readSlots: Set<Int> = []
+    private var readSlots = TrackedSlots()
 
     init(_ router: Router) { self.router = router }
 
@@ -92,7 +92,7 @@ final class RoutedTracking {
     func noteKeys(of request: Span<UInt8>) {
         let map = router.session.map
         guard !map.isAcrossPools, !has("BCAST") else { return }
-        for key in router.session.commands.keys(of: request) ?? [] { readSlots.insert(map.slot(of: request.extracting(key))) }
+        for key in router.session.commands.keys(of: request) ?? [] { readSlots.read(map.slot(of: request.extracting(key))) }
     }
 
     // MARK: Messages
@@ -110,7 +110,7 @@ final class RoutedTracking {
 
     private func invalidate(_ keys: [UInt8]) {
         // What is in flight is read afterwards.
-        if keys == TrackingRequest.allKeys, router.session.unansweredCount == 0 { readSlots = [] }
+        if keys == TrackingRequest.allKeys, router.session.unansweredCount == 0 { readSlots = TrackedSlots() }
         if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
     }
 
@@ -128,19 +128,14 @@ final class RoutedTracking {
         needsRetry = isOn
     }
 
-    /// Nobody reports what the client has read in another pool or by another name, nor a key that did not exist when its slot moved.
+    /// Nobody reports what the client has read in another pool or by another name.
     func mapChanged(from former: ClusterMap) {
         needsRetry = isOn
         guard isOn else { return }
         let map = router.session.map
         let hasOtherRoutes = map.routes != former.routes
         if hasOtherRoutes { router.links.setTracking(false) }
-        // If the former owner is no master any longer, the end of its link tells the client.
-        let hasMoved = { (slot: Int) in
-            map.isMoving(slot) != former.isMoving(slot)
-                || former.owner(of: slot).map { $0 != map.owner(of: slot) && map.masters.contains($0) } == true
-        }
-        if hasOtherRoutes || readSlots.contains(where: hasMoved) { invalidate(TrackingRequest.allKeys) }
+        if hasOtherRoutes || readSlots.haveMoved(from: former, to: map) { invalidate(TrackingRequest.allKeys) }
     }
 
     /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.

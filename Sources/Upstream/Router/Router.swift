@@ -98,7 +98,7 @@ public final class Router: MasterWaiter {
     var lastAnswerWasError: Bool { output.lastWasError }
     var receiver: (any RouterClient)? { output.receiver }
 
-    private var isHeldUp: Bool { isEnding || streamed != nil || connection?.holdsUpRequests == true }
+    private var isHeldUp: Bool { isEnding || streamed != nil || session.holdsUpRequests || connection?.holdsUpRequests == true }
 
     /// Sets the user, database and protocol of the next requests. Nothing may be in flight if they change.
     public func adopt(_ state: SessionState) { links.adopt(state.shared) }

@@ -65,6 +65,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if bytes.count > ReturnedRequest.largeBytes { useOwn(leavingTraces: true) }
         guard kind != .read else { return }
         mayWrite = true
+        // The session keeps these to itself, and says when it sends a transaction.
+        guard kind != .multi, kind != .exec, kind != .discard else { return }
         if !kind.isShareable(blocks: kind.blocks(bytes), serverIsPaused: pool.serverIsPaused) { useOwn(leavingTraces: !kind.leavesLinkClean) }
         if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || isQueued) }
     }
@@ -245,6 +247,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var mayAskReplicas: Bool { tracking == nil }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }
     func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }
+
+    func useOwnLinks() { useOwn(leavingTraces: false) }
+    func trialPassed(at node: ClusterMap.Node) {
+        if state.identity == 0, !leavesTraces, !sentScripts.any { server(node)?.transactions.discards = true }
+    }
+    func sharesTrials(at node: ClusterMap.Node) -> Bool { state.identity == 0 && server(node)?.transactions.discards == true }
 
     func transactionRan(at node: ClusterMap.Node) {
         // A script can make up the result.

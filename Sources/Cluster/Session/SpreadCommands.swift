@@ -1,0 +1,69 @@
+import Bytes
+import Forwarding
+import Routing
+
+/// The usual ``SplitTransaction``: each command has one key, in a slot of its own. A single command is atomic by itself, so the parts need
+/// no MULTI and no links of their own.
+///
+///     each node queues its commands, and discards them ──all accepted──▶ they are sent as a pipeline is ──▶ one result
+///                                  └──anything else──▶ ``SplitTransaction`` finds out what it means
+struct SpreadCommands {
+    private static let (multi, discard) = (OwnCommand.encode("MULTI"), OwnCommand.encode("DISCARD"))
+
+    private let transaction: ClusterTransaction
+    private let trial: GatheredAnswer
+    /// The parts of the trial that answer MULTI.
+    private var openings: [Int] = []
+
+    /// Sends the trial. Returns nil if the transaction is of another kind, or if anything is in the way.
+    init?(_ transaction: ClusterTransaction, _ session: ClusterSession) {
+        let commands = transaction.singleKeyCommands
+        guard commands.count == transaction.count - 1, session.watch == nil, session.companion.isEmpty, session.waiting.isEmpty,
+            !session.isAloneInFlight, Set(commands.lazy.map(\.slot)).count == commands.count
+        else { return nil }
+        var nodes: [ClusterMap.Node] = []
+        for command in commands {
+            guard let node = session.map.owner(of: command.slot) else { return nil }
+            if !nodes.contains(node) { nodes.append(node) }
+        }
+        guard nodes.allSatisfy({ session.links.sharesTrials(at: $0) && session.links.canSend(to: $0) }) else { return nil }
+        let place = session.expectGathered(partCount: commands.count + 2 * nodes.count)
+        guard let trial = session.gathered[place] else { return nil }
+        session.silentPlaces.insert(place)
+        (self.transaction, self.trial) = (transaction, trial)
+        var awaited = ReplyLane.Awaited(place: place, part: 0, slot: Int32(ReplyLane.bound))
+        let (requests, multi, discard) = (transaction.requests, Self.multi, Self.discard)
+        for node in nodes {
+            let lane = session.lane(of: node)
+            func append(_ request: Span<UInt8>) {
+                lane.append(request, awaited)
+                awaited.part += 1
+            }
+            openings.append(Int(awaited.part))
+            append(multi.span)
+            for command in commands where session.map.owner(of: command.slot) == node { append(requests.span.extracting(command.bytes)) }
+            append(discard.span)
+        }
+    }
+
+    var isTried: Bool { trial.isComplete }
+
+    /// Runs the transaction once it ``isTried``.
+    func run(in session: ClusterSession) {
+        let (commands, requests) = (transaction.singleKeyCommands, transaction.requests)
+        // If a node has refused MULTI, it has run the commands.
+        if openings.contains(where: trial.isError) { return session.fail(session.expect(), .unknown) }
+        guard trial.isSuccess, trial.heldBytes == commands.count * ClusterReply.queued.count + openings.count * 2 * ClusterReply.ok.count else {
+            return SplitTransaction(transaction, session).start()
+        }
+        let place = session.expectGathered(partCount: commands.count, .results)
+        for (part, command) in commands.enumerated() {
+            let request = requests.span.extracting(command.bytes)
+            if let node = session.map.owner(of: command.slot), !session.mustWait(command.slot, for: node), session.links.canSend(to: node) {
+                session.lane(of: node).append(request, ReplyLane.Awaited(place: place, part: Int32(part), slot: Int32(command.slot)))
+            } else {
+                session.wait(WaitingRequest(place: place, part: part, slot: command.slot, request: [UInt8](request), target: .owner))
+            }
+        }
+    }
+}
