@@ -52,7 +52,7 @@ def test_single_commands_of_a_split_transaction_have_their_own_results(cell):
 
 
 @promise(CALM, [RESP2], where=is_cluster, fault=["memory", "discard"])
-def test_master_that_begins_to_refuse_aborts_every_part(cell, fault):
+def test_all_parts_or_none_run_when_a_master_begins_to_refuse(cell, fault):
     client, (a, b, c, _) = practised(cell)
     other = cell.connect(cell.last_gate)
     change, undo = {
@@ -63,14 +63,14 @@ def test_master_that_begins_to_refuse_aborts_every_part(cell, fault):
     master.must(*change)
     try:
         replies = client.pipeline(["MULTI"], ["INCR", a], ["INCR", b], ["INCR", c], ["EXEC"])
-        expect_equal(other.call("GET", c), None, "another client's GET")
+        values = other.call("MGET", a, b, c)
     finally:
         master.must(*undo)
     if fault == "memory":
         expect(is_error(replies[-1], "EXECABORT"), f"EXEC: {replies[-1]}")
-        expect_equal(other.call("MGET", a, b), [None, None], "the values")
     else:
-        expect(is_error(replies[-1], "EXECABORT", "UNKNOWN"), f"EXEC: {replies[-1]}")
+        expect_equal(replies[-1], [1, 1, 1], "EXEC")
+    expect_equal(values, [None if fault == "memory" else "1"] * 3, "the values")
 
 
 @promise(CALM, RESP)
