@@ -46,6 +46,7 @@ let package = Package(
         pure("Sentinel", ["RESP", "Bytes"]),
         pure("Forwarding", ["RESP", "Access", "Bytes"]),
         pure("Cache", ["Forwarding", "RESP", "Bytes"]),
+        pure("Durability", ["Forwarding", "RESP", "Bytes"]),
         pure("Routing", ["Forwarding", "RESP", "Access", "Bytes"]),
         pure("Cluster", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
@@ -65,7 +66,7 @@ let package = Package(
         .target(
             name: "Upstream",
             dependencies: [
-                "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
+                "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
                 "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -87,7 +88,8 @@ let package = Package(
         .target(
             name: "Watch",
             dependencies: [
-                "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+                "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings", "Observability",
+                "Access", "RESP",
                 "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -99,7 +101,8 @@ let package = Package(
         .target(
             name: "Proxy",
             dependencies: [
-                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding",
+                "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
+                "Forwarding",
                 "Sentinel", "Kubernetes",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
@@ -131,6 +134,7 @@ let package = Package(
         tests("AccessTests", ["Access", "Bytes"]),
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
         tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes"]),
+        tests("DurabilityTests", ["Durability", "Sentinel", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),

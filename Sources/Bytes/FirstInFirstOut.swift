@@ -50,7 +50,10 @@ public struct FirstInFirstOut<Element> {
     }
 
     /// The element `index` places after the oldest one. There must be one.
-    @inlinable public subscript(index: Int) -> Element { items[head &+ index] }
+    @inlinable public subscript(index: Int) -> Element {
+        get { items[head &+ index] }
+        set { items[head &+ index] = newValue }
+    }
 
     /// Drops the `count` oldest elements. There must be as many.
     @inlinable public mutating func dropFirst(_ count: Int) {

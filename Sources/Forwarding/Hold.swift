@@ -8,6 +8,8 @@ public enum Hold: String, Hashable, Sendable {
     case succession
     /// An operator has asked for a failover.
     case handover
+    /// The master may have started again without its data.
+    case restart
     /// An operator has paused the service.
     case pause
 
@@ -17,6 +19,7 @@ public enum Hold: String, Hashable, Sendable {
         case .unconfirmed: "the master is being confirmed"
         case .promotion, .handover: "a replica is being promoted"
         case .succession: "another master is being confirmed"
+        case .restart: "the master is gone, or is back without its data"
         case .pause: "the service is paused"
         }
     }

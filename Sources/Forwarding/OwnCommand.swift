@@ -11,6 +11,8 @@ public enum OwnCommand {
     /// Returns a whole request with its name spelled so.
     public static func respelled(_ request: [UInt8]) -> [UInt8] { encode(RequestArguments.all(of: request.span)) }
 
+    public static func spelled(_ name: String) -> String { String(decoding: spelled(Array(name.utf8)), as: UTF8.self) }
+
     /// Returns whether `name` is spelled so.
     static func isSpelling(_ name: [UInt8]) -> Bool { name.count > 2 && name == spelled(name) }
 

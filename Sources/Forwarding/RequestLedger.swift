@@ -56,6 +56,8 @@ public struct RequestLedger: ~Copyable {
     private var used = 0
     private var requests = KeptBytes()
     private let keepsRequests: Bool
+    /// An owner that does not mind waiting for others.
+    public var bystander: Owner?
     /// Number of awaited replies.
     public private(set) var count = 0
 
@@ -160,7 +162,7 @@ public struct RequestLedger: ~Copyable {
 
     /// Returns whether all awaited replies are for `owner`.
     public func isOnly(_ owner: Owner) -> Bool {
-        for index in 0..<used where ring[(head &+ index) & mask].owner != owner { return false }
+        for index in 0..<used where ring[(head &+ index) & mask].owner != owner && ring[(head &+ index) & mask].owner != bystander { return false }
         return true
     }
 

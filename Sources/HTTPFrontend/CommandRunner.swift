@@ -77,7 +77,7 @@ struct CommandRunner {
         pool.tally.count(kind)
         if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) } }
         guard !link.isDedicated else { return sendAlone(command, kind, on: link) }
-        command.arguments.withUnsafeBytes { link.submit($0, count: 1, for: client.owner) }
+        command.arguments.withUnsafeBytes { link.submit($0, count: 1, onlyReads: kind == .read, for: client.owner) }
         if !client.hasRepliesOfUsualSize { context.newcomers.noteQueue(link.session.ledger.count) }
     }
 
@@ -241,10 +241,11 @@ struct CommandRunner {
         case .routed(let router): router.submit(requests.span, run)
         case .ready(let link), .full(let link):
             requests.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) }
+            client.begunWork.transaction = batch
             if link.isDedicated {
                 sendAlone(transaction: requests, run.requests.map(\.kind), on: link)
             } else {
-                (client.sending.isSharedTransaction, client.begunWork.transaction) = (true, batch)
+                client.sending.isSharedTransaction = true
                 requests.withUnsafeBytes { link.submit($0, count: count, isTransaction: true, for: client.owner) }
             }
         default: return withoutLink(answer, identity, batch.answer.presentation)

@@ -41,7 +41,7 @@ final class UnfinishedWork {
     var isPostponed = false
     /// When the current, incomplete head began to arrive.
     var headStartedAt: Int?
-    /// The transaction on the shared link, which is sent again if it did not run.
+    /// The transaction on a link, which is sent again if it did not run.
     var transaction: GatewayBatch?
     /// The command on the dedicated link, if it may block: later rules apply to it too.
     var blocked: GatewayCommand?

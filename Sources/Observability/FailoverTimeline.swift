@@ -31,6 +31,8 @@ package struct FailoverRecord: Sendable, Equatable {
     package var title: String { "\(newMaster == nil ? "Interruption" : "Failover") \(number)" + (slots.map { " of slots \($0)" } ?? "") }
     package internal(set) var requestsRefused = 0
     package internal(set) var outcomesUnknown = 0
+    /// Bytes of acknowledged writes that the next master lacks.
+    package internal(set) var lostBytes = 0
 
     fileprivate mutating func append(_ entry: Entry, max: Int) {
         if entries.count < max { entries.append(entry) } else { droppedEntries += 1 }
@@ -106,6 +108,12 @@ package struct FailoverTimeline: Sendable {
         } else if let switchedAt, !records.isEmpty, now - switchedAt <= Self.settleMilliseconds + Self.afterwordMilliseconds {
             records[records.count - 1].append(entry, max: entriesMax)
         }
+    }
+
+    /// Adds a loss to the record in progress.
+    package mutating func lost(_ loss: WriteLoss, now: Int) {
+        note(loss.text, from: "mastergate", now: now)
+        current?.lostBytes += loss.bytes
     }
 
     /// Records the decision for another master.

@@ -57,6 +57,7 @@ package enum StatusDocument {
             html += "<p>\(count(load.clients, "client")), \(count(load.links, "link"))"
             html += load.clientsWaiting > 0 ? ", <strong class=\"bad\">\(load.clientsWaiting) wait for this master</strong></p>" : "</p>"
         }
+        html += master.losses.reversed().map { "<p class=\"bad\">\(HTMLText.escaped($0.text))</p>" }.joined()
         html += buttons(master)
         if let cluster = master.cluster { html += shards(cluster) }
         if !master.sentinels.isEmpty {
@@ -70,6 +71,7 @@ package enum StatusDocument {
         } else if master.cluster == nil {
             html += card("Replicas", ["address", "state"], master.replicas.map { row($0).dropLast() })
         }
+        html += card("Confirmed writes", ["master", "replicas in step", "to mind"], master.writes.map(row))
         html += card("Reads from replicas", ["replica", "reads"], master.replicaReads.map { [code($0.address), "\($0.count)"] })
         if let figures = master.rules { html += rules(figures) }
         for (index, record) in master.failovers.reversed().prefix(5).enumerated() {
@@ -104,6 +106,11 @@ package enum StatusDocument {
         [code(replica.address), replica.isOnline ? mark(true, "online") : mark(false, "offline"), replica.lagBytes.map { "\($0) B" } ?? ""]
     }
 
+    private static func row(_ writes: WriteFacts) -> [String] {
+        let replicas = writes.replicasInStep.isEmpty ? mark(false, "none") : writes.replicasInStep.map(code).joined(separator: " ")
+        return [code(writes.master), replicas, HTMLText.escaped(writes.concerns.joined(separator: "; "))]
+    }
+
     private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool) -> String {
         let rest = isUnderWay ? "is in trouble" : "stayed"
         let change = record.newMaster.map { "\(record.oldMaster ?? "none") → \($0)" } ?? "\(record.oldMaster ?? "none") \(rest)"
@@ -115,7 +122,8 @@ package enum StatusDocument {
         // These counts are available only once the failover is over.
         if !isUnderWay {
             html += "<p class=\"counts\">\(count(record.clientsHeld, "client")) waited · \(count(record.requestsRunAgain, "command")) run again · "
-            html += "\(record.requestsRefused) refused · \(record.outcomesUnknown) unknown · \(count(record.linksCut, "link")) cut</p>"
+            html += "\(record.requestsRefused) refused · \(record.outcomesUnknown) unknown · \(count(record.linksCut, "link")) cut"
+            html += record.lostBytes > 0 ? " · <strong class=\"bad\">\(record.lostBytes) bytes of acknowledged writes lost</strong></p>" : "</p>"
         }
         html += "<details><summary>\(count(record.entries.count, "event"))</summary>"
         html += table(["ms", "who", "what"], record.entries.map { ["\($0.milliseconds)", HTMLText.escaped($0.source), HTMLText.escaped($0.text)] })

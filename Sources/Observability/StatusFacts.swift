@@ -18,6 +18,8 @@ package struct StatusFacts: Sendable {
         package var failovers: [FailoverRecord] = []
         /// How many of the last ones are still in progress.
         package var failoversUnderWay = 0
+        package var writes: [WriteFacts] = []
+        package var losses: [WriteLoss] = []
         /// What its rules have done, if it stands for other pools.
         package var rules: RuleFigures?
         /// Reads that each replica has got.

@@ -47,7 +47,7 @@ struct RequestSender {
         pool.context.counters.commands &+= count
         pool.tally.sentRun(count, reads: reads)
         if reads < count { pool.context.writes.sent(requests, of: client.owner, to: link.pool) }
-        link.submit(requests, count: count, isTransaction: isTransaction, for: client.owner)
+        link.submit(requests, count: count, isTransaction: isTransaction, onlyReads: reads == count, for: client.owner)
         client.session.shared(isTransaction ? 1 : count)
         if !seen.isProven { pool.context.newcomers.noteQueue(link.session.ledger.count) }
         if isRerun, link.isDedicated { link.retire() }

@@ -26,6 +26,8 @@ package struct SentinelReport: Sendable, Equatable {
     package var quorum = 0
     /// After how long without an answer it takes the master for dead, in milliseconds; nil if it does not say.
     package var downAfterMilliseconds: Int?
+    /// How long ago the master last answered its PING, in milliseconds; nil if it does not say.
+    package var reachedAgoMilliseconds: Int?
     package var replicas: [ReplicaState] = []
     /// The other sentinels that this one knows.
     package var peers: [SentinelPeer] = []
@@ -42,6 +44,7 @@ package struct ReplicaState: Sendable, Equatable {
     package var offset: UInt64
     /// False if its `replica-priority` is 0.
     package var mayBePromoted = true
+    package var priority = 100
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
@@ -74,13 +77,15 @@ extension SentinelReport {
             flags = Self.flags(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
+            reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }
         for fields in (replicas.elements ?? []).prefix(Self.replicasMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
             self.replicas.append(
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
-                    offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0, mayBePromoted: fields["slave-priority"] != "0"))
+                    offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0, mayBePromoted: fields["slave-priority"] != "0",
+                    priority: fields["slave-priority"].flatMap(Int.init) ?? 100))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }

@@ -30,6 +30,6 @@ extension SettingKey {
 
     static let failoverKeys: [SettingKey] = [
         failoverHold, failoverConnections, failoverBlocking, failoverEarlyHold, failoverPauseHold, failoverLinkMemory, failoverClientMemory,
-        failoverScriptMemory, scanRestart,
+        failoverScriptMemory,
     ]
 }

@@ -79,7 +79,7 @@ extension Settings {
     }
 
     /// What is valid about the services, but probably not meant.
-    package var serviceWarnings: [String] { unnamedAddressWarnings + unusedCacheWarnings }
+    package var serviceWarnings: [String] { unnamedAddressWarnings + unusedCacheWarnings + writeWarnings }
 }
 
 extension ResolvedSettings {

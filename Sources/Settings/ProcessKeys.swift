@@ -45,7 +45,7 @@ extension SettingKey {
         "Whether changed files take effect by themselves: the configuration, secrets and certificates")
 
     static let processKeys: [SettingKey] =
-        failoverKeys + memoryKeys + [
+        failoverKeys + writeKeys + [scanRestart] + memoryKeys + [
             logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, spliceMin, drainTimeout, upgradeTimeout,
             readiness,
             reloadOnChange,

@@ -76,6 +76,7 @@ extension Settings.Route {
         if own.isSet(.redisCrossSlotTransactions, by: service), case .cluster = copy.source {
             copy.redis.splitsTransactions = own[.redisCrossSlotTransactions].text == "split"
         }
+        copy.redis.writes = copy.redis.writes.overridden(by: own) { own.isSet($0, by: service) }
         guard copy.redis != original.redis else { return self }
         copy.sentinel.masterNames = [copy.masterName]
         (copy.name, copy.isDescribed) = ("\(service).\(pool)", true)

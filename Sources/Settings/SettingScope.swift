@@ -16,7 +16,7 @@ package struct SettingScope: Hashable, Sendable {
             + SettingKey.redisKeys.filter { key in !commonKeys.contains { $0.path == key.path } }.map {
                 (String($0.path.dropFirst("redis.".count)), $0)
             }
-            + SettingKey.cacheKeyList.map { ($0.path, $0) }
+            + (SettingKey.cacheKeyList + SettingKey.writeKeys).map { ($0.path, $0) }
 
         /// Settings that apply to all links of a loop together.
         private static let commonKeys: [SettingKey] = [.redisLinkBuffer, .redisDedicatedLinksMax, .redisCheckLinks]
@@ -25,7 +25,7 @@ package struct SettingScope: Hashable, Sendable {
             [("routes", .routes), ("faults", .faults), ("read_policy", .redisReadPolicy), ("hosts", .hosts)]
             + [("cross_slot_transactions", SettingKey.redisCrossSlotTransactions)]
             + [SettingKey.clientUser, .clientPassword, .clientPasswords].map { ($0.path, $0) }
-            + SettingKey.cacheKeyList.map { ($0.path, $0) }
+            + (SettingKey.cacheKeyList + SettingKey.writeKeys).map { ($0.path, $0) }
     }
 
     let kind: Kind

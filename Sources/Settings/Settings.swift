@@ -141,6 +141,7 @@ package struct Settings: Sendable, Equatable {
         /// Whether to check that links are clean before another client gets them.
         package var checksLinks: Bool
         package var reading: Reading
+        package var writes: Writes
     }
 
     /// The front end for Redis clients.

@@ -218,7 +218,8 @@ extension Settings.Redis {
             reading: Settings.Reading(
                 policy: Settings.Reading.Policy(rawValue: values[.redisReadPolicy].text) ?? .master,
                 findsOwnWrites: values[.redisReadOwnWrites].boolean, lagMax: Settings.Lag(values[.redisReadMaxLag].text) ?? .any,
-                zone: values.text(.redisReadZone) ?? ""))
+                zone: values.text(.redisReadZone) ?? ""),
+            writes: Settings.Writes(values))
     }
 }
 

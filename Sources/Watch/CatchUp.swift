@@ -5,7 +5,7 @@ import Sentinel
 /// Waits until the replicas have all that their master has run, while commands are held back. A sentinel does not look at that before it
 /// promotes one.
 ///
-///     commands in flight ──answered, or cut off──▶ the master tells its offset ──▶ each replica reaches it
+///     commands in flight ──answered, or cut off──▶ writes are paused at the master ──▶ it tells its offset ──▶ each replica reaches it
 ///
 /// If the master stays silent, its last known offset counts: the silence may be the reason for the failover.
 final class CatchUp {
@@ -21,9 +21,11 @@ final class CatchUp {
     private var done: ((_ late: Endpoint?) -> Void)?
     private var timer: LoopTimer?
     private var hasCutLinks = false
-    /// Since when the master can acknowledge no more commands of this process.
+    /// Nil until nothing of this process is in flight.
+    private(set) var pause: WritePause?
+    /// Since when the master can acknowledge no more writes.
     private var quietSince: Int?
-    /// The master's offset after that. Its other clients may write on, so it is taken once.
+    /// The master's offset after that. If it could not be paused, its other clients write on, so it is taken once.
     private var goal: UInt64?
     /// The offsets of the replicas that could be promoted.
     private var offsets: [Endpoint: UInt64] = [:]
@@ -43,6 +45,9 @@ final class CatchUp {
         }
         timer = LoopTimer(context.loop, milliseconds: Self.intervalMilliseconds, repeating: true) { [weak self] in self?.ask() }
     }
+
+    /// Lets the master be demoted as soon as a replica is promoted.
+    func awaitPromotion() { pause?.awaitPromotion(of: connections.map(\.endpoint)) }
 
     /// Ends the wait without a result.
     func cancel() {
@@ -78,7 +83,13 @@ final class CatchUp {
         if isOverdue, !hasCutLinks { watch.cutLinks() }
         hasCutLinks = isOverdue
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
-            if let self, quietSince == nil, isOverdue || counters.inFlightWhileHeld == 0 { quietSince = context.loop.nowMilliseconds }
+            guard let self, pause == nil, done != nil, isOverdue || counters.inFlightWhileHeld == 0, let master = watch.topology.master else {
+                return
+            }
+            let limit = Self.limitMilliseconds + context.settings.failover.earlyHoldMilliseconds
+            pause = WritePause(context, master: master.endpoint, milliseconds: limit) { [weak self] in
+                self?.quietSince = self?.context.loop.nowMilliseconds
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 import Bytes
+import Cluster
 import EventLoop
 import Routing
 
@@ -20,6 +21,8 @@ extension ClusterWatch {
         var masterID: String?
         /// The id of the master that has taken its slots.
         var successorID: String?
+        /// The route to the master whose slots it has taken, until its own is open.
+        var predecessor: WatchContext?
         var epoch: UInt64 = 0
         /// Whether it is a master without slots, which may be given keys at any moment.
         var isEmptyMaster = false
@@ -33,6 +36,21 @@ extension ClusterWatch {
         var toldTroubles: Set<String> = []
         /// When to cut the links to it, because it owns no slots any longer.
         var closesAt: Int?
+
+        /// What it knows of each other master, by id. `reachedAt` is in monotonic milliseconds, and never too late.
+        private(set) var sightings: [String: (heardAt: Int, reachedAt: Int, isSuspected: Bool)] = [:]
+        private var askedAt = 0
+
+        /// Notes its report to a question from `askedAt`. Its clock may be ahead, so a time counts only from when it was seen to change.
+        func noteSightings(_ report: ClusterReport, askedAt: Int, now: Int) {
+            let (former, wall) = (exchange(&sightings, with: [:]), MonotonicClock.wallMilliseconds())
+            for other in report.nodes where other.isMaster && !other.isMyself {
+                let known = former[other.id]
+                let reachedAt = known.map { other.heardAt > $0.heardAt ? min(self.askedAt, now - (wall - other.heardAt)) : $0.reachedAt } ?? 0
+                sightings[other.id] = (other.heardAt, reachedAt, other.isSuspected || other.hasFailed)
+            }
+            self.askedAt = askedAt
+        }
 
         init(_ endpoint: Endpoint, now: Int) {
             self.endpoint = endpoint

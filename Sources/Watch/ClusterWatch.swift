@@ -27,7 +27,7 @@ final class ClusterWatch: PoolWatch {
     /// How long a node is kept that nobody names and that does not answer.
     private static let forgetMilliseconds = 60_000
 
-    private let context: WatchContext
+    let context: WatchContext
     private let seeds: [Endpoint]
     let failovers: FailoverRecorder
     private(set) var nodes: [Endpoint: Node] = [:]
@@ -81,6 +81,7 @@ final class ClusterWatch: PoolWatch {
         for node in nodes.values {
             node.connection?.close()
             node.standbyLinks?.routes.close()
+            node.links?.replication.follow(nil)
         }
     }
 
@@ -179,8 +180,9 @@ final class ClusterWatch: PoolWatch {
             if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
         }
         switch answer {
-        case .found(.report(let report), let address, _):
+        case .found(.report(let report), let address, let askedAt):
             node.isAnswering = true
+            if context.settings.redis.writes.areConfirmed { node.noteSightings(report, askedAt: askedAt, now: now) }
             guard learn(report, node, address) else { return shutOut(node) }
             // A node that nobody has introduced to the others is alone in its cluster.
             guard report.nodes.count == 1, claims.owners.isEmpty else {
@@ -329,7 +331,14 @@ final class ClusterWatch: PoolWatch {
         let ids = masterIDs
         for id in claims.owners.map(\.id) + ids.filter({ !isOwner($0) }).sorted() {
             guard let node = node(id), let address = node.address else { continue }
-            if node.links == nil { node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .master) }
+            if node.links == nil {
+                node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .master)
+                node.links?.replication.follow(self)
+            }
+            if let replication = node.links?.replication {
+                if let former = node.predecessor.take(), former !== node.links { replication.succeed(former.replication) }
+                (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), adaptedHold())
+            }
             node.closesAt = nil
             node.links?.routes.release(.succession)
             _ = node.links?.routes.open(address, serverName: node.endpoint.host)
@@ -342,6 +351,17 @@ final class ClusterWatch: PoolWatch {
         }
         publishMap()
         closeFormerOwners()
+    }
+
+    /// Returns a hash tag of a slot that stays with `node`; nil if it has none.
+    private func markerTag(of node: Node, former: String?) -> String? {
+        func fits(_ tag: String) -> Bool {
+            let bytes = Array(tag.utf8)
+            let slot = HashSlot.of(bytes.span)
+            return !tag.isEmpty && claims[slot] == node.id && !node.state.migrating.contains(slot)
+        }
+        if let former, fits(former) { return former }
+        return node.id.map(isOwner) == true ? (0..<(8 * HashSlot.count)).lazy.map { String($0) }.first(where: fits) : nil
     }
 
     /// Cuts the links to former owners. What they have not answered is unknown, or runs elsewhere.

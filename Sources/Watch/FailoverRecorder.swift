@@ -53,6 +53,11 @@ package final class FailoverRecorder {
         timelines[shard]?.note(text, from: source, now: context.loop.nowMilliseconds)
     }
 
+    func lost(_ loss: WriteLoss, shard: String = "") {
+        if timelines[shard]?.current == nil { noteTrouble("the master does not continue the former one", master: loss.master, shard: shard) }
+        timelines[shard]?.lost(loss, now: context.loop.nowMilliseconds)
+    }
+
     /// - Parameter successor: the id of the new master, which is that of the shard from now on.
     func switched(to master: String, shard: String = "", successor: String = "") {
         var timeline = timelines.removeValue(forKey: shard)
@@ -95,7 +100,7 @@ package final class FailoverRecorder {
                 "new": "\(record.newMaster ?? "none")", "switched_after_ms": "\(record.switchedAfterMilliseconds.map(String.init) ?? "none")",
                 "links_cut": "\(record.linksCut)", "clients_held": "\(record.clientsHeld)", "run_again": "\(record.requestsRunAgain)",
                 "refused": "\(record.requestsRefused)", "unknown": "\(record.outcomesUnknown)",
-                "dropped_entries": "\(record.droppedEntries)", "story": "\(record.story)",
+                "lost_bytes": "\(record.lostBytes)", "dropped_entries": "\(record.droppedEntries)", "story": "\(record.story)",
             ])
     }
 }

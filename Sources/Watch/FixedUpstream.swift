@@ -60,6 +60,8 @@ final class FixedUpstream: PoolWatch {
     }
 
     func start() {
+        context.replication.expectsReplicas = servers.count > 1
+        context.replication.follow(self)
         context.publish(topology)
         for (index, server) in servers.enumerated() {
             server.monitor = ServerConnection(context, server.endpoint, RoleQuestions()) { [unowned self] in monitored(index, $0) }
@@ -131,6 +133,7 @@ final class FixedUpstream: PoolWatch {
     func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) { done(.failed("the upstream is fixed, so there is nothing to fail over to")) }
 
     func stop() {
+        context.replication.follow(nil)
         timer = nil
         lookupTimer = nil
         for server in servers { server.monitor?.close() }
@@ -224,6 +227,7 @@ final class FixedUpstream: PoolWatch {
         wasMaster = role.isMaster
         current = index
         noteUnlikelyRole(server, role)
+        if case .master(_, let replicas) = role, !replicas.isEmpty { context.replication.expectsReplicas = true }
         let generation = context.routes.open(from, serverName: server.endpoint.host)
         context.routes.releaseAll()
         guard topology.generation != generation else { return }

@@ -16,6 +16,7 @@ extension MasterWatch {
     func adaptHold() {
         let facts = noticing.milliseconds.map { ["down_after_ms": $0] } ?? [:]
         topology.holdMilliseconds = holdTime.adapted(to: noticing.needed, context, facts)
+        context.replication.holdMilliseconds = topology.holdMilliseconds
     }
 
     func noteHold(_ reason: HoldPolicy.Reason) {

@@ -32,7 +32,10 @@ extension MasterWatch {
         }
     }
 
-    private func askSentinel(for planned: PlannedFailover) { sentinels.failOver(name) { planned.answered(refusal: $0) } }
+    private func askSentinel(for planned: PlannedFailover) {
+        planned.catchUp?.awaitPromotion()
+        sentinels.failOver(name) { planned.answered(refusal: $0) }
+    }
 
     /// Pauses or resumes all commands for an operator.
     func pause(_ isPaused: Bool) {

@@ -49,6 +49,7 @@ final class MasterWatch: PoolWatch {
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
     var planned: PlannedFailover?
     var noticing = NoticingTime()
+    private(set) var sightings = MasterSightings()
     var holdTime = HoldTime()
     private(set) var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
 
@@ -71,6 +72,8 @@ final class MasterWatch: PoolWatch {
     private var now: Int { context.loop.nowMilliseconds }
 
     func start() {
+        context.replication.expectsReplicas = true
+        context.replication.follow(self)
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
             failovers.timePassed()
@@ -82,6 +85,7 @@ final class MasterWatch: PoolWatch {
 
     func stop() {
         planned?.watchEnded()
+        context.replication.follow(nil)
         tick = nil
         monitorTimer = nil
         closeProbes()
@@ -133,6 +137,7 @@ final class MasterWatch: PoolWatch {
 
     func sentinelsBecameKnown(_ sentinels: Set<SentinelID>, expected: Int) {
         noticing.keep(sentinels)
+        sightings.keep(sentinels)
         follow(agreement.sentinelsBecameKnown(sentinels, expected: expected, now: now))
         publishIfChanged()
     }
@@ -145,6 +150,7 @@ final class MasterWatch: PoolWatch {
             (replicas, hasFormerReplicas) = (report.replicas.filter { agreement.knows($0.endpoint) }, false)
             if let master = topology.master { hellos.follow(master.endpoint, replicas) }
         }
+        sightings.reported(report, by: sentinel, askedAt: askedAt)
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()

@@ -58,6 +58,7 @@ package final class PlannedFailover {
     private func end(_ outcome: Outcome) {
         deadline = nil
         catchUp?.cancel()
+        if case .switched(_, let new, _) = outcome { catchUp?.pause?.end(successor: new.endpoint) } else { catchUp?.pause?.end(successor: nil) }
         let done = done
         self.done = nil
         done?(outcome)

@@ -16,6 +16,8 @@ package final class RoutePublisher {
     private var closedAtMicroseconds = 0
     /// See ``RouteSink/open(pool:generation:to:serverName:serversID:doubts:)``.
     private var serversID = 0
+    private var place: Place?
+    weak var replication: ReplicationWatch?
 
     init(pool: Int, to sink: any RouteSink, _ log: Logger) {
         self.pool = pool
@@ -31,12 +33,29 @@ package final class RoutePublisher {
 
     /// Opens the route to `address`, unless it is open already. Returns the current generation.
     func open(_ address: SocketAddress, serverName: String) -> UInt64 {
-        perform(round.routed(to: Place(address: address, serverName: serverName)))
+        let next = Place(address: address, serverName: serverName)
+        guard exchange(&place, with: next) != next else { return round.generation }
+        let actions = round.routed(to: next)
+        // The fence comes first: nothing that ends now may let the former route be used once more.
+        let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }
+        perform(actions.filter(isFence))
+        replication?.routeOpens(to: address, serverName: serverName, generation: round.generation)
+        perform(actions.filter { !isFence($0) })
         return round.generation
     }
 
     /// Makes every loop cut its links. Nothing is sent until the next ``open(_:serverName:)``.
-    func close() { perform(round.closed()) }
+    func close() {
+        perform(round.closed())
+        if place.take() != nil { replication?.routeClosed() }
+    }
+
+    /// Makes every loop cut its links to a master that stays the same.
+    func reopen() {
+        guard let place else { return }
+        close()
+        _ = open(place.address, serverName: place.serverName)
+    }
 
     /// Lets every loop connect to the replica at `address`, which may be the next master.
     func prepare(for address: SocketAddress, serverName: String) { sink.prepare(pool: pool, for: address, serverName: serverName) }
@@ -51,7 +70,10 @@ package final class RoutePublisher {
     func releaseAll() { for hold in [Hold.unconfirmed, .promotion, .succession, .handover] { release(hold) } }
 
     /// Notes that the next route leads to servers that have nothing to do with the current one.
-    func otherServersFollow() { serversID += 1 }
+    func otherServersFollow() {
+        serversID += 1
+        replication?.forgetHistory()
+    }
 
     // MARK: Reports from the loops
 

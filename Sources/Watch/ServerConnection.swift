@@ -33,11 +33,18 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     /// When the unanswered round began, in monotonic milliseconds; nil if there is none.
     private(set) var askedAt: Int?
 
-    /// - Parameter answered: called after every round, and when the connection is lost, on the control loop.
-    init(_ context: WatchContext, _ endpoint: Endpoint, _ questions: Questions, answered: @escaping (Answer) -> Void) {
+    /// Why a connection is lost whose server is too slow.
+    static var silence: String { "no answer in time" }
+
+    /// - Parameters:
+    ///   - address: where to connect; nil for wherever the name of `endpoint` leads.
+    ///   - answered: called after every round, and when the connection is lost, on the control loop.
+    init(
+        _ context: WatchContext, _ endpoint: Endpoint, at address: SocketAddress? = nil, _ questions: Questions, answered: @escaping (Answer) -> Void
+    ) {
         (self.context, self.endpoint, self.questions, self.answered) = (context, endpoint, questions, answered)
         stream = ReconnectingStream(
-            context, to: .name(endpoint, isUrgent: true), peer: "server", backoff: nil,
+            context, to: address.map { .address($0) } ?? .name(endpoint, isUrgent: true), peer: "server", backoff: nil,
             options: { context.redisConnectOptions(serverName: endpoint.host) }, delegate: self)
     }
 
@@ -47,7 +54,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         askedAt = context.loop.nowMilliseconds
         deadline = LoopTimer(context.loop, milliseconds: context.settings.redis.probeTimeoutMilliseconds) { [weak self] in
             // If this timer is the first to notice a sleep, the connection may be gone by now.
-            self?.stream?.fail("no answer in time")
+            self?.stream?.fail(Self.silence)
         }
         if stream.isOpen { send(questions.begin(isConnectionNew: false)) } else { stream.connect() }
     }

@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import Certificates
+import Durability
 import EventLoop
 import Logging
 import Observability
@@ -20,6 +21,8 @@ package protocol WatchEvents: AnyObject {
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int)
     /// The masters or slots of the cluster `pool` have changed.
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int)
+    /// Passes `answer` to one loop, or to all for nil.
+    func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int)
     /// Passes the sum of all loops' counters for a pool to `done`, on the control loop.
     func collectCounters(ofPool pool: Int, _ done: @escaping (PoolCounters) -> Void)
 }
@@ -31,6 +34,9 @@ package final class WatchContext {
     /// The pool's index.
     package let pool: Int
     package let routes: RoutePublisher
+    package private(set) lazy var replication = ReplicationWatch(self)
+    /// For a Redis Cluster, those of all its masters.
+    package internal(set) var losses = WriteLosses()
     unowned let events: any WatchEvents
     private let lookups: NameLookups
     /// The group of settings for connections to the pool's servers: `redis` or `pools.NAME`.
@@ -43,6 +49,9 @@ package final class WatchContext {
         didSet {
             redisLogin.change(to: Self.redisLogin(settings))
             sentinelLogin.change(to: .init(settings.sentinel.credentials))
+            // A link confirms writes for all its life, or never. The loops get the settings at the end of this turn.
+            let (writes, former) = (settings.redis.writes, oldValue.redis.writes)
+            if writes.areConfirmed != former.areConfirmed || writes.holdsReads != former.holdsReads { loop.atTurnEnd { [routes] in routes.reopen() } }
         }
     }
     /// What the watch's own connections show.
@@ -66,6 +75,7 @@ package final class WatchContext {
         self.lookups = lookups
         self.events = events
         routes = RoutePublisher(pool: pool, to: sink, log)
+        routes.replication = replication
     }
 
     /// Logs that a server needs no password or refuses ours, once for all servers of the pool.

@@ -159,6 +159,12 @@ package final class WatchedPools {
         return (sentinels, watches)
     }
 
+    /// Returns how writes are confirmed at the master of `pool`, or at each of its cluster.
+    package func writeFacts(of pool: WatchedPool) -> [WriteFacts] {
+        let shards = pool.watch.cluster?.shards.compactMap(\.pool) ?? [pool.context.pool]
+        return shards.compactMap { all[$0].context.replication.facts }
+    }
+
     /// Whether the master of `pool`, or a node of its cluster, refuses the password of the clients' links.
     package func areLinksRefused(of pool: WatchedPool) -> Bool {
         all.contains { ($0 === pool || $0.cluster == pool.context.pool) && $0.role != .standby && $0.areLinksRefused }

@@ -6,6 +6,10 @@ struct ProcessOptions: ParsableArguments {
     @Option(.failoverHold) var failoverHold: GivenFlag?
     @Option(.failoverConnections) var failoverConnections: GivenFlag?
     @Option(.failoverBlocking) var failoverBlocking: GivenFlag?
+    @Option(.failoverEmptyMaster) var failoverEmptyMaster: GivenFlag?
+    @Option(.writesConfirm) var writesConfirm: GivenFlag?
+    @Option(.writesWithoutReplica) var writesWithoutReplica: GivenFlag?
+    @Option(.writesHoldReads) var writesHoldReads: GivenFlag?
     @Option(.scanRestart) var scanRestart: GivenFlag?
     @Option(.failoverEarlyHold) var failoverEarlyHold: GivenFlag?
     @Option(.failoverPauseHold) var failoverPauseHold: GivenFlag?

@@ -16,6 +16,7 @@ import Testing
         "Access": ["Bytes"],
         "Sentinel": ["RESP", "Bytes"],
         "Forwarding": ["RESP", "Access", "Bytes"],
+        "Durability": ["Forwarding", "RESP", "Bytes"],
         "Cache": ["Forwarding", "RESP", "Bytes"],
         "Routing": ["Forwarding", "RESP", "Access", "Bytes"],
         "Cluster": ["Routing", "Forwarding", "RESP", "Access", "Bytes"],
@@ -27,7 +28,7 @@ import Testing
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
-            "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
             "Bytes", "Logging",
         ],
         "RESPFrontend": [
@@ -38,13 +39,15 @@ import Testing
             "WebSocket", "Access", "RESP", "Bytes",
         ],
         "Watch": [
-            "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Forwarding", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
+            "RESP",
             "Bytes",
             "Logging",
         ],
         "Kubernetes": ["Watch", "EventLoop", "Settings", "HTTP1", "Bytes", "Logging"],
         "Proxy": [
-            "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Forwarding",
+            "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
+            "Forwarding",
             "Kubernetes",
             "Sentinel", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],

@@ -55,6 +55,14 @@ class Gate:
                 return None
             return connection.getresponse().status
 
+    def admin(self, method, path):
+        with contextlib.closing(http.client.HTTPConnection(HOST, self.admin_port, timeout=60)) as connection:
+            connection.request(method, path)
+            return connection.getresponse().read().decode()
+
+    def log(self):
+        return self.process.log.read_text(errors="replace")
+
     def catch_up(self):
         """Returns when the worker thread has handled what happened before the call. It answers this path by itself."""
         for _ in range(2):

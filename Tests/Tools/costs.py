@@ -28,6 +28,7 @@ MEASURES = {
     "cache": "ping1,get,get_p16,keys,keys_p16,setkeys_p16",
     "tag": "set,set_p16",
     "split": "ten,ten_multi",
+    "confirm": "set,set_p16,get,get_p16,hget",
 }
 TEN = [f"SET key{number} {turns.VALUE}" for number in range(10)]
 turns.MEASURES.update(ten=turns.Measure(turns.resp(*TEN)), ten_multi=turns.Measure(turns.resp("MULTI", *TEN, "EXEC")))
@@ -70,6 +71,9 @@ class Bench:
         if table == "floor":
             tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
             return [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}", plain]
+        if table == "confirm":
+            self.replica(), self.replica()
+            return [plain, self.mastergate(table, {"upstream": master, "writes": {"confirm": "replicas"}})]
         if table == "split":
             return [self.mastergate(table, {"cluster": self.cluster(), "redis": {"cross_slot_transactions": "split"}})]
         if table == "tag":
@@ -98,6 +102,19 @@ def measure(load: str, name: str, commands: list[str], rounds: int) -> str:
         return f"{name:11} " + " |".join(turns.compare(load, turns.MEASURES[name], targets, rounds))
 
 
+def master_time(load: str, redis: int, confirming: str, rounds: int) -> str:
+    """The master's microseconds for SET and WAIT sent straight to it, and for a confirmed SET."""
+    information = subprocess.check_output(["redis-cli", "-p", str(redis), "INFO", "server"], text=True)
+    process = information.split("process_id:")[1].split()[0]
+    waiting = turns.Measure(turns.SET + turns.resp("WAIT 2 0"))
+    with contextlib.ExitStack() as proxies:
+        port = free_port()
+        turns.start(proxies, confirming.format(port=port, http=free_port()), port)
+        direct = float(turns.compare(load, waiting, [f"{redis}:{process}"], rounds)[0])
+        confirmed = float(turns.compare(load, turns.MEASURES["set"], [f"{port}:{process}"], rounds)[0])
+    return f"{'master':11} {direct:7.2f} |{confirmed:7.2f} = {confirmed / direct:.3f}"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("tables", nargs="+", choices=MEASURES)
@@ -110,10 +127,13 @@ def main() -> None:
         with contextlib.ExitStack() as stack:
             folder = stack.enter_context(tempfile.TemporaryDirectory())
             load = turns.build("turns", folder)
-            commands = Bench(stack, folder, str(options.program), turns.start_redis(stack, folder)).commands(table)
+            bench = Bench(stack, folder, str(options.program), turns.start_redis(stack, folder))
+            commands = bench.commands(table)
             print(table)
             for name in MEASURES[table].split(","):
                 print(measure(load, name, commands, options.rounds), flush=True)
+            if table == "confirm":
+                print(master_time(load, bench.redis, commands[1], options.rounds))
 
 
 if __name__ == "__main__":

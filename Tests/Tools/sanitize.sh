@@ -16,6 +16,7 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 skipped=(
     --skip aValueOf64MBCanBeWrittenAndReadWithLittleMemory
     --skip aValueOf512MB
+    --skip unusedMemoryIsReturnedToTheSystem
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
 )

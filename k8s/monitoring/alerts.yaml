@@ -51,6 +51,19 @@ spec:
               The last confirmed master is served on (sentinel.on_quorum_loss), but a failover would go unnoticed there.
     - name: mastergate-tickets
       rules:
+        - alert: MastergateLostWrites
+          expr: max(increase(mastergate_write_losses_total[10m])) by (job, name) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.name }} has lost acknowledged writes"
+            description: The log says how much and from when. The setting writes.confirm prevents it.
+        - alert: MastergateNoReplicaInStep
+          expr: min(mastergate_replicas_in_step) by (job, name) == 0
+          for: 1m
+          labels: {severity: warning}
+          annotations:
+            summary: "No replica of {{ $labels.name }} can confirm writes"
+            description: They are refused, or with writes.without_replica set to accept, they are not protected.
         - alert: MastergateFailover
           expr: max(increase(mastergate_master_changes_total[10m])) by (job, name) > 0
           labels: {severity: info}

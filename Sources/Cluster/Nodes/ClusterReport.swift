@@ -24,6 +24,8 @@ public struct ClusterReport: Equatable, Sendable {
         public let isReachable: Bool
         /// The id of a replica's master.
         public let masterID: String?
+        /// When the reporting node last heard from it, in milliseconds since 1970.
+        public let heardAt: Int
         public let epoch: UInt64
         public let slots: [ClosedRange<Int>]
         /// The slots that it is giving away, and getting. Only the reporting node tells them.
@@ -73,7 +75,7 @@ extension ClusterReport.Node {
         isSuspected = flags.contains("fail?")
         isReachable = !flags.contains("noaddr") && !flags.contains("handshake") && port != 0
         masterID = fields[3].elementsEqual([UInt8(ascii: "-")]) ? nil : text(fields[3])
-        self.epoch = epoch
+        (self.epoch, heardAt) = (epoch, Int(text(fields[5])) ?? 0)
         slots = fields[8...].compactMap(Self.range)
         // They are written as `[93->-id]` and `[93-<-id]`.
         let moves = fields[8...].filter { $0.first == UInt8(ascii: "[") }

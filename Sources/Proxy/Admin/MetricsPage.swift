@@ -9,6 +9,7 @@ enum MetricsPage {
         var page = PrometheusText()
         appendMasters(control, to: &page)
         appendFailovers(control, to: &page)
+        appendWrites(control, to: &page)
         appendClusters(control, counters, to: &page)
         appendReplicas(control, counters, to: &page)
         appendRules(control, counters, to: &page)

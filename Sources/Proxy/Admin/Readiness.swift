@@ -43,6 +43,10 @@ enum Readiness {
         let problems = problems(control) + (control.documents?.refusals ?? [])
         if !problems.isEmpty { return problems.joined(separator: "; ") }
         for pool in control.pools.current { if let problem = pool.watch.cluster?.problem { return "\(pool.name): \(problem)" } }
+        for pool in control.pools.current {
+            guard let bare = control.pools.writeFacts(of: pool).first(where: \.replicasInStep.isEmpty) else { continue }
+            return "\(pool.name): no replica of \(bare.master) is in step"
+        }
         if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName): paused" }
         let watched = control.pools.current.filter { $0.settings.source == .sentinels }
         return watched.first { !$0.watch.topology.hasQuorum }.map { "\($0.name): no majority of sentinels answers" }

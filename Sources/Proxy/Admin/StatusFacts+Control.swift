@@ -40,6 +40,7 @@ extension StatusFacts {
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
             master.replicas = pool.watch.knownReplicas ?? []
+            (master.writes, master.losses) = (control.pools.writeFacts(of: pool), pool.context.losses.last)
             master.rules = control.ruleFigures(of: pool, counters)
             master.replicaReads = readers.filter { $0.pool == pool.name }.map { ($0.address, $0.counters.commandsByClass.reduce(0, +)) }
             master.cluster = control.cluster(of: pool)

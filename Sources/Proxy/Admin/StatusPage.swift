@@ -46,6 +46,7 @@ enum StatusPage {
         for (index, pool) in control.pools.current.enumerated() {
             if index > 0 { output.append(UInt8(ascii: ",")) }
             append(pool.watch.topology, isAnswering: pool.watch.isAnswering, failovers: pool.failovers, to: &output)
+            append(control.pools.writeFacts(of: pool), pool.context.losses, to: &output)
             if let cluster = control.cluster(of: pool) { append(cluster, to: &output) }
             output.append(UInt8(ascii: "}"))
         }
@@ -92,6 +93,23 @@ enum StatusPage {
         output.append(utf8: "]")
     }
 
+    private static func append(_ writes: [WriteFacts], _ losses: WriteLosses, to output: inout [UInt8]) {
+        func quoted(_ texts: [String]) -> String {
+            texts.map { text in
+                var bytes: [UInt8] = []
+                JSONString.append(text, to: &bytes)
+                return String(decoding: bytes, as: UTF8.self)
+            }.joined(separator: ",")
+        }
+        let confirmed = writes.map {
+            "{\"master\":\(quoted([$0.master])),\"replicas_in_step\":[\(quoted($0.replicasInStep))],\"concerns\":[\(quoted($0.concerns))]}"
+        }
+        let lost = losses.last.map {
+            "{\"master\":\(quoted([$0.master])),\"bytes\":\($0.bytes),\"since_ms\":\($0.sinceMilliseconds),\"at_ms\":\($0.atMilliseconds)}"
+        }
+        output.append(utf8: ",\"confirmed_writes\":[\(confirmed.joined(separator: ","))],\"lost_writes\":[\(lost.joined(separator: ","))]")
+    }
+
     private static func append(_ cluster: ClusterState, to output: inout [UInt8]) {
         output.append(utf8: ",\"unserved_slots\":\(cluster.unservedSlotCount),\"shards\":[")
         for (index, shard) in cluster.shards.enumerated() {
@@ -123,7 +141,7 @@ enum StatusPage {
         output.append(utf8: ",\"links_cut\":\(record.linksCut),\"clients_held\":\(record.clientsHeld),\"run_again\":\(record.requestsRunAgain)")
         output.append(
             utf8: ",\"refused\":\(record.requestsRefused),\"unknown\":\(record.outcomesUnknown),\"dropped_entries\":\(record.droppedEntries)")
-        output.append(utf8: ",\"events\":[")
+        output.append(utf8: ",\"lost_bytes\":\(record.lostBytes),\"events\":[")
         for (index, entry) in record.entries.enumerated() {
             output.append(utf8: "\(index > 0 ? "," : ""){\"ms\":\(entry.milliseconds)")
             member("source", entry.source)

@@ -19,6 +19,8 @@ enum StatusText {
                 lines += topology.sentinels.map { sentinel($0, topology) }
                 lines += (pool.watch.knownReplicas ?? []).map(replica)
             }
+            lines += control.pools.writeFacts(of: pool).map { "  \($0.text)" }
+            lines += pool.context.losses.last.map { "  \(DurationText.text(now - $0.atMilliseconds)) ago, \($0.text)" }
             lines += pool.failovers.suffix(failoversMax).map { failover($0, now: now) }
         }
         return lines.joined(separator: "\n") + "\n"
@@ -67,5 +69,6 @@ enum StatusText {
         return
             "  \(record.title.lowercased()), \(DurationText.text(now - record.beganAtMilliseconds)) ago: \(switched)\(after); \(record.requestsRunAgain) run again, "
             + "\(record.requestsRefused) refused, \(record.outcomesUnknown) unknown"
+            + (record.lostBytes > 0 ? ", \(record.lostBytes) bytes of acknowledged writes lost" : "")
     }
 }

@@ -2,6 +2,7 @@ import Access
 import Bytes
 import Cache
 import Certificates
+import Durability
 import EventLoop
 import Forwarding
 import HTTPFrontend
@@ -216,6 +217,10 @@ extension ControlPlane: WatchEvents {
         for worker in workerMailboxes { worker.post { $0.clusterChanged(pool: pool, map) } }
     }
 
+    func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int) {
+        for (index, worker) in workerMailboxes.enumerated() where loop ?? index == index { worker.post { $0.answered(answer, pool: pool) } }
+    }
+
     func watchSpeaks(from address: String) {
         for worker in workerMailboxes { worker.post { $0.watchSpeaks(from: Array(address.utf8)) } }
     }
@@ -267,6 +272,10 @@ struct ControlDoor: ControlEvents {
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
             control.pools.all[pool].watch.masterDoubted("a reply that no master gives")
         }
+    }
+
+    func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int) {
+        mailbox.post { $0.pools.all[pool].context.replication.asked(request, by: loop) }
     }
 
     func linkFailed(toMasterOf pool: Int) { mailbox.post { $0.pools.all[pool].linkFailed() } }

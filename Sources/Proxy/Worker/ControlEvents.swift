@@ -1,3 +1,5 @@
+import Durability
+
 /// Messages from a worker loop to the control loop. Each call returns at once; messages arrive in the order sent.
 protocol ControlEvents: Sendable {
     /// The loop serves clients with a pool's master in this generation of its route; nil if it does not.
@@ -7,6 +9,7 @@ protocol ControlEvents: Sendable {
     func loop(_ loop: Int, sleptFor milliseconds: Int, doubts: [Int])
     /// The loop received a reply that no usable master gives, and stopped sending to this one. It has done so `count` times.
     func loop(_ loop: Int, doubtedMasterOf pool: Int, count: Int)
+    func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int)
     /// A link to the master was lost, or could not be opened.
     func linkFailed(toMasterOf pool: Int)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.

@@ -1,4 +1,5 @@
 import Certificates
+import Durability
 import EventLoop
 import Forwarding
 import Gateway
@@ -249,6 +250,10 @@ final class Worker {
         if context.pools.indices.contains(pool) { context.pools[pool].readServersChanged(servers) }
     }
 
+    func answered(_ answer: ConfirmationAnswer, pool: Int) {
+        if context.pools.indices.contains(pool) { context.pools[pool].confirmation.answered(answer) }
+    }
+
     /// Updates the known state of `pool`.
     func topologyChanged(pool: Int, _ topology: Topology) {
         if context.pools.indices.contains(pool) { context.pools[pool].topology = topology }
@@ -348,6 +353,8 @@ extension Worker: LoopEvents {
         suspend(pool: pool.index, .unconfirmed)
         control.loop(context.index, doubtedMasterOf: pool.index, count: doubtCounts[pool.index])
     }
+
+    func ask(_ request: ConfirmationRequest, about pool: UpstreamPool) { control.loop(context.index, asks: request, aboutMasterOf: pool.index) }
 
     func linkFailed(_ pool: UpstreamPool) { control.linkFailed(toMasterOf: pool.index) }
 

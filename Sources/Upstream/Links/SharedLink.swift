@@ -55,7 +55,7 @@ extension SharedLinkUser {
 ///
 /// It is never paused for one client while others wait for their replies, except for the moment that
 /// `client.output_grace` grants to all such clients together. It is retired first, so that no others join.
-public final class SharedLink: UpstreamLinkOwner {
+public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Reply size from which on no new clients join the link, in bytes.
     private static let retiringReplyBytes = 1 << 20
     /// A link without a reply for this long is busy with one command, such as a long script. Other clients are served on other
@@ -71,6 +71,9 @@ public final class SharedLink: UpstreamLinkOwner {
     private var isForRerun: Bool { use?.isRerun == true }
     /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
     private let isOwn: Bool
+    private let confirmsWrites: Bool
+    /// Whether the ``OffsetSampler`` asks at the end of this turn.
+    private var isSampleDue = false
     /// What to change in the reply to the one request that the link is for.
     public var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
@@ -122,7 +125,7 @@ public final class SharedLink: UpstreamLinkOwner {
         _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
         isForNewcomers: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
     ) {
-        self.isOwn = isOwn
+        (self.isOwn, confirmsWrites) = (isOwn, pool.settings.confirmsWrites)
         (self.use, isDedicated) = (use, use != nil)
         self.isForNewcomers = isForNewcomers
         hasScripts = use?.isRerun == true
@@ -161,8 +164,13 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
     ///
-    /// - Parameter isTransaction: whether they are one transaction, which counts as one request.
-    public func submit(_ requests: UnsafeRawBufferPointer, count commandCount: Int, isTransaction: Bool = false, for owner: RequestLedger.Owner) {
+    /// - Parameters:
+    ///   - isTransaction: whether they are one transaction, which counts as one request.
+    ///   - onlyReads: whether all are known to be plain reads.
+    public func submit(
+        _ requests: UnsafeRawBufferPointer, count commandCount: Int, isTransaction: Bool = false, onlyReads: Bool = false,
+        for owner: RequestLedger.Owner
+    ) {
         let count = isTransaction ? 1 : commandCount
         if session.ledger.isEmpty { (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds) }
         if let watched = context.watchedKeys { noteWrites(requests, count: count, watched) }
@@ -171,13 +179,27 @@ public final class SharedLink: UpstreamLinkOwner {
         } else {
             session.ledger.append(owner, requests, count: count, at: loop.nowMilliseconds)
         }
-        if timedSince == 0 {
+        if timedSince == 0, owner != session.ledger.bystander {
             (timedSince, timedRepliesLeft) = (loop.turnStamp, session.ledger.count)
             timedOwner = owner
             timedHeadBytes = count == 1 ? min(requests.count, timedHead.count) : 0
             timedHead.withUnsafeMutableBytes { $0.copyMemory(from: UnsafeRawBufferPointer(rebasing: requests[..<timedHeadBytes])) }
         }
-        link?.send(requests)
+        if confirmsWrites, onlyReads, !isOwn, !isDedicated { link?.send(reads: requests, count: count) } else { link?.send(requests) }
+        if !onlyReads, !isSampleDue, let sampler = pool.sampler, sampler.isDue { noteForSample(requests) }
+    }
+
+    private func noteForSample(_ requests: UnsafeRawBufferPointer) {
+        guard !isOwn, !isDedicated, state.identity == 0, context.kinds.mayWrite(requests.bindMemory(to: UInt8.self).span) else { return }
+        isSampleDue = true
+        loop.atTurnEnd(self)
+    }
+
+    public func turnEnds() {
+        isSampleDue = false
+        guard isAccepting, let sampler = pool.sampler else { return }
+        session.ledger.bystander = sampler.owner
+        sampler.ask(on: self)
     }
 
     /// Sends a request whose reply is translated. Returns false without sending if its cursor is another server's. The link must be ready, and
@@ -241,7 +263,9 @@ public final class SharedLink: UpstreamLinkOwner {
 
     /// Returns whether one command holds up all after it.
     func isStalled(now: Int) -> Bool {
-        !session.ledger.isEmpty && pausedSince == nil && isReady && now - waitingSince > Self.stallMilliseconds
+        // Another link would make these reads wait just the same.
+        if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return false }
+        return !session.ledger.isEmpty && pausedSince == nil && isReady && now - waitingSince > Self.stallMilliseconds
     }
 
     // MARK: Replies
@@ -324,6 +348,7 @@ public final class SharedLink: UpstreamLinkOwner {
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
         if large != nil { endLarge() }
+        if confirmsWrites { link?.confirmed?.answered(count) }
         if !writes.isEmpty { writes.answered(count, .shared) }
         guard timedSince != 0 else { return }
         timedRepliesLeft &-= count
@@ -353,6 +378,8 @@ public final class SharedLink: UpstreamLinkOwner {
         guard largeBytesLeft > 0 else { return pool.waiters.wake() }
         if context.isTurnLong { context.postpone { [weak self] in self?.sendSlice() } } else { sendSlice() }
     }
+
+    public func linkIsEnding(_ link: UpstreamLink) { retire() }
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         self.link = nil

@@ -71,6 +71,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var binding = (before: 0, count: 0)
     /// The WAIT in flight; nil for none.
     private var wait: WaitInFlight?
+    /// Nil until the link has settled, and unless writes are confirmed.
+    private(set) var confirmed: ConfirmedLink?
 
     init(_ pool: UpstreamPool, _ route: MasterRoute, _ handshake: UpstreamHandshake, carrying state: SessionState, owner: any UpstreamLinkOwner) {
         self.pool = pool
@@ -101,9 +103,10 @@ public final class UpstreamLink: StreamSocketDelegate {
     var ownLogin: ChangingLogin.Login { .init(user: handshake.user, password: handshake.password) }
 
     /// Bytes waiting to be sent; after the end, those that never reached the kernel.
-    public var unsentBytes: Int { socket?.unsentBytes ?? unsentAtEnd }
+    public var unsentBytes: Int { confirmed?.unsentBytes(socketBytes: socketBytes) ?? socketBytes }
+    private var socketBytes: Int { socket?.unsentBytes ?? unsentAtEnd }
     /// Whether sending is held until the master is confirmed.
-    var isHeld: Bool { socket?.isWritingHeld ?? false }
+    var isHeld: Bool { socket?.isWritingHeld ?? (confirmed?.isSettling == true) }
 
     /// Lends the settled link to `owner` after `preparation`, whose replies are discarded.
     func lend(to owner: any UpstreamLinkOwner, _ state: SessionState, _ preparation: LinkPreparation) {
@@ -124,7 +127,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         binding = (repliesToDiscard, preparation.bindingCount)
         repliesToDiscard += preparation.replyCount
         if trail != nil { preparation.requests.withUnsafeBytes { trail?.note($0) } }
-        socket?.send(preparation.requests)
+        preparation.requests.withUnsafeBytes(transmit)
         guard preparation.bindingCount > 0 else { return }
         phase = .preparing
         startSettleDeadline("the server")
@@ -147,7 +150,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
         phase = .identifying
         identification = ReplyStream(bytesMax: 64 << 10)
-        socket?.send(OwnCommand.encode("INFO", "server"))
+        OwnCommand.encode("INFO", "server").withUnsafeBytes(transmit)
         startSettleDeadline("the server")
     }
 
@@ -223,8 +226,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Allows the last commands to a former master.
     func resumeForLastCommands() { socket?.resumeWriting() }
 
-    public func pauseReading() { socket?.pauseReading() }
-    public func resumeReading() { socket?.resumeReading() }
+    public func pauseReading() { if let confirmed { confirmed.isPausedByOwner = true } else { socket?.pauseReading() } }
+    public func resumeReading() { if let confirmed { confirmed.isPausedByOwner = false } else { socket?.resumeReading() } }
 
     /// Closes the link without notifying its owner. Accepted requests are still sent; until then, the pool can cut it like any
     /// other link.
@@ -234,6 +237,8 @@ public final class UpstreamLink: StreamSocketDelegate {
         // Held requests may be meant for a former master.
         let maySend = isReady && socket?.isWritingHeld == false
         if !isSettling { phase = .over }
+        if maySend, let confirmed { socket?.send(confirmed.farewell) }
+        confirmed?.stop()
         if maySend { socket?.finish() } else { socket?.close() }
     }
 
@@ -242,6 +247,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         owner = nil
         socket?.abort()
         forget()
+        confirmed?.stop()
     }
 
     /// Cuts the link by RST and notifies its owner at once, so that no further byte reaches the former master.
@@ -270,6 +276,11 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     public func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
+        if let confirmed, !confirmed.isBypassed { confirmed.received(bytes) } else { receivedReplies(bytes) }
+    }
+
+    /// Handles what the server has sent, once it need not be held any longer.
+    @inline(__always) func receivedReplies(_ bytes: UnsafeRawBufferPointer) {
         switch phase {
         case .settling: settle(bytes)
         case .ready, .preparing: if repliesToDiscard == 0 { deliver(bytes) } else { discardReplies(bytes) }
@@ -282,17 +293,34 @@ public final class UpstreamLink: StreamSocketDelegate {
     public func send(_ bytes: UnsafeRawBufferPointer) {
         precondition(isReady, "Cannot send on a link that is not settled")
         if trail != nil { trail?.note(bytes) }
+        transmit(bytes)
+    }
+
+    /// Sends `count` whole reads. The owner must report every reply to ``confirmed``.
+    @inline(__always) func send(reads: UnsafeRawBufferPointer, count: Int) {
+        if confirmed?.bypasses(reads: count) == true { socket?.send(reads) } else { send(reads) }
+    }
+
+    @inline(__always) private func transmit(_ bytes: UnsafeRawBufferPointer) {
+        if let confirmed { return confirmed.send(bytes) }
+        if pool.holdsWrites { holdIfWriting(bytes) }
         socket?.send(bytes)
+    }
+
+    /// Lets a write wait until a new master has the replicas without which it would refuse it.
+    @inline(never) private func holdIfWriting(_ bytes: UnsafeRawBufferPointer) {
+        if pool.context.kinds.mayWrite(bytes.bindMemory(to: UInt8.self).span) { socket?.holdWriting() }
     }
 
     /// Sends a slice at the end of the turn. The owner is notified once it has been sent.
     func sendSlice(_ bytes: UnsafeRawBufferPointer) {
         send(bytes)
-        socket?.reportWhenSent()
+        if let confirmed { confirmed.reportsWhenSent = true } else { socket?.reportWhenSent() }
     }
 
     /// Sends at once if nothing is waiting. The link must be ready.
     public func sendNow(_ bytes: UnsafeRawBufferPointer) {
+        guard confirmed == nil, !pool.holdsWrites else { return send(bytes) }
         precondition(isReady, "Cannot send on a link that is not settled")
         if trail != nil { trail?.note(bytes) }
         socket?.sendNow(bytes)
@@ -307,11 +335,11 @@ public final class UpstreamLink: StreamSocketDelegate {
         let (requests, count) = ClientLibrary.requests(from: library, to: wanted)
         library = wanted
         repliesToDiscard += count
-        socket?.send(requests)
+        requests.withUnsafeBytes(transmit)
     }
 
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? {
-        isReady && repliesToDiscard == 0 && wait == nil ? owner?.spliceTarget(of: self) : nil
+        isReady && repliesToDiscard == 0 && wait == nil && confirmed?.isBypassed != false ? owner?.spliceTarget(of: self) : nil
     }
 
     public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }
@@ -323,6 +351,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
+            if pool.settings.confirmsWrites { confirmed = ConfirmedLink(self) }
             if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
             if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
             pool.links.settled(self)
@@ -380,13 +409,23 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     private func end(_ reason: LinkEnd) {
-        let reason = isUnblocking ? LinkEnd.fenced : reason
+        guard confirmed?.isSettling != true else { return }
+        let (reason, wasReady) = (isUnblocking ? LinkEnd.fenced : reason, isReady)
         socket?.close()
         forget()
-        guard let owner else { return }
-        self.owner = nil
+        guard let owner else { return confirmed?.stop() ?? () }
         pool.links.ended(self, reason)
-        owner.linkClosed(self, reason: reason)
+        guard let confirmed, wasReady else { return closed(reason) }
+        // To its owner it is a link that sends nothing, until the fate of its writes is known.
+        (phase, isSpent) = (.ready, true)
+        confirmed.settle(socketBytes: unsentAtEnd) { [self] in closed(reason) }
+        if confirmed.isSettling { owner.linkIsEnding(self) }
+    }
+
+    private func closed(_ reason: LinkEnd) {
+        phase = .over
+        confirmed?.stop()
+        owner.take()?.linkClosed(self, reason: reason)
     }
 
     private var isSettling: Bool { if case .settling = phase { true } else { false } }
@@ -397,7 +436,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         settleDeadline = nil
         if let knownID { pool.context.forgetLinkID(knownID.id, as: knownID.number, pool: pool.index) }
         knownID = nil
-        unsentAtEnd = unsentBytes
+        unsentAtEnd = socketBytes
         socket = nil
         pool.links.forget(self, wasSettling: wasSettling)
     }

@@ -13,6 +13,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     func link(_ link: UpstreamLink, spliced count: Int)
     /// The link has sent so much that it accepts more.
     func linkDrained(_ link: UpstreamLink)
+    /// The link sends nothing more. Replies may still come before it is closed.
+    func linkIsEnding(_ link: UpstreamLink)
     /// The link is gone; nothing more will be called.
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
     /// Whether a blocking command is all that is in flight on the link.
@@ -23,6 +25,7 @@ extension UpstreamLinkOwner {
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? { nil }
     public func link(_ link: UpstreamLink, spliced count: Int) {}
     public func linkDrained(_ link: UpstreamLink) {}
+    public func linkIsEnding(_ link: UpstreamLink) {}
     public var hasOnlyBlockingCommand: Bool { false }
 }
 

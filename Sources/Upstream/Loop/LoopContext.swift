@@ -1,4 +1,5 @@
 import Cache
+import Durability
 import EventLoop
 import Forwarding
 import Logging
@@ -12,6 +13,8 @@ package protocol LoopEvents: AnyObject {
     func removed(_ connection: any FrontConnection)
     /// The server behaves unlike a usable master. It must be confirmed before anything else is sent to it.
     func doubted(_ pool: UpstreamPool)
+    /// Passes `request` to the watch of the master, which answers to the pool's ``WriteConfirmation``.
+    func ask(_ request: ConfirmationRequest, about pool: UpstreamPool)
     /// A link was lost, or could not be opened.
     func linkFailed(_ pool: UpstreamPool)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
@@ -42,6 +45,8 @@ public final class LoopContext {
     package var choosable = ChoosableServices()
     /// The links to each master.
     public var pools: [UpstreamPool] = []
+    /// How many of them let writes wait for a replica.
+    var poolsHoldingWrites = 0
     /// The link ids that clients of any loop know, by pool.
     public var knownLinkIDs: [KnownLinkIDs] = []
     /// The keys that any pool answers from memory; nil for none.

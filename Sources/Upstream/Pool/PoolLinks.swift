@@ -129,6 +129,7 @@ public final class PoolLinks {
             return pool.context.boundReached("maxclients of Redis", "links to it wait for room")
         case .handshake, .unreachable: pool.counters.linksFailed += 1
         case .lost:
+            pool.sampler?.report()
             term.linkLost(now: pool.loop.nowMilliseconds, pool.census)
             // A restart ends every link.
             if !all.values.contains(where: \.isReady) { pool.scripts.serverMayBeEmpty() }
@@ -156,6 +157,8 @@ public final class PoolLinks {
 
     func routeOpened() {
         isLost = false
-        for link in all.values where !link.isUnblocking { link.resumeWriting() }
+        resumeWriting()
     }
+
+    func resumeWriting() { for link in all.values where !link.isUnblocking { link.resumeWriting() } }
 }

@@ -71,6 +71,9 @@ public final class UpstreamPool {
     public private(set) lazy var scripts = MasterScripts(self)
     public private(set) lazy var promotions = PromotionConnections(self)
     public private(set) lazy var waiters = MasterWaiters(self)
+    public private(set) lazy var confirmation = WriteConfirmation(self)
+    /// Nil unless the watch wants to know how far acknowledged writes go.
+    var sampler: OffsetSampler?
     var caches = PoolCaches()
     /// Ends blocking commands at the previous master.
     private var unblocking: Unblocking?
@@ -134,11 +137,19 @@ public final class UpstreamPool {
     var masterAddresses: [String] { cluster?.masters.flatMap(\.masterAddresses) ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
-    public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds }
+    /// Whether writes would hold up a shared link.
+    public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds || context.poolsHoldingWrites > 0 && leadsToHeldWrites }
+    /// See ``WriteConfirmation/holdsWrites``.
+    private(set) var holdsWrites = false { didSet { context.poolsHoldingWrites += (holdsWrites ? 1 : 0) - (oldValue ? 1 : 0) } }
+    private var leadsToHeldWrites: Bool { holdsWrites || cluster?.masters.contains(where: \.leadsToHeldWrites) == true }
+
+    func noteHeldWrites() { holdsWrites = cluster == nil && confirmation.holdsWrites }
 
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }
     var route: MasterRoute? { gate.route }
+    /// That of the last route, also while it is held.
+    var generation: UInt64? { gate.generation }
     var master: WriteHistory.Master { .init(pool: index, term: links.term.number(census)) }
 
     /// Whether there is a master that answers, as far as is known.
@@ -179,6 +190,9 @@ public final class UpstreamPool {
         countHeldClients()
         caches.mastersChanged()
         gate.closed()
+        confirmation.fenced()
+        sampler?.report()
+        noteHeldWrites()
         greetings.forget()
         distrustServer()
         // Links opened before this no longer count. Those opened within this millisecond do.
@@ -203,6 +217,7 @@ public final class UpstreamPool {
         if gate.generation != route.generation { links.term.masterChanged() }
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
+        noteHeldWrites()
         links.routeOpened()
         // First, before waiting clients take all the room that the server has.
         access.masterChanged()
@@ -296,6 +311,7 @@ public final class UpstreamPool {
     /// them give up.
     public func sweep(now: Int) {
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
+        confirmation.sweep(now: now)
         sharedLinks.sweep(now: now)
         idle.sweep(now: now)
         access.refresh(now: now)

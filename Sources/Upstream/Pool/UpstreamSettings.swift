@@ -34,6 +34,8 @@ public struct UpstreamSettings: Sendable {
     var checksLinks: Bool
     /// Whether the server is a node of a cluster, which runs commands of its own slots only.
     public var isClusterNode = false
+    /// Whether its links hold the replies to writes until the replicas have them.
+    var confirmsWrites: Bool
     /// Who answers reads before anything is known of the replicas; nil for the master.
     public let readServers: ReadServers?
     /// Whether the server is a replica that answers reads.
@@ -41,6 +43,7 @@ public struct UpstreamSettings: Sendable {
         didSet {
             guard isReplica else { return }
             (isClusterNode, verifiesRole, isConfirmedAfterSleep, endsKnownClients, warmLinks) = (true, false, false, false, 1)
+            confirmsWrites = false
         }
     }
     /// The most kinds of shared links (user, database, protocol version) at a time.
@@ -52,6 +55,7 @@ public struct UpstreamSettings: Sendable {
         (redis, client, failover) = (settings.redis, settings.client, settings.failover)
         login = ChangingLogin.Login(settings.redis.credentials)
         verifiesRole = settings.source.verifiesRole
+        confirmsWrites = settings.redis.writes.areConfirmed
         let reading = settings.redis.reading
         readServers =
             reading.policy == .master ? nil : ReadServers(named: reading.policy.rawValue, isConsistent: reading.isConsistent, isComplete: false)

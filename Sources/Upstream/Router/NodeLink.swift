@@ -14,7 +14,7 @@ protocol NodeLink: AnyObject {
     var mayBeBlocked: Bool { get }
     /// The link whose next reply is that of a command that may block; nil for none.
     var blockedLink: UpstreamLink? { get }
-    func submit(_ requests: UnsafeRawBufferPointer, count: Int, isTransaction: Bool, for owner: RequestLedger.Owner)
+    func submit(_ requests: UnsafeRawBufferPointer, count: Int, isTransaction: Bool, onlyReads: Bool, for owner: RequestLedger.Owner)
     func submitWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner, for owner: RequestLedger.Owner)
     func waitForClient(_ owner: RequestLedger.Owner, isOverLimit: Bool)
     func clientDrained(_ owner: RequestLedger.Owner)
@@ -52,7 +52,9 @@ final class NestedRouter: NodeLink, RouterClient {
     var isBetweenReplies: Bool { router?.awaitsNothing ?? true }
     var mayBeBlocked: Bool { router?.isBlocking ?? false }
     var blockedLink: UpstreamLink? { router?.links.blockedLink }
-    func submit(_ requests: UnsafeRawBufferPointer, count: Int, isTransaction: Bool, for owner: RequestLedger.Owner) { router?.submit(requests) }
+    func submit(_ requests: UnsafeRawBufferPointer, count: Int, isTransaction: Bool, onlyReads: Bool, for owner: RequestLedger.Owner) {
+        router?.submit(requests)
+    }
     func submitWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner, for owner: RequestLedger.Owner) { router?.submit(request) }
     func waitForClient(_ owner: RequestLedger.Owner, isOverLimit: Bool) { router?.clientIsSlow(isOverLimit: isOverLimit) }
     func clientDrained(_ owner: RequestLedger.Owner) { router?.clientDrained() }

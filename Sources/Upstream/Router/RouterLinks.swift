@@ -203,7 +203,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             link.pool.tally.sentRun(count, reads: mayWrite ? 0 : count)
             if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: link.pool) }
         }
-        link.submit(requests, count: count, isTransaction: false, for: owner)
+        link.submit(requests, count: count, isTransaction: false, onlyReads: !mayWrite, for: owner)
     }
 
     func hasWritten(to node: ClusterMap.Node) -> Bool {

@@ -11,14 +11,14 @@ final class Demo {
     private let pidFile: String
 
     /// Starts Mastergate in front of `servers`, and waits until it is ready.
-    init(_ servers: any DemoServers) throws {
+    init(_ servers: any DemoServers, options: [String]) throws {
         self.servers = servers
         do {
             try Self.checkInterrupted()
             pidFile = "\(servers.folder.path)/mastergate.pid"
             proxy = try MastergateProcess(
                 executable: "/proc/self/exe",
-                servers.arguments + ["--pidfile", pidFile], in: servers.folder, preferringUsualPorts: true)
+                servers.arguments + options + ["--pidfile", pidFile], in: servers.folder, preferringUsualPorts: true)
             serviceID = proxy.process.processID
             try proxy.awaitReady()
         } catch {

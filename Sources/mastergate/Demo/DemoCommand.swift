@@ -16,16 +16,23 @@ struct DemoCommand: ParsableCommand {
     @Flag(help: "Start a Redis Cluster instead of a master with sentinels.")
     var cluster = false
 
-    @Flag(help: "Kill the master with SIGKILL, show what happens and how long writes were held, then end.")
+    @Flag(help: "Kill the master with SIGKILL, show what happens, how long writes were held and how many were lost, then end.")
     var failover = false
 
     @Flag(help: "Do the same without a person: exit 0 only if reads and writes work through both fronts afterwards.")
     var once = false
 
+    enum Confirmation: String, ExpressibleByArgument, CaseIterable { case none, replicas }
+
+    @Option(help: "With replicas, Mastergate holds the reply to a write until the replicas have it, so that --failover loses none.")
+    var writesConfirm = Confirmation.none
+
     func run() throws {
         TerminationSignals.block()
+        let replacement = writesConfirm == .replicas && !cluster ? ["--failover-empty-master", "replace"] : []
         do {
-            let demo = try Demo(cluster ? LocalShards.forDemo() : LocalCluster.forDemo())
+            let demo = try Demo(
+                cluster ? LocalShards.forDemo() : LocalCluster.forDemo(), options: ["--writes-confirm", writesConfirm.rawValue] + replacement)
             defer { demo.stop() }
             if once || failover {
                 try demo.showFailover()

@@ -8,15 +8,22 @@ extension LocalCluster {
         var watch = try FailoverWatch(self, respPort: proxy.respPort)
         try watch.writeFor(milliseconds: 500)
         let master = servers[0]
-        Demo.say("\n+0 ms\tkill -9 \(master.name) (127.0.0.1:\(master.port))")
+        Demo.say("\nThe replicas fall 100 ms behind.")
+        for replica in servers.dropFirst() { replica.process?.signal(SIGSTOP) }
+        // Otherwise the kernel would keep the writes for them.
+        try client(master).command("CLIENT", "KILL", "TYPE", "replica")
+        try watch.writeFor(milliseconds: 100)
+        Demo.say("+0 ms\tkill -9 \(master.name) (127.0.0.1:\(master.port))")
         watch.begin()
         master.process?.signal(SIGKILL)
+        for replica in servers.dropFirst() { replica.process?.signal(SIGCONT) }
         try watch.writeUntilSwitched(seconds: 40)
         Demo.say(
             """
 
             Outage: \(watch.outageMilliseconds) ms between the last write acknowledged before and the first one after it.
             Writes: \(watch.acknowledged) acknowledged, \(watch.refused) refused as not executed, \(watch.unknown) with unknown outcome.
+            Lost: \(watch.lost) of the acknowledged writes.\(watch.lost > 0 ? " Try again with --writes-confirm replicas." : "")
             """)
     }
 }
@@ -32,6 +39,7 @@ struct FailoverWatch {
     private let sentinels: [(name: String, client: RESPClient)]
     private var writer: RESPClient?
     private var isAwaiting = false
+    /// The counter's value in the last reply.
     private var sequence = 0
     private var startedAt = 0
     private var lastAcknowledgedAt = 0
@@ -40,6 +48,8 @@ struct FailoverWatch {
     private(set) var acknowledged = 0
     private(set) var refused = 0
     private(set) var unknown = 0
+    /// By how much the counter has fallen back.
+    private(set) var lost = 0
     /// Longest time without an acknowledged write.
     private(set) var outageMilliseconds = 0
 
@@ -93,8 +103,7 @@ struct FailoverWatch {
         do {
             let client = try writer ?? RESPClient(port: respPort)
             writer = client
-            sequence += 1
-            try client.send("SET", "demo:sequence", "\(sequence)")
+            try client.send("INCR", "demo:sequence")
             isAwaiting = true
         } catch {
             writer = nil
@@ -108,6 +117,10 @@ struct FailoverWatch {
             if case .error(let text) = reply {
                 if text.hasPrefix("NOMASTER") || text.hasPrefix("READONLY") { refused += 1 } else { unknown += 1 }
                 return
+            }
+            if case .integer(let value) = reply {
+                lost += max(0, sequence + 1 - Int(value))
+                sequence = Int(value)
             }
             noteAcknowledged()
         } catch {

@@ -89,6 +89,8 @@ autoscaling:
 podDisruptionBudget: {enabled: true, maxUnavailable: 1}
 # A second service, NAME-replicas, whose reads are answered by the replicas. With redis.enabled it refuses to write.
 replicas: {enabled: false, replicaCount: 2}
+# Whether writes wait for the replicas, so that no acknowledged one is lost in a failover. They are refused while no replica is in step.
+confirmWrites: false
 # Port 26379 of the service answers as a sentinel does, and sends clients to announce: host:port, empty for NAME.NAMESPACE.
 sentinelPort: {enabled: false, announce: ""}
 

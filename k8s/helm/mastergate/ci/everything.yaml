@@ -45,3 +45,4 @@ affinity:
 priorityClassName: high
 imagePullSecrets: [{name: registry}]
 sentinelPort: {enabled: true}
+confirmWrites: true

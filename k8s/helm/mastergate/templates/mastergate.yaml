@@ -96,6 +96,10 @@ spec:
             - --listen-sentinel=:26379
             - --listen-announce={{ $.Values.sentinelPort.announce | default (printf "%s.%s:%v" $name $.Release.Namespace $service.ports.redis) }}
             {{- end }}
+            {{- if and $.Values.confirmWrites (not $replicas) }}
+            - --writes-confirm=replicas
+            - --failover-empty-master=replace
+            {{- end }}
             {{- with $.Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

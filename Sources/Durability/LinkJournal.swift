@@ -1,0 +1,341 @@
+import Bytes
+import Forwarding
+import RESP
+
+/// Stands between a link's owner and its socket with `writes.confirm: replicas`. Every request to a master passes one, so the promise holds
+/// whoever has chosen the link.
+///
+///     owner ──▶ pending ──a replica is in step──▶ marker · requests · marker ──▶ master
+///     owner ◀── held ◀──a round has confirmed them── replies, without those to markers ◀──┘
+///
+/// When the link ends, its marker tells which batches the next master has. Their replies are passed on. Those that it lacks count as never
+/// sent, so the owner sends them again.
+public struct LinkJournal: ~Copyable {
+    /// What holds at the moment of a call.
+    public struct Conditions {
+        /// Monotonic milliseconds, and those since 1970.
+        public var now = 0, wallMilliseconds = 0
+        /// Whether writes may be sent: a replica is in step, or none is needed.
+        public var mayWrite = true
+        /// How long they wait for that, in milliseconds.
+        public var holdMilliseconds = 0
+        /// The marker that would be made now; nil if there can be none.
+        public var marker: () -> Marker? = { nil }
+
+        public init() {}
+    }
+
+    private struct Entry {
+        enum Role: Equatable {
+            case requests
+            /// With the number of its batch's first marker.
+            case marker(Int, isSilent: Bool)
+            case creation
+            /// A command of the proxy stands in for a request, whose client gets this error.
+            case refusal([UInt8])
+            /// All the rest, whose replies cannot be counted.
+            case uncounted
+        }
+
+        var role = Role.requests
+        var repliesLeft = 0
+        /// Bytes that the owner has given for it, and that the socket has got.
+        var ownerBytes = 0, sentBytes = 0
+        var isHeld = false
+        /// Whether one of its errors may be made up by a script that has written.
+        var hasScripts = false
+        /// The number of the marker before it; nil if it has none, or that has failed.
+        var mark: Int?
+        /// Where its replies end among the held ones, so far.
+        var repliesEnd = 0
+    }
+
+    private static let refusal = "NOREPLICAS no replica is in step with the master (writes.without_replica); the command was not executed\r\n"
+
+    private let holdsReads: Bool
+    private var sorter: RequestSorter
+    private var marker = LinkMarker()
+    private var pending = ByteBuffer()
+    /// From the oldest one with a reply that was not passed on.
+    private var entries = FirstInFirstOut<Entry>()
+    /// How many of them have all their replies.
+    private var answeredCount = 0
+    private var framer: ReplyFramer
+    private var held = HeldReplies()
+    /// The beginning of the current reply, if the owner does not get it or it may be a refusal.
+    private var beginning: [UInt8] = []
+    private var isPush = false
+    /// The number of the marker that began the batch which is being sent; nil between batches.
+    private var openMark: Int?
+    /// The request that is being dropped: whether it is an EXEC, and its bytes so far.
+    private var refused: (isExec: Bool, byteCount: Int)?
+    /// Since when the next request has waited for a replica.
+    private var waitingSince: Int?
+    /// Whether the next request waits for anything but its own bytes.
+    public private(set) var isBlocked = false
+    /// Why the link must be given up; nil while it need not.
+    public private(set) var failure: String?
+    /// The error for the last marker that could not be made, until somebody takes it.
+    public var markerRefusal: String?
+
+    public init(_ kinds: CommandKinds, holdsReads: Bool, nestingDepthMax: Int = 128) {
+        (self.holdsReads, sorter, framer) = (holdsReads, RequestSorter(kinds), ReplyFramer(nestingDepthMax: nestingDepthMax))
+    }
+
+    public var isIdle: Bool { entries.isEmpty && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
+    public var pendingBytes: Int { pending.count }
+    public var heldBytes: Int { held.count }
+    /// Since when the oldest reply has waited for a round, in monotonic milliseconds; nil if none does.
+    public var heldSince: Int? { held.since }
+    /// Whether a round, or a replica, is waited for.
+    public var isWaiting: Bool { isBlocked || held.since != nil }
+
+    // MARK: Requests
+
+    public mutating func submit(_ bytes: UnsafeRawBufferPointer) { pending.append(bytes) }
+
+    /// Appends what may be sent now to `output`.
+    public mutating func send(to output: inout ByteBuffer, _ conditions: Conditions) {
+        marker.timePassed(now: conditions.now)
+        var all = pending.takeAll()
+        var start = 0
+        // Whether a request of this call has a reply that waits. Those after it share its entry.
+        var isHolding = false
+        isBlocked = false
+        let bytes = all.readable
+        let span = bytes.bindMemory(to: UInt8.self).span
+        while start < bytes.count, let piece = sorter.peek(span.extracting(start..<span.count)) {
+            let rest = span.extracting(start..<span.count)
+            if piece.isFirst, !begin(piece, rest, isHolding: &isHolding, to: &output, conditions) {
+                isBlocked = true
+                break
+            }
+            sorter.take(piece, of: rest)
+            if let (isExec, byteCount) = refused {
+                refused = (isExec, byteCount + piece.byteCount)
+                if !sorter.isMidRequest { sendStandIn(to: &output) }
+            } else {
+                output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + piece.byteCount)]))
+                entries.last?.ownerBytes += piece.byteCount
+                entries.last?.sentBytes += piece.byteCount
+            }
+            start += piece.byteCount
+        }
+        if !isBlocked { waitingSince = nil }
+        if sorter.mayInsert { endBatch(to: &output, conditions) }
+        all.consume(start)
+        pending = all
+    }
+
+    /// Notes the request that `rest` begins with. Returns false if it must wait.
+    private mutating func begin(
+        _ piece: RequestSorter.Piece, _ rest: Span<UInt8>, isHolding: inout Bool, to output: inout ByteBuffer, _ conditions: Conditions
+    ) -> Bool {
+        let isExec = sorter.isInTransaction && piece.kind == .exec
+        let opens = !sorter.isInTransaction && piece.kind == .multi && !sorter.isReadOnlyTransaction(rest)
+        let writes = isExec ? sorter.queued.writes : piece.writes || opens
+        let waits = writes || holdsReads && (isExec ? sorter.queued.readsData : piece.readsData)
+        if waits, !sorter.isInTransaction || isExec, !isAdmitted(writes: writes, to: &output, conditions) {
+            guard let waitingSince, conditions.now - waitingSince >= conditions.holdMilliseconds else { return false }
+            // The commands after a refused MULTI would run on their own. Its EXEC is refused.
+            if !opens {
+                if sorter.isUncountable { failure = "no replica is in step" } else { refused = (isExec, 0) }
+                return failure == nil
+            }
+        }
+        if sorter.mayInsert, !piece.kind.leavesLinkClean, !piece.writes {
+            endBatch(to: &output, conditions)
+            isHolding = false
+        }
+        if piece.kind.changesSession { marker.lost() }
+        if writes, conditions.mayWrite, openMark == nil, sorter.mayInsert, marker.state == .ready { beginBatch(to: &output, conditions) }
+        isHolding = isHolding || waits
+        note(piece, isHeld: isHolding)
+        return true
+    }
+
+    /// Returns whether a request that must be confirmed can be sent now. The first write makes the marker.
+    private mutating func isAdmitted(writes: Bool, to output: inout ByteBuffer, _ conditions: Conditions) -> Bool {
+        if conditions.mayWrite {
+            guard writes, sorter.mayInsert, openMark == nil else { return true }
+            switch marker.state {
+            case .ready, .refused: return true
+            // Until then the database is not certain, and earlier batches need the former key.
+            case .missing where !entries.isEmpty: return false
+            case .missing:
+                guard let next = conditions.marker() else { return true }
+                let request = marker.make(next, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
+                output.append(request)
+                entries.append(Entry(role: .creation, repliesLeft: 1, sentBytes: request.count))
+            case .beingMade, .unconfirmed: break
+            }
+        }
+        waitingSince = waitingSince ?? conditions.now
+        return false
+    }
+
+    private mutating func sendStandIn(to output: inout ByteBuffer) {
+        guard let (isExec, byteCount) = refused.take() else { return }
+        let standIn = OwnCommand.encode(isExec ? "DISCARD" : "PING")
+        let error = (isExec ? "-EXECABORT Transaction discarded because of: " : "-") + Self.refusal
+        output.append(standIn)
+        entries.append(Entry(role: .refusal(Array(error.utf8)), repliesLeft: 1, ownerBytes: byteCount, sentBytes: standIn.count))
+    }
+
+    private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool) {
+        let role: Entry.Role = sorter.isUncountable || piece.kind.hidesReplies ? .uncounted : .requests
+        let last = entries.count > answeredCount ? entries.last : nil
+        if last?.role != role || role == .requests && (last?.isHeld != isHeld || last?.mark != openMark) {
+            entries.append(Entry(role: role, mark: role == .requests ? openMark : nil))
+        }
+        entries.last?.repliesLeft += 1
+        if isHeld { entries.last?.isHeld = true }
+        if !piece.kind.isAnsweredByServer { entries.last?.hasScripts = true }
+    }
+
+    private mutating func beginBatch(to output: inout ByteBuffer, _ conditions: Conditions) {
+        // Behind other requests, the server could read the three commands apart, and refuse the one that turns replies on again.
+        let isSilent = marker.maySilence && entries.count == answeredCount
+        openMark = marker.number + 1
+        appendMarker(isSilent: isSilent, to: &output, conditions)
+    }
+
+    private mutating func endBatch(to output: inout ByteBuffer, _ conditions: Conditions) {
+        guard openMark != nil else { return }
+        appendMarker(isSilent: false, to: &output, conditions)
+        openMark = nil
+    }
+
+    private mutating func appendMarker(isSilent: Bool, to output: inout ByteBuffer, _ conditions: Conditions) {
+        let before = output.count
+        marker.append(to: &output, isSilent: isSilent, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
+        entries.append(Entry(role: .marker(openMark ?? 0, isSilent: isSilent), repliesLeft: 1, sentBytes: output.count - before))
+    }
+
+    /// Returns the last bytes for a link that is being closed: what it has accepted, or the removal of its marker.
+    public func farewell(mayWrite: Bool) -> [UInt8] {
+        guard pending.isEmpty else { return mayWrite && refused == nil ? Array(pending.readable) : [] }
+        return isIdle && marker.state == .ready ? marker.marker?.removal ?? [] : []
+    }
+
+    // MARK: Replies
+
+    /// Reads what the server has sent.
+    ///
+    /// - Parameter ticket: asks for a round that begins after this call, and returns its number.
+    public mutating func received(_ bytes: UnsafeRawBufferPointer, now: Int, ticket: () -> Int) {
+        let span = bytes.bindMemory(to: UInt8.self).span
+        var start = 0
+        while start < bytes.count, failure == nil {
+            // Messages, and what a script has made up, are the owner's matter.
+            var entry = answeredCount < entries.count ? entries[answeredCount] : Entry()
+            if entry.role == .uncounted, framer.isBetweenReplies {
+                if entry.isHeld { held.hold(for: ticket(), mark: 0, now: now) }
+                return held.append(UnsafeRawBufferPointer(rebasing: bytes[start...]))
+            }
+            if framer.isBetweenReplies { isPush = span[start] == UInt8(ascii: ">") || entry.repliesLeft == 0 }
+            if isPush { entry = Entry() }
+            let isFirst = framer.isBetweenReplies
+            var (end, isEnd) = (bytes.count, false)
+            switch framer.advance(span, from: start) {
+            case .malformed(let error): failure = "unreadable reply: \(error.kind)"
+            case .reply(_, let replyEnd): (end, isEnd) = (replyEnd, true)
+            case .incomplete: break
+            }
+            let part = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
+            if entry.role == .requests {
+                let isHarmless = isFirst && isEnd && !entry.hasScripts && Self.showsNoEffect(span.extracting(start..<end))
+                if entry.isHeld, !isHarmless { held.hold(for: ticket(), mark: entry.mark ?? 0, now: now) }
+                held.append(part)
+            } else if beginning.count < 256 {
+                beginning += part.prefix(256)
+            }
+            if isEnd, !isPush { replyEnded(entry, now: now, ticket) }
+            start = end
+        }
+    }
+
+    /// Returns whether the server's own reply says that nothing has run.
+    private static func showsNoEffect(_ reply: Span<UInt8>) -> Bool {
+        reply[0] == UInt8(ascii: "-")
+            ? NotMasterReply.isOfClusterNode(reply) || NotMasterReply.isUnblocking(reply) : reply.begins(with: "+QUEUED\r\n")
+    }
+
+    private mutating func replyEnded(_ entry: Entry, now: Int, _ ticket: () -> Int) {
+        var entry = entry
+        entry.repliesLeft -= 1
+        let isError = beginning.first == UInt8(ascii: "-")
+        switch entry.role {
+        case .requests, .uncounted: break
+        case .refusal(let error): error.withUnsafeBytes { held.append($0) }
+        case .creation where isError:
+            marker.refused(now: now)
+            markerRefusal = String(decoding: beginning.dropFirst().prefix { $0 != ASCII.carriageReturn }, as: UTF8.self)
+        case .creation: marker.made(awaiting: ticket())
+        // Replies were not turned off, so the other two commands have theirs.
+        case .marker(let mark, isSilent: true) where isError:
+            (entry.role, entry.repliesLeft, marker.maySilence) = (.marker(mark, isSilent: false), 2, false)
+        // A replica runs no write after the marker either.
+        case .marker(let mark, _) where isError && !NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: ":0".utf8):
+            markerFailed(mark)
+        case .marker: break
+        }
+        beginning.removeAll(keepingCapacity: true)
+        entry.repliesEnd = held.end
+        entries[answeredCount] = entry
+        if entry.repliesLeft == 0 { answeredCount += 1 }
+    }
+
+    /// Notes that the key says nothing about the batches from `mark` on.
+    private mutating func markerFailed(_ mark: Int) {
+        marker.lost()
+        for index in 0..<entries.count where entries[index].mark ?? 0 >= mark { entries[index].mark = nil }
+    }
+
+    /// Notes that the replicas have all that was answered before the round `ticket` was asked for.
+    public mutating func confirmed(_ ticket: Int) { marker.confirmed(ticket, mark: held.confirmed(ticket)) }
+
+    /// Removes the replies that the owner may get now.
+    public mutating func takeReleased() -> ByteBuffer {
+        let released = held.takeReleased()
+        while answeredCount > 0, entries[0].repliesEnd <= held.released {
+            entries.dropFirst()
+            answeredCount -= 1
+        }
+        return released
+    }
+
+    // MARK: The end
+
+    /// Returns how many of the owner's last bytes have not reached the server, if the socket holds `socketBytes`.
+    public func unsentBytes(socketBytes: Int) -> Int {
+        var (unsent, left, index) = (pending.count + (refused?.byteCount ?? 0), socketBytes, entries.count)
+        while left > 0, index > 0 {
+            index -= 1
+            let entry = entries[index]
+            unsent += left >= entry.sentBytes ? entry.ownerBytes : min(left, entry.ownerBytes)
+            left -= min(left, entry.sentBytes)
+        }
+        return unsent + left
+    }
+
+    /// The marker to ask for once the link has ended; nil if it could tell nothing.
+    public var decisiveMarker: Marker? { entries.all.contains { $0.mark != nil } ? marker.marker : nil }
+
+    /// Judges what was in flight when the link ended. Returns the replies that still count; ``unsentBytes(socketBytes:)`` is no longer valid.
+    ///
+    /// - Parameters:
+    ///   - time: when the marker expires at the next master; nil if that is not known.
+    ///   - unsentBytes: gets how many of the owner's last bytes have had no effect.
+    public mutating func settle(time: Int?, socketBytes: Int, unsentBytes: inout Int) -> ByteBuffer {
+        unsentBytes = self.unsentBytes(socketBytes: socketBytes)
+        guard let reached = time.flatMap(marker.reached) else { return ByteBuffer() }
+        let all = Array(entries.all)
+        if let undone = all.firstIndex(where: { $0.mark ?? 0 > reached }) {
+            unsentBytes = max(unsentBytes, all[undone...].reduce(self.unsentBytes(socketBytes: 0)) { $0 + $1.ownerBytes })
+        }
+        let ran = all.lastIndex { $0.mark.map { $0 < reached } == true }.map { $0 + 1 } ?? 0
+        let doubted = all[ran...].firstIndex { $0.isHeld || $0.mark != nil } ?? all.count
+        return held.take(upTo: all[..<doubted].map(\.repliesEnd).max() ?? 0)
+    }
+}

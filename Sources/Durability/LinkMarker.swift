@@ -1,0 +1,75 @@
+import Bytes
+import Forwarding
+
+/// The ``Marker`` of one link. Writes wait until the replicas have the key: afterwards, one that is missing could not be told from one that
+/// was evicted.
+///
+///     missing ──a write comes──▶ being made ──OK──▶ unconfirmed ──a round──▶ ready ──flushed, evicted, moved, or another database──▶ missing
+///        ▲                           └──an error──▶ refused: writes go unmarked
+///        └────────────────a moment later───────────────┘
+struct LinkMarker {
+    enum State: Equatable {
+        case missing, beingMade
+        case unconfirmed(ticket: Int)
+        case ready
+        case refused(until: Int)
+    }
+
+    private static let refusalMilliseconds = 5000
+    /// Redis writes last to the connection that it has queued a reply for first. A marker without a reply makes that the replicas, so a crash
+    /// rarely leaves them with a write whose reply is lost.
+    private static let (silence, speech) = (OwnCommand.encode("CLIENT", "REPLY", "OFF"), OwnCommand.encode("CLIENT", "REPLY", "ON"))
+
+    private(set) var state = State.missing
+    private(set) var marker: Marker?
+    private var head: [UInt8] = []
+    /// The last number that was sent.
+    private(set) var number = 0
+    /// The last one that the replicas are known to have.
+    private var confirmed = 0
+    private var usedAt = 0
+    var maySilence = true
+
+    mutating func timePassed(now: Int) {
+        if case .refused(let end) = state, now >= end { state = .missing }
+        if state == .ready, now - usedAt > Marker.freshMilliseconds { state = .missing }
+    }
+
+    /// Returns the request that makes the key.
+    mutating func make(_ marker: Marker, now: Int, wallMilliseconds: Int) -> [UInt8] {
+        number += 2 - number & 1
+        (self.marker, head, state, usedAt, confirmed) = (marker, marker.head, .beingMade, now, number)
+        return marker.creation(at: Marker.time(of: number, wallMilliseconds: wallMilliseconds))
+    }
+
+    mutating func made(awaiting ticket: Int) { if state == .beingMade { state = .unconfirmed(ticket: ticket) } }
+    mutating func refused(now: Int) { state = .refused(until: now + Self.refusalMilliseconds) }
+    mutating func lost() { state = .missing }
+
+    /// - Parameter mark: the last number that the replicas have by that round.
+    mutating func confirmed(_ ticket: Int, mark: Int) {
+        if case .unconfirmed(let awaited) = state, awaited <= ticket { state = .ready }
+        confirmed = max(confirmed, mark)
+    }
+
+    /// Appends the next marker.
+    ///
+    /// - Parameter isSilent: whether the server's only reply is an OK after it.
+    mutating func append(to output: inout ByteBuffer, isSilent: Bool, now: Int, wallMilliseconds: Int) {
+        (number, usedAt) = (number + 1, now)
+        if isSilent { output.append(Self.silence) }
+        output.append(head)
+        let start = output.place(for: 32)
+        var writer = RawWriter(start)
+        writer.write(decimal: min(10 * Marker.timeMin - 1, max(Marker.timeMin, Marker.time(of: number, wallMilliseconds: wallMilliseconds))))
+        writer.writeLineEnd()
+        output.noteWritten(writer.next - start)
+        if isSilent { output.append(Self.speech) }
+    }
+
+    /// Returns the last marker that the server has whose key expires at `time`; nil if that server lacks what was confirmed.
+    func reached(at time: Int) -> Int? {
+        let reached = Marker.number(of: time, last: number)
+        return reached >= confirmed ? reached : nil
+    }
+}

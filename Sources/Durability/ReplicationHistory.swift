@@ -1,0 +1,95 @@
+/// What a master has written, by its replication stream: enough to tell whether the next one continues it.
+///
+/// The stream also has the sentinels' greetings and the master's pings, which go on until the end. So only those parts count in which the
+/// data have changed.
+///
+/// Source: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/#replication-id-explained
+public struct ReplicationHistory: Sendable {
+    /// What a master says of itself.
+    public struct Sample: Sendable {
+        public var id = ""
+        public var offset: UInt64 = 0
+        /// The stream that it has followed before, and how much of it it has; nil for none.
+        public var former: (id: String, offset: UInt64)?
+        /// A number that rises with each change of the data, and falls when they are saved.
+        public var changeCount = 0
+        /// Whether it has started without data. Nil if it is the process that gave the last sample.
+        public var hasStartedEmpty: Bool?
+        public var hasKeys = false
+
+        public init() {}
+    }
+
+    public enum Verdict: Sendable, Equatable {
+        case continues
+        /// With the bytes of the stream that are missing at least, and the time of the first write among them in milliseconds since 1970.
+        case lost(bytes: UInt64, since: Int)
+        /// It has started again with data from its append-only file, which keeps no offset.
+        case unknown
+    }
+
+    /// A part of the stream with writes.
+    private struct Writes {
+        let start: UInt64
+        let end: UInt64
+        /// In milliseconds since 1970.
+        let since: Int
+    }
+
+    /// More than the greetings and pings between two samples, in bytes.
+    private static let chatterBytesMax: UInt64 = 2048
+    private static let partsMax = 512
+
+    public private(set) var id: String?
+    private var last = (offset: UInt64(0), changeCount: 0, at: 0)
+    private var parts: [Writes] = []
+    /// When the master was first known to have data, in milliseconds since 1970.
+    private var filledSince: Int?
+
+    public init() {}
+
+    /// Whether the master has an offset, which it has not before its first replica comes.
+    public var hasStream: Bool { last.offset > 0 }
+
+    /// Returns what the master of `sample` has of the writes so far.
+    public func verdict(on sample: Sample) -> Verdict {
+        guard let id, sample.id != id else { return .continues }
+        if let former = sample.former, former.id == id {
+            let lost = parts.filter { $0.end > former.offset }
+            guard lost.contains(where: { $0.start >= former.offset || $0.end - former.offset > Self.chatterBytesMax }) else { return .continues }
+            return .lost(bytes: (lost.map(\.end).max() ?? former.offset) - former.offset, since: lost.map(\.since).min() ?? 0)
+        }
+        // A master takes another id when its first replica comes.
+        guard let hasStartedEmpty = sample.hasStartedEmpty, let filledSince else { return .continues }
+        return hasStartedEmpty ? .lost(bytes: last.offset, since: filledSince) : .unknown
+    }
+
+    /// Notes a sample of the master that is in use. Returns whether its data have changed since the last one.
+    ///
+    /// - Parameter areAcknowledged: whether clients have been told of these changes. Otherwise ``acknowledged(upTo:wallMilliseconds:)`` follows.
+    public mutating func note(_ sample: Sample, areAcknowledged: Bool, wallMilliseconds: Int) -> Bool {
+        defer { (id, last) = (sample.id, (sample.offset, sample.changeCount, wallMilliseconds)) }
+        if sample.id != id { parts = [] }
+        if sample.hasStartedEmpty != nil { filledSince = sample.hasKeys ? filledSince ?? wallMilliseconds : nil }
+        guard sample.id == id, sample.changeCount > last.changeCount else { return false }
+        if areAcknowledged { add(Writes(start: last.offset, end: sample.offset, since: last.at)) }
+        return true
+    }
+
+    /// Notes that the replies to the writes before `offset` are being passed on.
+    public mutating func acknowledged(upTo offset: UInt64, wallMilliseconds: Int) {
+        add(Writes(start: max(1, offset) - 1, end: offset, since: wallMilliseconds))
+    }
+
+    private mutating func add(_ writes: Writes) {
+        filledSince = filledSince ?? writes.since
+        // The older half becomes coarser.
+        if parts.count == Self.partsMax {
+            let older = stride(from: 0, to: Self.partsMax / 2, by: 2).map {
+                Writes(start: max(parts[$0].start, parts[$0 + 1].start), end: max(parts[$0].end, parts[$0 + 1].end), since: parts[$0].since)
+            }
+            parts = older + parts[(Self.partsMax / 2)...]
+        }
+        parts.append(writes)
+    }
+}

@@ -1,0 +1,114 @@
+import Bytes
+import Forwarding
+import RESP
+
+/// Reads the requests on one link, whole or in pieces, and tells what each means for the confirmation of writes.
+struct RequestSorter {
+    struct Piece {
+        var byteCount: Int
+        /// Whether a request begins with it. Otherwise it continues one, and only ``byteCount`` counts.
+        var isFirst = true
+        var isWhole = true
+        var kind = CommandKind.unknown
+        var writes = false
+        var readsData = false
+        /// Whether it is about the request after it, like ASKING.
+        var bindsNext = false
+    }
+
+    private let kinds: CommandKinds
+    private var scanner = RequestScanner()
+    private(set) var isMidRequest = false
+    /// Whether the bytes are no requests, so that all of them count as writes.
+    private var isUnreadable = false
+    private var isBound = false
+    private(set) var isInTransaction = false
+    /// Whether the open transaction has anything that must be confirmed.
+    private(set) var queued = (writes: false, readsData: false)
+    /// Whether requests and replies can no longer be matched: after SUBSCRIBE, MONITOR or CLIENT REPLY.
+    private(set) var isUncountable = false
+
+    init(_ kinds: CommandKinds) { self.kinds = kinds }
+
+    /// Whether a command of the proxy may be sent now, and would be answered at once.
+    var mayInsert: Bool { !isMidRequest && !isBound && !isInTransaction && !isUncountable }
+
+    /// Returns the next piece; nil if more bytes must come. ``take(_:of:)`` goes on behind it.
+    func peek(_ bytes: Span<UInt8>) -> Piece? {
+        var copy = self
+        return copy.scan(bytes)
+    }
+
+    mutating func take(_ piece: Piece, of bytes: Span<UInt8>) {
+        if isMidRequest || !piece.isWhole { _ = scan(bytes) }
+        guard piece.isFirst else { return }
+        isBound = piece.bindsNext
+        if piece.kind.hidesReplies { isUncountable = true }
+        if isInTransaction { queued = (queued.writes || piece.writes, queued.readsData || piece.readsData) }
+        if piece.kind == .multi, !isInTransaction { (isInTransaction, queued) = (true, (false, false)) }
+        if piece.kind == .exec || piece.kind == .discard || piece.kind == .reset { isInTransaction = false }
+    }
+
+    /// Returns whether the transaction that `bytes` begin with is whole, and only reads.
+    func isReadOnlyTransaction(_ bytes: Span<UInt8>) -> Bool {
+        var start = 0
+        while let frame = RequestScanner.wholeRequest(bytes.extracting(start..<bytes.count), limits: .checkedBefore) {
+            let next = piece(frame, in: bytes.extracting(start..<bytes.count))
+            if next.writes { return false }
+            if next.kind == .exec || next.kind == .discard { return true }
+            start += frame.byteCount
+        }
+        return false
+    }
+
+    private mutating func scan(_ bytes: Span<UInt8>) -> Piece? {
+        guard bytes.count > 0 else { return nil }
+        if !isMidRequest, !isUnreadable, let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return piece(frame, in: bytes) }
+        var next: Piece
+        switch isUnreadable ? .nothing(byteCount: 0) : scanner.scan(bytes, limits: .checkedBefore) {
+        case .complete(let frame) where !frame.isInline:
+            guard exchange(&isMidRequest, with: false) else { return piece(frame, in: bytes) }
+            return Piece(byteCount: frame.byteCount, isFirst: false)
+        case .incomplete where isMidRequest: next = Piece(byteCount: 0, isFirst: false)
+        case .incomplete:
+            guard let head = scanner.incompleteHead else { return nil }
+            next = piece(head, in: bytes)
+        case .complete, .nothing, .malformed:
+            (isUnreadable, isMidRequest) = (true, true)
+            return Piece(byteCount: bytes.count, isWhole: false, kind: .disguised, writes: true)
+        }
+        next.byteCount = scanner.passableBytes(of: bytes.count)
+        scanner.passed(next.byteCount)
+        (isMidRequest, next.isWhole) = (true, false)
+        return next.byteCount > 0 ? next : nil
+    }
+
+    private func piece(_ frame: RequestFrame, in bytes: Span<UInt8>) -> Piece {
+        let request = Request(frame, in: bytes, kinds)
+        let traits = request.row.map { CommandTable.standard[$0] }
+        var piece = Piece(byteCount: frame.byteCount, kind: request.kind)
+        piece.readsData = traits?.isReadOnly ?? true
+        guard request.kind != .read else { return piece }
+        let name = bytes.extracting(frame.name)
+        piece.bindsNext =
+            ASCII.equalsIgnoringCase(name, "ASKING")
+            || request.kind == .spending && ASCII.equalsIgnoringCase(bytes.extracting(frame.second), "CACHING")
+        piece.writes = traits.map { $0.flags.contains(.write) || request.kind.callsScript && !$0.isReadOnly } ?? true
+        return piece
+    }
+}
+
+extension CommandKind {
+    /// Whether it may have no reply, or several, or change that for later commands.
+    var hidesReplies: Bool {
+        switch self {
+        case .subscribe, .psubscribe, .ssubscribe, .unsubscribe, .punsubscribe, .sunsubscribe, .clientReply, .monitor, .endless, .stays, .scriptDebug,
+            .disguised:
+            true
+        default: false
+        }
+    }
+
+    /// Whether later commands may run in another database, or as another user.
+    var changesSession: Bool { self == .select || self == .auth || self == .hello || self == .reset }
+}

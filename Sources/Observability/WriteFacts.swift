@@ -1,0 +1,51 @@
+/// Writes that a master had acknowledged, and that the next one lacks.
+package struct WriteLoss: Sendable, Equatable {
+    /// The address of the master that lacks them.
+    package let master: String
+    /// Bytes of the replication stream. There may be more.
+    package let bytes: Int
+    /// When the first of them was made, and when the loss was seen; in milliseconds since 1970.
+    package let sinceMilliseconds: Int
+    package let atMilliseconds: Int
+
+    package init(master: String, bytes: Int, sinceMilliseconds: Int, atMilliseconds: Int) {
+        (self.master, self.bytes, self.sinceMilliseconds, self.atMilliseconds) = (master, bytes, sinceMilliseconds, atMilliseconds)
+    }
+
+    package var text: String {
+        "acknowledged writes were lost: \(master) lacks at least \(bytes) bytes of them, from \(DurationText.text(atMilliseconds - sinceMilliseconds)) before it took over"
+    }
+}
+
+/// The losses of one pool since the start.
+package struct WriteLosses: Sendable {
+    private static let keptMax = 5
+
+    package private(set) var (count, bytes) = (0, 0)
+    /// Oldest first.
+    package private(set) var last: [WriteLoss] = []
+
+    package init() {}
+
+    package mutating func add(_ loss: WriteLoss) {
+        (count, bytes) = (count + 1, bytes &+ loss.bytes)
+        last = last.suffix(Self.keptMax - 1) + [loss]
+    }
+}
+
+/// How the writes to one master are confirmed.
+package struct WriteFacts: Sendable {
+    package let master: String
+    package let replicasInStep: [String]
+    /// What the promise needs and does not have, in words.
+    package let concerns: [String]
+
+    package init(master: String, replicasInStep: [String], concerns: [String]) {
+        (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
+    }
+
+    package var text: String {
+        let state = replicasInStep.isEmpty ? "are not protected" : "wait for \(replicasInStep.joined(separator: ", "))"
+        return (["writes to \(master) \(state)"] + concerns).joined(separator: "; ")
+    }
+}

@@ -1,0 +1,60 @@
+extension Settings {
+    /// What is done so that no acknowledged write is lost.
+    package struct Writes: Sendable, Equatable {
+        /// Whether the reply to a write waits until every replica in step has it.
+        package var areConfirmed: Bool
+        package var refusesWithoutReplica: Bool
+        /// Whether the reply to a read waits as well.
+        package var holdsReads: Bool
+        /// Whether the sentinels are asked to replace a master that is back without its data.
+        package var replacesEmptyMaster: Bool
+
+        init(_ values: ResolvedSettings) {
+            (areConfirmed, refusesWithoutReplica) = (values[.writesConfirm].text == "replicas", values[.writesWithoutReplica].text == "refuse")
+            (holdsReads, replacesEmptyMaster) = (values[.writesHoldReads].boolean, values[.failoverEmptyMaster].text == "replace")
+        }
+
+        /// Returns the same with those of the `values` for which `isOwn` is true.
+        func overridden(by values: ResolvedSettings, isOwn: (SettingKey) -> Bool) -> Writes {
+            var (writes, own) = (self, Writes(values))
+            if isOwn(.writesConfirm) { writes.areConfirmed = own.areConfirmed }
+            if isOwn(.writesWithoutReplica) { writes.refusesWithoutReplica = own.refusesWithoutReplica }
+            if isOwn(.writesHoldReads) { writes.holdsReads = own.holdsReads }
+            if isOwn(.failoverEmptyMaster) { writes.replacesEmptyMaster = own.replacesEmptyMaster }
+            return writes
+        }
+    }
+
+    /// Settings about writes that have no effect where they stand.
+    var writeWarnings: [String] {
+        pools.filter(\.routes.isEmpty).flatMap { pool in
+            let writes = pool.redis.writes
+            let faults = [
+                (writes.holdsReads && !writes.areConfirmed, "writes.hold_reads has no effect without writes.confirm: replicas"),
+                (
+                    writes.holdsReads && pool.redis.reading.policy != .master,
+                    "writes.hold_reads does not hold what replicas answer (redis.read_policy)"
+                ),
+                (writes.replacesEmptyMaster && pool.source != .sentinels, "failover.empty_master: replace has no effect without sentinels"),
+            ]
+            return faults.filter(\.0).map { "pool \(pool.name): \($0.1)" }
+        }
+    }
+}
+
+extension SettingKey {
+    package static let writesConfirm = SettingKey(
+        "writes.confirm", .choice(["none", "replicas"]), default: "none",
+        "With replicas, the reply to a write is held until every replica in step has it, so that it survives a failover")
+    package static let writesWithoutReplica = SettingKey(
+        "writes.without_replica", .choice(["refuse", "accept"]), default: "refuse",
+        "What happens to confirmed writes while no replica is in step: refuse them after failover.hold, or accept them unprotected")
+    package static let writesHoldReads = SettingKey(
+        "writes.hold_reads", .boolean, default: "false",
+        "Whether reads wait for the replicas too, so that nobody sees a write that may still be undone")
+    package static let failoverEmptyMaster = SettingKey(
+        "failover.empty_master", .choice(["serve", "replace"]), default: "serve",
+        "What happens to a master that is back without its data before the sentinels have missed it: serve it, or ask them to replace it")
+
+    static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads]
+}

@@ -1,0 +1,157 @@
+import Bytes
+import Durability
+import EventLoop
+import Forwarding
+
+/// Carries out what the ``LinkJournal`` of one ``UpstreamLink`` decides.
+final class ConfirmedLink: TurnEndWorker {
+    let generation: UInt64
+    private var link: UpstreamLink?
+    private let pool: UpstreamPool
+    private var journal: LinkJournal
+    private var output = ByteBuffer()
+    private let name = String(UInt64.random(in: 0 ... .max), radix: 36)
+    private var isDue = false
+    private var isListed = false
+    /// Whether the owner waits to hear that its bytes are sent.
+    var reportsWhenSent = false
+    /// Reads that have passed the journal by, and are unanswered. It cannot tell their replies from others, so it waits for them.
+    private var bypassedCount = 0
+    /// When the journal last got anything but such reads.
+    private var usedAt = 0
+    private static let bypassPauseMilliseconds = 1000
+    var isPausedByOwner = false { didSet { balanceReading() } }
+    private var isPaused = false
+    /// Once the socket has ended: what it had not sent, when to give up, and what follows.
+    private var ending: (socketBytes: Int, deadline: Int, done: () -> Void)?
+    private var settledUnsentBytes: Int?
+
+    init(_ link: UpstreamLink) {
+        (self.link, pool, generation) = (link, link.pool, link.generation)
+        journal = LinkJournal(pool.context.kinds, holdsReads: pool.settings.redis.writes.holdsReads, nestingDepthMax: pool.settings.nestingDepthMax)
+    }
+
+    private var confirmation: WriteConfirmation { pool.confirmation }
+    private var now: Int { pool.loop.nowMilliseconds }
+
+    /// Whether received bytes need no reading.
+    var isBypassed: Bool { bypassedCount > 0 }
+    var isSettling: Bool { ending != nil }
+    var isWaiting: Bool { journal.isWaiting }
+
+    func unsentBytes(socketBytes: Int) -> Int { settledUnsentBytes ?? journal.unsentBytes(socketBytes: socketBytes) }
+
+    // MARK: Requests
+
+    /// Returns whether `count` reads may go straight to the socket. A link that only reads costs nothing more that way.
+    @inline(__always) func bypasses(reads count: Int) -> Bool {
+        guard now - usedAt > Self.bypassPauseMilliseconds, journal.isIdle, ending == nil, !pool.settings.redis.writes.holdsReads else { return false }
+        bypassedCount &+= count
+        return true
+    }
+
+    /// Notes that the owner has got `count` whole replies.
+    @inline(__always) func answered(_ count: Int) {
+        guard bypassedCount > 0 else { return }
+        bypassedCount &-= count
+        if bypassedCount <= 0, journal.pendingBytes > 0 { proceed() }
+    }
+
+    func send(_ bytes: UnsafeRawBufferPointer) {
+        journal.submit(bytes)
+        settledUnsentBytes? += bytes.count
+        usedAt = now
+        if journal.pendingBytes > pool.settings.redis.linkBufferBytes { reportsWhenSent = true }
+        proceed()
+    }
+
+    /// Sends what may be sent, at the end of the turn: all requests of one turn are one batch.
+    func proceed() { if !exchange(&isDue, with: true) { pool.loop.atTurnEnd(self) } }
+
+    func turnEnds() {
+        isDue = false
+        guard let link, let socket = link.socket, bypassedCount <= 0 else { return }
+        var conditions = LinkJournal.Conditions()
+        (conditions.now, conditions.wallMilliseconds) = (now, MonotonicClock.wallMilliseconds())
+        (conditions.mayWrite, conditions.holdMilliseconds) = (confirmation.mayWrite(generation), confirmation.holdMilliseconds)
+        conditions.marker = { [self] in confirmation.protection.markerTag.map { Marker(name: name, tag: $0, database: link.carried.database) } }
+        journal.send(to: &output, conditions)
+        if !output.isEmpty { socket.send(output.readable) }
+        output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
+        if let failure = journal.failure { return link.abandon(failure) }
+        noteWaiting()
+        guard !journal.isBlocked, exchange(&reportsWhenSent, with: false) else { return }
+        if socket.unsentBytes > 0 { socket.reportWhenSent() } else { link.streamDrained(socket) }
+    }
+
+    // MARK: Replies
+
+    func received(_ bytes: UnsafeRawBufferPointer) {
+        journal.received(bytes, now: now) { [confirmation] in confirmation.ticket() }
+        if let refusal = journal.markerRefusal.take() { confirmation.ask(.markerRefused(refusal)) }
+        passOn()
+        if let failure = journal.failure { link?.abandon(failure) }
+    }
+
+    func confirmed(_ ticket: Int) {
+        journal.confirmed(ticket)
+        passOn()
+    }
+
+    private func passOn() {
+        let released = journal.takeReleased()
+        if !released.isEmpty { link?.receivedReplies(released.readable) }
+        if journal.isBlocked { proceed() }
+        noteWaiting()
+        balanceReading()
+    }
+
+    private func noteWaiting() {
+        let isWaiting = journal.isWaiting && link != nil && ending == nil
+        if exchange(&isListed, with: isWaiting) != isWaiting { confirmation.note(self, isWaiting: isWaiting) }
+    }
+
+    private func balanceReading() {
+        let pauses = isPausedByOwner || journal.heldBytes > pool.settings.redis.linkBufferBytes
+        guard exchange(&isPaused, with: pauses) != pauses else { return }
+        if pauses { link?.socket?.pauseReading() } else { link?.socket?.resumeReading() }
+    }
+
+    func sweep(now: Int) {
+        if let since = journal.heldSince, now - since > confirmation.holdMilliseconds {
+            link?.abandon("the replicas have not confirmed its writes")
+        } else if journal.isBlocked {
+            proceed()
+        }
+    }
+
+    // MARK: The end
+
+    /// The last bytes for a link that is given up.
+    var farewell: [UInt8] { journal.farewell(mayWrite: confirmation.mayWrite(generation)) }
+
+    /// Finds out what has become of the requests in flight, passes on the replies that still count, and calls `done`.
+    func settle(socketBytes: Int, _ done: @escaping () -> Void) {
+        ending = (socketBytes, (journal.heldSince ?? now) + confirmation.holdMilliseconds, done)
+        noteWaiting()
+        guard let marker = journal.decisiveMarker, !isOverdue(now: now), !pool.context.isEnding else { return settled(time: nil) }
+        confirmation.settle(self, marker, linkID: link?.serverID, generation: generation)
+    }
+
+    func isOverdue(now: Int) -> Bool { ending.map { now > $0.deadline } ?? false }
+
+    func settled(time: Int?) {
+        guard let (socketBytes, _, done) = ending else { return }
+        var unsentBytes = 0
+        let replies = journal.settle(time: time, socketBytes: socketBytes, unsentBytes: &unsentBytes)
+        settledUnsentBytes = unsentBytes
+        if !replies.isEmpty { link?.receivedReplies(replies.readable) }
+        ending = nil
+        done()
+    }
+
+    func stop() {
+        link = nil
+        noteWaiting()
+    }
+}

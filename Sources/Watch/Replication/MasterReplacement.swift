@@ -1,0 +1,52 @@
+import Bytes
+import EventLoop
+
+/// Has a master replaced that is back without its data, before its replicas copy that (`failover.empty_master: replace`).
+///
+///     the replicas are asked ──one still has the former data──▶ the sentinels are asked, until one begins ──▶ another master is adopted
+///                  └──none has──▶ given up ◀──no other master in time──┘
+final class MasterReplacement {
+    private static let retryMilliseconds = 100
+
+    private var connections: [ServerConnection<ReplicationQuestions>] = []
+    private var unanswered: Set<Endpoint>
+    private var isWorthwhile = false
+    /// Whether a sentinel has been asked, and has not refused.
+    private var isRequested = false
+    private var timer: LoopTimer?
+
+    /// - Parameter gaveUp: gets the reason. Never called before this has returned.
+    init(
+        _ context: WatchContext, _ arbiter: any FailoverArbiter, replicas: [Endpoint], historyID: String?, limit: Int,
+        gaveUp: @escaping (String) -> Void
+    ) {
+        unanswered = Set(replicas)
+        connections = replicas.map { replica in
+            ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self, weak arbiter] answer in
+                guard let self, let arbiter else { return }
+                unanswered.remove(replica)
+                if case .found(let report, _, _) = answer, report.historyID == historyID { isWorthwhile = true }
+                request(from: arbiter)
+            }
+        }
+        for connection in connections { connection.ask() }
+        let deadline = context.loop.nowMilliseconds + limit
+        timer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds, repeating: true) { [weak self, weak arbiter] in
+            guard let self, let arbiter else { return }
+            if unanswered.isEmpty, !isWorthwhile { return gaveUp("no replica has the former data") }
+            if context.loop.nowMilliseconds > deadline { return gaveUp("the sentinels have not replaced it in time") }
+            request(from: arbiter)
+        }
+    }
+
+    func cancel() {
+        timer = nil
+        for connection in connections { connection.close() }
+    }
+
+    private func request(from arbiter: any FailoverArbiter) {
+        guard isWorthwhile, !exchange(&isRequested, with: true) else { return }
+        // Another instance may have been quicker.
+        arbiter.replaceMaster { [weak self] refusal in self?.isRequested = refusal.map { $0.contains("INPROG") } ?? true }
+    }
+}

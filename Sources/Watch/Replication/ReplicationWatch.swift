@@ -1,0 +1,287 @@
+import Bytes
+import Durability
+import EventLoop
+import Observability
+import RESP
+
+/// Follows the replication stream of whichever master the route of one pool leads to, on a connection of its own. It reports lost writes,
+/// keeps an empty master from being served, and runs the ``ConfirmationRounds``.
+///
+///     a route opens ──▶ identifying ──it continues the former master, or the loss is reported──▶ surveying and confirming
+///                         ▲    └──it has started again without its data──▶ being replaced            │
+///                         └──────────────────────────the connection is lost──────────────────────────┘
+package final class ReplicationWatch {
+    private struct Place {
+        let address: SocketAddress
+        let serverName: String
+        let generation: UInt64
+    }
+
+    /// The time between two surveys while the data change. They show the writes that the loops have not sampled.
+    private static let busyMilliseconds = 25
+    /// How long the loops may take to tell the last offsets of a former master.
+    private static let reportMilliseconds = 20
+    private static let generationsMax = 16
+
+    private unowned let context: WatchContext
+    private weak var arbiter: (any FailoverArbiter)?
+    private var place: Place?
+    private var connection: ServerConnection<ScriptedQuestions>?
+    private var timer: LoopTimer?
+    private let rounds: ConfirmationRounds
+    private var history = ReplicationHistory()
+    private var replacement: MasterReplacement?
+    /// The server that the history is of.
+    private var process: (id: String, address: SocketAddress?, majorVersion: Int)?
+    /// The same for the last routes.
+    private var processIDs: [UInt64: String] = [:]
+    private var isIdentified = false
+    /// The process that could not be replaced.
+    private var toleratedID: String?
+    private var survey: ServerSurvey?
+    private var (surveyedAt, surveyPause) = (0, busyMilliseconds)
+    /// The master's `min-replicas-to-write`, and until when writes wait for a new master to have as many.
+    private var (replicasMin, goodReplicasDueAt) = (0, 0)
+    private var published = Protection()
+    private var concerns = WriteConcerns()
+    /// The watch of the cluster's node that has taken over.
+    private weak var successor: ReplicationWatch?
+    /// Whether the master has replicas, or may get some. Without them it has no stream, and is not asked.
+    var expectsReplicas = true { didSet { if expectsReplicas, !oldValue { connect() } } }
+    /// See ``Protection``.
+    var markerTag: String? = "" { didSet { publish() } }
+    var holdMilliseconds: Int? { didSet { publish() } }
+
+    init(_ context: WatchContext) { (self.context, rounds) = (context, ConfirmationRounds(context)) }
+
+    private var now: Int { context.loop.nowMilliseconds }
+    private var confirms: Bool { context.settings.redis.writes.areConfirmed }
+    private var limit: Int { holdMilliseconds ?? context.settings.failover.holdMilliseconds }
+    private var replacesEmptyMaster: Bool { context.settings.redis.writes.replacesEmptyMaster && arbiter?.candidates != nil }
+
+    /// What the status shows; nil unless writes are confirmed.
+    package var facts: WriteFacts? {
+        guard confirms, arbiter != nil, let place else { return nil }
+        return WriteFacts(
+            master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.replicas.members.map { "\($0)" }.sorted() : [],
+            concerns: concerns.all)
+    }
+
+    // MARK: The route
+
+    /// Begins to follow the masters that `arbiter` chooses; nil to end.
+    func follow(_ arbiter: (any FailoverArbiter)?) {
+        self.arbiter = arbiter
+        if arbiter == nil { endReplacement() }
+        connect()
+    }
+
+    /// Called before the loops hear of it.
+    func routeOpens(to address: SocketAddress, serverName: String, generation: UInt64) {
+        if address != process?.address {
+            endReplacement()
+            goodReplicasDueAt = now + limit / 4 * 3
+        }
+        (place, successor) = (Place(address: address, serverName: serverName, generation: generation), nil)
+        connect()
+    }
+
+    func routeClosed() {
+        place = nil
+        connect()
+    }
+
+    /// Notes that the next route leads to servers that have nothing to do with the present one.
+    func forgetHistory() { (history, process, replicasMin) = (ReplicationHistory(), nil, 0) }
+
+    /// Takes over from the node of a cluster whose slots this one has got. Call it before the route opens.
+    func succeed(_ former: ReplicationWatch) {
+        (history, process, replicasMin) = (former.history, former.process, former.replicasMin)
+        (former.successor, successor) = (self, nil)
+        former.forgetHistory()
+        former.connect()
+        connect()
+    }
+
+    package func asked(_ request: ConfirmationRequest, by loop: Int) {
+        switch request {
+        case .markerRefused(let error): concerns.markerRefused(error, now: now)
+        case .acknowledged(let offset, let generation):
+            guard processIDs[generation] == process?.id else { return }
+            history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
+        case .round(_, let generation) where generation != place?.generation || successor != nil: break
+        case .round, .settle: add([ConfirmationRounds.Asked(request: request, loop: loop, pool: context.pool, at: now)])
+        }
+    }
+
+    private func add(_ asked: [ConfirmationRounds.Asked]) {
+        if let successor { return successor.add(asked) }
+        rounds.add(asked)
+        if isIdentified { connection?.ask() }
+    }
+
+    /// Begins anew with the present route.
+    private func connect() {
+        connection?.close()
+        (connection, timer, isIdentified) = (nil, nil, false)
+        rounds.closeProbes { _ in true }
+        add(rounds.takeSettlements())
+        defer { publish() }
+        guard let place, arbiter != nil, successor == nil, expectsReplicas || confirms else { return }
+        let questions = ScriptedQuestions { [unowned self] in script(isConnectionNew: $0) }
+        connection = ServerConnection(context, Endpoint(host: place.serverName, port: place.address.endpoint.port), at: place.address, questions) {
+            [unowned self] answer in
+            switch answer {
+            case .found(_, _, let askedAt): roundEnded(beganAt: askedAt)
+            case .lost(let reason): lost(reason)
+            }
+        }
+        ask(after: process == nil || confirms || replicasMin != 0 ? 0 : Self.reportMilliseconds)
+    }
+
+    private func ask(after milliseconds: Int) {
+        guard milliseconds > 0 else { return connection?.ask() ?? () }
+        timer = LoopTimer(context.loop, milliseconds: milliseconds) { [weak self] in self?.connection?.ask() }
+    }
+
+    private func lost(_ reason: String) {
+        isIdentified = false
+        // A master that is only slow may need a SCRIPT KILL.
+        if replacesEmptyMaster, process != nil, reason != ServerConnection<ScriptedQuestions>.silence { context.routes.hold(.restart) }
+        ask(after: 50)
+    }
+
+    // MARK: Rounds
+
+    private func script(isConnectionNew: Bool) -> ScriptedQuestions.Script {
+        if isConnectionNew { isIdentified = false }
+        survey = nil
+        guard isIdentified else { return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial : []) }
+        let isDue = (!confirms || now - surveyedAt >= surveyPause) && !concerns.isBlind
+        let isSameProcess = { [self] (asked: ConfirmationRounds.Asked, generation: UInt64) -> Bool? in
+            concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
+        }
+        return (confirms ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : [])
+            + (isDue ? surveying(["replication", "persistence"]) : [])
+    }
+
+    private func surveying(_ sections: [String]) -> ScriptedQuestions.Script {
+        (survey, surveyedAt) = (ServerSurvey(), now)
+        let lines = sections.map { ScriptedQuestions.line("INFO", $0) { [unowned self] in survey?.add($0) } }
+        guard replicasMin < 0 else { return lines }
+        return lines + [
+            ScriptedQuestions.line("CONFIG", "GET", "min-replicas-to-write") { [unowned self] in
+                replicasMin = $0.elements?.last?.text.flatMap { Int($0) } ?? 1
+            }
+        ]
+    }
+
+    private func roundEnded(beganAt: Int) {
+        guard let arbiter else { return }
+        guard isIdentified else { return survey.map(identify) ?? () }
+        if confirms, let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
+            history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
+        }
+        if let survey, survey.isUsableMaster {
+            note(survey, survey.sample)
+        } else if survey != nil {
+            surveyPause = context.settings.redis.probeIntervalMilliseconds
+        }
+        if confirms, survey != nil || concerns.isBlind {
+            let found = concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, others: arbiter.concerns, now: now)
+            for words in found {
+                context.log.warning("writes are not fully protected", metadata: ["master": "\(place?.serverName ?? "")", "reason": "\(words)"])
+            }
+        }
+        publish()
+        ask(after: confirms ? min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)) : surveyPause)
+    }
+
+    /// Finds out which server has answered, and what it has of the former one.
+    private func identify(_ survey: ServerSurvey) {
+        guard let place, replacement == nil else { return }
+        concerns.isBlind = survey.refusal?.isWithheld == true
+        guard concerns.isBlind || survey.refusal == nil && survey.isUsableMaster else {
+            if survey["loading:"] != "1" { context.routes.release(.restart) }
+            return ask(after: context.settings.redis.probeIntervalMilliseconds)
+        }
+        // A server that does not tell may be another one on each connection.
+        let id = survey["run_id:"] ?? (processIDs[place.generation] == nil ? process?.id : nil) ?? "\(context.random())"
+        var sample = survey.sample
+        if id != process?.id { (sample.hasStartedEmpty, sample.hasKeys) = (survey.hasStartedEmpty, survey.hasKeys) }
+        if id != process?.id, place.address == process?.address, !concerns.isBlind {
+            if history.verdict(on: sample) != .continues, id != toleratedID, replace(id) { return }
+            goodReplicasDueAt = now + limit / 4 * 3
+        }
+        if id != process?.id { rounds.forgetReplicas() }
+        process = (id, place.address, survey.majorVersion)
+        if !concerns.isBlind { note(survey, sample) }
+        context.routes.release(.restart)
+        // Replies of the former process must not be confirmed by this one.
+        if let former = processIDs[place.generation], former != id, confirms { return context.routes.reopen() }
+        processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }
+        processIDs[place.generation] = id
+        guard confirms || !concerns.isBlind else { return connection.take()?.close() ?? publish() }
+        isIdentified = true
+        publish()
+        ask(after: confirms ? 0 : surveyPause)
+    }
+
+    private func note(_ survey: ServerSurvey, _ sample: ReplicationHistory.Sample) {
+        report(history.verdict(on: sample))
+        let hasChanged = history.note(sample, areAcknowledged: !confirms, wallMilliseconds: MonotonicClock.wallMilliseconds())
+        let good = survey.number("min_slaves_good_slaves:")
+        // -1 until the number is known.
+        if good == nil { replicasMin = 0 } else if replicasMin == 0 { replicasMin = -1 }
+        if good ?? 0 >= abs(replicasMin) { goodReplicasDueAt = 0 }
+        let isBusy = hasChanged && !confirms && sample.offset > 0 || goodReplicasDueAt > now
+        surveyPause = isBusy ? Self.busyMilliseconds : min(2 * surveyPause, context.settings.redis.probeIntervalMilliseconds)
+    }
+
+    private func publish() {
+        var protection = Protection()
+        (protection.generation, protection.markerTag, protection.holdMilliseconds) = (place?.generation ?? 0, markerTag, holdMilliseconds)
+        protection.hasReplicaInStep = rounds.isMaster && rounds.replicas.count > 0
+        protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && connection != nil
+        protection.isWatched = connection != nil
+        protection.wantsOffsets = connection != nil && !confirms && history.hasStream
+        guard arbiter != nil, exchange(&published, with: protection) != protection else { return }
+        context.events.tell(loop: nil, .protection(protection), ofPool: context.pool)
+    }
+
+    // MARK: Losses
+
+    private func report(_ verdict: ReplicationHistory.Verdict) {
+        let master = place.map { "\($0.address)" } ?? ""
+        switch verdict {
+        case .continues: break
+        case .unknown:
+            context.log.warning("the master does not continue the former one, so it may lack the last writes", metadata: ["address": "\(master)"])
+        case .lost(let bytes, let since):
+            let loss = WriteLoss(
+                master: master, bytes: Int(clamping: bytes), sinceMilliseconds: since, atMilliseconds: MonotonicClock.wallMilliseconds())
+            context.log.error("\(loss.text)", metadata: ["address": "\(master)", "bytes": "\(bytes)", "since_ms": "\(since)"])
+            arbiter?.writesWereLost(loss, at: context)
+        }
+    }
+
+    /// Returns whether the process `id` is being replaced.
+    private func replace(_ id: String) -> Bool {
+        guard replacesEmptyMaster, let arbiter, let candidates = arbiter.candidates else { return false }
+        context.log.warning("the master is back without its data; the sentinels are asked to replace it")
+        context.routes.hold(.restart)
+        replacement = MasterReplacement(context, arbiter, replicas: candidates, historyID: history.id, limit: limit / 4 * 3) { [weak self] reason in
+            guard let self else { return }
+            context.log.error("the master is served without its data", metadata: ["reason": "\(reason)"])
+            replacement.take()?.cancel()
+            toleratedID = id
+            connect()
+        }
+        return true
+    }
+
+    private func endReplacement() {
+        replacement.take()?.cancel()
+        context.routes.release(.restart)
+    }
+}

@@ -1,0 +1,36 @@
+import Forwarding
+import RESP
+
+/// Rounds whose commands are chosen anew each time. Each comes with what is done with its reply, which must not use the connection.
+struct ScriptedQuestions: ServerQuestions {
+    typealias Question = (ReplyValue) -> Void
+    typealias Script = [(Question, command: [String])]
+
+    private let script: (_ isConnectionNew: Bool) -> Script
+    private var unanswered = 0
+
+    init(_ script: @escaping (_ isConnectionNew: Bool) -> Script) { self.script = script }
+
+    /// Returns one line of a script, spelled so that no client's MONITOR shows it.
+    static func line(_ name: String, _ arguments: String..., answered: @escaping Question = { _ in }) -> (Question, command: [String]) {
+        (answered, [OwnCommand.spelled(name)] + arguments)
+    }
+
+    mutating func begin(isConnectionNew: Bool) -> Script {
+        let lines = script(isConnectionNew)
+        unanswered = max(1, lines.count)
+        return lines.isEmpty ? [Self.line("PING")] : lines
+    }
+
+    mutating func received(_ reply: ReplyValue, to question: Question) -> ServerQuestionsStep<Question, Void> {
+        question(reply)
+        unanswered -= 1
+        return unanswered > 0 ? .wait : .found(())
+    }
+}
+
+extension ReplyValue {
+    var errorText: String? { if case .error(let text) = self { ErrorText.withoutArguments(text) } else { nil } }
+    /// Whether the server will go on refusing that command.
+    var isWithheld: Bool { errorText.map { $0.hasPrefix("NOPERM") || $0.hasPrefix("NOAUTH") || $0.hasPrefix("ERR") } ?? false }
+}

@@ -1,0 +1,43 @@
+import Bytes
+import Durability
+import RESP
+
+/// Sections of a master's INFO. Only the fields that are asked for are read, because a busy master is surveyed often.
+///
+/// Source: https://redis.io/docs/latest/commands/info/
+struct ServerSurvey {
+    private var text: [UInt8] = [ASCII.lineFeed]
+    /// The error for a section; nil if all were given.
+    private(set) var refusal: ReplyValue?
+
+    mutating func add(_ reply: ReplyValue) { if reply.errorText != nil { refusal = reply } else { text += (reply.text ?? "").utf8 } }
+
+    subscript(name: StaticString) -> String? {
+        let (span, length) = (text.span, name.utf8CodeUnitCount)
+        var line = 0
+        while let end = ByteSearch.firstIndex(of: ASCII.lineFeed, in: span, from: line) {
+            if span.extracting(line..<end).begins(with: name) {
+                return String(decoding: text[(line + length)..<max(line + length, end - 1)], as: UTF8.self)
+            }
+            line = end + 1
+        }
+        return nil
+    }
+
+    func number(_ name: StaticString) -> Int? { self[name].flatMap { Int($0) } }
+
+    var isUsableMaster: Bool { self["role:"] == "master" && self["loading:"] != "1" }
+    var majorVersion: Int { self["redis_version:"].flatMap { Int($0.prefix { $0 != "." }) } ?? 0 }
+    /// Needs the section `keyspace`.
+    var hasKeys: Bool { self["db"] != nil }
+    /// Clients may have written since.
+    var hasStartedEmpty: Bool { !hasKeys || self["rdb_last_load_keys_loaded:"] == "0" && self["aof_enabled:"] == "0" && sample.former == nil }
+
+    var sample: ReplicationHistory.Sample {
+        var sample = ReplicationHistory.Sample()
+        (sample.id, sample.offset) = (self["master_replid:"] ?? "", UInt64(clamping: number("master_repl_offset:") ?? 0))
+        sample.changeCount = number("rdb_changes_since_last_save:") ?? 0
+        if let next = number("second_repl_offset:"), next > 0, let id = self["master_replid2:"] { sample.former = (id, UInt64(next - 1)) }
+        return sample
+    }
+}

@@ -1,0 +1,96 @@
+import Testing
+
+@testable import Durability
+
+@Suite("The journal of a link") struct LinkJournalTests {
+    /// Returns a link whose marker is made, and has the number 4 after one write.
+    private func used(holdsReads: Bool = false) -> JournalDriver {
+        let link = JournalDriver(holdsReads: holdsReads)
+        #expect(link.send("SET a 1") == ["SeT"])
+        #expect(link.receive("+OK\r\n") == "" && link.send() == [])
+        link.confirm()
+        #expect(link.send() == ["ClienT", "PexpireaT", "ClienT", "SET", "PexpireaT"])
+        #expect(link.receive("+OK\r\n+OK\r\n:1\r\n") == "" && link.confirm() == "+OK\r\n")
+        return link
+    }
+
+    private func time(_ number: Int) -> Int { Marker.time(of: number, wallMilliseconds: 1_800_000_000_000) }
+
+    @Test("a read before a write passes, and one behind it waits for a round that began after the reply") func order() {
+        let link = used()
+        link.send("GET a", "INCR n", "GET n")
+        let early = link.beginRound()
+        #expect(link.receive("$1\r\n1\r\n:1\r\n:7\r\n$1\r\n7\r\n:1\r\n") == "$1\r\n1\r\n")
+        #expect(link.confirm(early) == "" && link.confirm() == ":7\r\n$1\r\n7\r\n")
+    }
+
+    @Test("replies may come byte by byte, with messages between them") func pieces() {
+        let link = used()
+        link.send("INCR n")
+        let push = ">2\r\n$10\r\ninvalidate\r\n_\r\n"
+        let early = Array("+OK\r\n\(push):7\r\n:1\r\n".utf8).map { link.receive(String(UnicodeScalar($0))) }.joined()
+        #expect(early == push && link.confirm() == ":7\r\n")
+    }
+
+    @Test(
+        "the marker at the next master tells what ran",
+        arguments: [(4, "", 2), (5, "", 1), (6, ":7\r\n", 1), (7, ":7\r\n", 0), (8, ":7\r\n:8\r\n", 0), (2, "", 0)])
+    func settlement(reached: Int, replies: String, resent: Int) {
+        let link = used()
+        link.send("INCR n")
+        link.send("INCR n")
+        link.receive("+OK\r\n:7\r\n:1\r\n:1\r\n:8\r\n:1\r\n")
+        #expect(link.settle(time: time(reached)) == (replies, resent * JournalDriver.bytes(["INCR n"]).count))
+    }
+
+    @Test("a marker that has failed proves nothing, and is made again", arguments: [":0", "-NOPERM no", "-MOVED 1 a:1"]) func failedMarker(
+        reply: String
+    ) {
+        let link = used()
+        link.send("INCR n")
+        link.receive("+OK\r\n:7\r\n\(reply)\r\n")
+        #expect(link.journal.decisiveMarker == nil && link.confirm() == ":7\r\n")
+        #expect(link.send("INCR n") == ["SeT"])
+    }
+
+    @Test("a server that refuses to turn replies off shifts none") func refusedSilence() {
+        let link = used()
+        link.send("INCR n")
+        link.receive("-BUSY a\r\n-BUSY b\r\n-BUSY c\r\n-BUSY mine\r\n-BUSY d\r\n")
+        #expect(link.confirm() == "-BUSY mine\r\n")
+    }
+
+    @Test("no marker goes into a transaction, nor between a command and the one that it is about") func insertions() {
+        let link = used()
+        #expect(link.send("MULTI", "INCR n") == ["ClienT", "PexpireaT", "ClienT", "MULTI", "INCR"])
+        #expect(link.send("EXEC") == ["EXEC", "PexpireaT"])
+        #expect(link.send("MULTI", "GET a", "EXEC", "ASKING", "INCR n") == ["MULTI", "GET", "EXEC", "ASKING", "INCR"])
+    }
+
+    @Test("without a replica, writes wait and are refused in their places, whole or in pieces") func refusal() {
+        let link = used()
+        link.conditions.mayWrite = false
+        #expect(link.send("GET a", "INCR n", "GET b", "MULTI", "INCR n", "EXEC") == ["GET"])
+        link.conditions.now = 15_000
+        let large = JournalDriver.bytes(["SET big " + String(repeating: "x", count: 5000)])
+        #expect(link.send() == ["PinG", "GET", "MULTI", "INCR", "DiscarD"])
+        #expect(link.sendBytes(Array(large[..<3000])) == [])
+        link.conditions.now = 30_000
+        #expect(link.sendBytes([]) == [] && link.sendBytes(Array(large[3000...])) == JournalDriver.bytes(["PinG"]))
+        let replies = (link.receive("_\r\n+PONG\r\n_\r\n+OK\r\n+QUEUED\r\n+OK\r\n+PONG\r\n") + link.confirm()).split(separator: "\r\n")
+        #expect(replies.map { $0.prefix { $0 != " " } } == ["_", "-NOREPLICAS", "_", "+OK", "+QUEUED", "-EXECABORT", "-NOREPLICAS"])
+    }
+
+    @Test("a subscriber's messages wait only once it has written") func subscriber() {
+        let link = used()
+        link.send("SUBSCRIBE a b")
+        #expect(link.receive(">1\r\n+a\r\n>1\r\n+b\r\n") == ">1\r\n+a\r\n>1\r\n+b\r\n")
+        #expect(link.send("INCR n") == ["INCR"] && link.receive(":7\r\n") == "" && link.confirm() == ":7\r\n")
+    }
+
+    @Test("with hold_reads, a read waits and a PING does not") func heldReads() {
+        let link = used(holdsReads: true)
+        #expect(link.send("PING", "GET a") == ["PING", "GET"])
+        #expect(link.receive("+PONG\r\n_\r\n") == "+PONG\r\n" && link.confirm() == "_\r\n")
+    }
+}

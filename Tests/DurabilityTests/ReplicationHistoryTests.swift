@@ -1,0 +1,44 @@
+import Testing
+
+@testable import Durability
+
+@Suite("Whether a master continues the former one") struct ReplicationHistoryTests {
+    private func sample(_ id: String, _ offset: UInt64, changes: Int = 0, former: UInt64? = nil, isEmpty: Bool? = nil) -> ReplicationHistory.Sample {
+        var sample = ReplicationHistory.Sample()
+        (sample.id, sample.offset, sample.changeCount, sample.former, sample.hasStartedEmpty) = (
+            id, offset, changes, former.map { ("a", $0) }, isEmpty
+        )
+        return sample
+    }
+
+    /// Has writes up to 9000, seen at the times 2 and 3, and then greetings up to 9500.
+    private var history: ReplicationHistory {
+        var history = ReplicationHistory()
+        for (index, (offset, changes)) in [(100, 0), (5000, 50), (9000, 90), (9500, 90)].enumerated() {
+            _ = history.note(sample("a", UInt64(offset), changes: changes), areAcknowledged: true, wallMilliseconds: index + 1)
+        }
+        return history
+    }
+
+    @Test("missing greetings are no loss", arguments: [9500, 9000, 8800] as [UInt64]) func greetings(survived: UInt64) {
+        #expect(history.verdict(on: sample("b", survived, former: survived, isEmpty: false)) == .continues)
+    }
+
+    @Test("missing writes are, from the first of them") func writes() {
+        #expect(history.verdict(on: sample("b", 5000, former: 5000)) == .lost(bytes: 4000, since: 2))
+        #expect(history.verdict(on: sample("b", 900, former: 900)) == .lost(bytes: 8100, since: 1))
+    }
+
+    @Test("one byte of a write whose offset is known counts") func exact() {
+        var history = history
+        history.acknowledged(upTo: 9600, wallMilliseconds: 5)
+        #expect(history.verdict(on: sample("b", 9599, former: 9599)) == .lost(bytes: 1, since: 5))
+        #expect(history.verdict(on: sample("b", 9600, former: 9600)) == .continues)
+    }
+
+    @Test("another id means a loss only after a start without data") func otherID() {
+        #expect(history.verdict(on: sample("b", 0, isEmpty: true)) == .lost(bytes: 9500, since: 1))
+        #expect(history.verdict(on: sample("b", 0, isEmpty: false)) == .unknown)
+        #expect(history.verdict(on: sample("b", 0)) == .continues)
+    }
+}

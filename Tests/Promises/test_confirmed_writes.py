@@ -1,0 +1,233 @@
+"""With writes.confirm, no acknowledged write is lost. Without it, a loss is reported."""
+
+import json
+import re
+import select
+from concurrent.futures import ThreadPoolExecutor
+
+from clients import HTTP, RESP, RESP2, RESP3, is_error
+from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually, wait_until
+from servers import SETTER
+from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, HANDOVER, STRICT_MASTER, Moment
+from topologies import Cluster, Routed
+
+CONFIRM = {"writes.confirm": "replicas", "threads": 2}
+INCREMENT = "return redis.call('INCR', KEYS[1])"
+
+
+def has_shards(layout):
+    return layout.has_shards
+
+
+def has_sentinels(layout):
+    return layout is Routed
+
+
+def is_silent(client):
+    return not select.select([client.socket], [], [], 0.2)[0]
+
+
+def replicated(cell, key):
+    """The value at each replica, without a wait."""
+    values = []
+    for replica in cell.home.replicas:
+        replica.direct.call("READONLY")
+        values.append(replica.direct.must("GET", key))
+    return values
+
+
+def status(gate):
+    return json.loads(gate.admin("GET", "/?format=json"))["masters"]
+
+
+def await_replicas(cell, gate):
+    def is_in_step():
+        masters = [master for pool in status(gate) for master in pool["confirmed_writes"]]
+        return any(master["master"] == cell.home.master.address and len(master["replicas_in_step"]) == 2 for master in masters)
+
+    wait_until(is_in_step, "both replicas are in step")
+
+
+def confirming(cell, settings=None, **options):
+    gate = cell.gate(CONFIRM | (settings or {}))
+    await_replicas(cell, gate)
+    return cell.connect(gate, **options)
+
+
+@promise(CONFIRMED)
+def test_replicas_have_what_is_acknowledged(cell):
+    client, key = confirming(cell), cell.key()
+    for count in range(1, 60, 3):
+        expect_equal(client.call("INCR", key), count, "INCR")
+        expect_equal(client.transaction(["INCR", key], ["GET", key]), [count + 1, str(count + 1)], "the transaction")
+        expect_equal(client.call("EVAL", INCREMENT, 1, key), count + 2, "the script")
+        expect_equal(replicated(cell, key), [str(count + 2)] * 2, "the replicas' values")
+
+
+@promise(CONFIRMED, RESP, reads=["free", "held"])
+def test_reply_waits_for_frozen_replicas(cell, reads):
+    settings = {"writes.hold_reads": reads == "held", "redis.read_policy": "master"}
+    writer, reader, key = confirming(cell, settings), confirming(cell, settings), cell.key()
+    writer.must("DEL", key)
+    with cell.home.frozen_replicas():
+        writer.send("INCR", key)
+        expect(is_silent(writer), "the write is answered")
+        reader.send("STRLEN", key)
+        if reads == "held":
+            expect(is_silent(reader), "the read is answered")
+        else:
+            expect(reader.receive() in (0, 1), "the read is not answered")
+    expect_equal(writer.receive(), 1, "INCR")
+    expect(reads == "free" or reader.receive() in (0, 1), "the held read is not answered")
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout is not Cluster)
+def test_writes_go_on_without_a_frozen_replica(cell):
+    client, key = confirming(cell), cell.key()
+    cell.home.replicas[1].process.freeze()
+    try:
+        expect_equal([client.call("INCR", key) for _ in range(50)][-1], 50, "the last INCR")
+    finally:
+        cell.home.replicas[1].process.thaw()
+    await_replicas(cell, cell.last_gate)
+
+
+@promise(CONFIRMED, where=has_shards, policy=["refuse", "accept"])
+def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
+    client = confirming(cell, {"writes.without_replica": policy, "failover.hold": "1s"})
+    key = cell.key(shard=cell.layout.bare)
+    reply = client.call("INCR", key)
+    expect(reply == 1 if policy == "accept" else is_error(reply, "NOREPLICAS"), f"INCR: {reply}")
+    expect_equal(client.call("GET", key), "1" if policy == "accept" else None, "the value")
+    concerns = [master["concerns"] for pool in status(cell.last_gate) for master in pool["confirmed_writes"]]
+    expect(any("no replica is in step" in words for words in concerns), f"the status: {concerns}")
+
+
+@promise(CONFIRMED)
+def test_large_values_pass_the_journal(cell):
+    client, key, value = confirming(cell), cell.key(), "x" * (3 << 20)
+    expect_equal(client.call("SET", key, value), "OK", "SET")
+    expect_equal(replicated(cell, key) == [value] * 2, True, "whether the replicas have it")
+    expect_equal(client.call("GETDEL", key) == value, True, "whether it comes back whole")
+
+
+@promise(CONFIRMED, [RESP2])
+def test_user_without_rights_for_markers_is_protected(cell):
+    client, key = confirming(cell, login=SETTER), cell.key()
+    for value in range(5):
+        expect_equal(client.call("SET", key, value), "OK", "SET")
+        expect_equal(replicated(cell, key), [str(value)] * 2, "the replicas' values")
+
+
+@promise(CONFIRMED, [RESP3])
+def test_subscriber_that_writes_is_protected(cell):
+    client, key = confirming(cell), cell.key()
+    client.send("SUBSCRIBE", cell.key("channel"))
+    client.message()
+    expect_equal(client.call("INCR", key), 1, "INCR")
+    expect_equal(replicated(cell, key), ["1", "1"], "the replicas' values")
+
+
+@promise(CONFIRMED_CRASH, way=["command", "transaction", "script", "pop"])
+def test_write_that_no_replica_has_runs_once_on_the_next_master(cell, way):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    client, key, queue = confirming(cell), cell.key(), cell.key("queue")
+    send, receive, first, second = {
+        "command": (lambda: client.send("INCR", key), client.receive, 1, 2),
+        "transaction": (lambda: client.send_transaction(["INCR", key]), client.receive_transaction, [1], [2]),
+        "script": (lambda: client.send("EVAL", INCREMENT, 1, key), client.receive, 1, 2),
+        "pop": (lambda: client.send("BLPOP", queue, 500), client.receive, [queue, "a"], [queue, "b"]),
+    }[way]
+    client.must("RPUSH", queue, "a", "b", "c")
+    send()
+    assert receive() == first
+    yield Moment.UNREPLICATED
+    send()
+    # A new link sends it only once the replicas have its marker. So it may not get here, and must run all the same.
+    eventually(lambda: cell.stored(key) == "2" or cell.home.master.direct.must("LLEN", queue) == 1, patience=0.1)
+    yield Moment.REPLACED
+    expect_equal(receive(), second, "the reply")
+    expect_equal([cell.stored(key), cell.home.master.direct.must("LLEN", queue)], [None, 1] if way == "pop" else ["2", 3], "the data")
+    expect("were lost" not in cell.last_gate.log(), "a loss is reported")
+
+
+@promise(CONFIRMED_CRASH, RESP)
+def test_watched_transaction_that_no_replica_has_is_null(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    client, key = confirming(cell), cell.key()
+    client.must("WATCH", key)
+    client.must("SET", cell.key("other"), 1)
+    yield Moment.UNREPLICATED
+    client.send_transaction(["INCR", key])
+    eventually(lambda: cell.stored(key), patience=0.1)
+    yield Moment.REPLACED
+    expect_equal([client.receive_transaction(), cell.stored(key)], [None, None], "EXEC and the value")
+
+
+@promise(CONFIRMED_CRASH, [RESP2, HTTP])
+def test_loss_is_reported_without_the_option(cell):
+    needs_version(7, 0, feature="an offset in the master's dump")
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    # The loops sample offsets once the watch has seen the master's stream.
+    wait_until(lambda: client.must("INCR", cell.key()) and "info" in cell.home.master.calls(), "the master is watched")
+    yield Moment.UNREPLICATED
+    for _ in range(3):
+        client.must("INCR", cell.key())
+    yield Moment.REPLACED
+    expect(eventually(lambda: "acknowledged writes were lost" in gate.log()), "the log has no word of it")
+    expect(re.search(r"^mastergate_write_losses_total\S* 1$", gate.admin("GET", "/metrics"), re.M), "the metric is not 1")
+    expect(any(pool["lost_writes"] for pool in status(gate)), "the status has no loss")
+
+
+@promise(HANDOVER, [RESP2], where=has_sentinels)
+def test_planned_failover_stops_writers_that_bypass_the_proxy(cell):
+    gate, key, former = cell.own_gate(), cell.key(), cell.home.master
+    bypass = former.connect()
+    wait_until(lambda: all(len(pool["replicas"]) != 2 or all(r["online"] for r in pool["replicas"]) for pool in status(gate)), "replicas are known")
+    with ThreadPoolExecutor() as pool:
+        count = pool.submit(lambda: next(n for n in range(1_000_000) if bypass.call("INCR", key) != n + 1))
+        wait_until(lambda: "->" in gate.admin("PUT", "/failover?master=home"), "the failover has succeeded")
+        cell.home.await_master()
+        expect_equal(cell.stored(key), str(count.result()), "the value")
+    expect_equal(former.info("replication")["role"], "slave", "the former master's role")
+    expect("were lost" not in gate.log(), "a loss is reported")
+
+
+@promise(EMPTY_RESTART, [RESP2], where=has_sentinels)
+def test_master_that_is_back_empty_is_replaced(cell):
+    client, key, home = confirming(cell, {"failover.empty_master": "replace"}), cell.key(), cell.home
+    client.must("SET", key, 1)
+    # As with Redis's default, the replicas do not copy the empty master at once.
+    home.master.configuration += ["repl-diskless-sync yes", "repl-diskless-sync-delay 600"]
+    home.master.kill()
+    for dump in home.master.folder.glob("*.rdb"):
+        dump.unlink()
+    home.master.start()
+    expect_equal(client.call("INCR", key), 2, "INCR")
+    expect("were lost" not in cell.last_gate.log(), "a loss is reported")
+
+
+@promise(STRICT_MASTER, [RESP2], where=lambda layout: layout in (Routed, Cluster))
+def test_scripts_and_pipelines_wait_for_the_replica_that_a_new_master_needs(cell):
+    key, home = cell.key(), cell.home
+    for server in home.servers:
+        server.direct.must("CONFIG", "SET", "min-replicas-to-write", 1)
+    asked = home.master.calls().get("config|get", 0) + home.master.calls().get("config", 0)
+    script, pipeline, reader = cell.connect(), cell.connect(), cell.connect()
+    wait_until(
+        lambda: home.master.calls().get("config|get", 0) + home.master.calls().get("config", 0) > asked + isinstance(cell.layout, Cluster),
+        "it is known",
+    )
+    home.replicas[1].process.freeze()
+    home.master.kill()
+    home.replace_master()
+    expect_equal(reader.call("GET", key), None, "GET")
+    script.send("EVAL", INCREMENT, 1, key)
+    pipeline.send_all([["INCR", key]] * 2)
+    expect(is_silent(script) and is_silent(pipeline), "a write is answered")
+    home.replicas[1].process.thaw()
+    if not isinstance(cell.layout, Cluster):
+        home.replicas[1].direct.call("REPLICAOF", *home.replicas[0].address.split(":"))
+    expect_equal(sorted(map(str, [script.receive(), pipeline.receive(), pipeline.receive()])), ["1", "2", "3"], "the replies")
