@@ -3,6 +3,8 @@
 # make test-servers the promise matrix on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey' for some)
 # make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
 # make build        the optimised program, .build/release/mastergate
+# make install      the program, its manual page and completions below PREFIX (/usr/local) and DESTDIR; make uninstall removes them
+# make dist         an archive that runs without Swift, and its checksum, in .build/dist
 # make deb          a Debian package of it, .build/debian/mastergate_….deb (PROGRAM=/path/to/mastergate packs that one); make check-deb installs,
 #                   runs, upgrades and purges it in a Debian of its own (root)
 # make image        the container image, by docker or podman (IMAGE=name:tag)
@@ -29,7 +31,7 @@
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 
-.PHONY: help demo test test-servers format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: install uninstall dist packaging-tools help demo test test-servers format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
@@ -55,6 +57,29 @@ demo: dependencies
 
 build: dependencies
 	$(RELEASE) --product mastergate
+	@touch .build/release/mastergate
+
+PREFIX ?= /usr/local
+BUILT = $(or $(PROGRAM),.build/release/mastergate)
+
+# A program that is newer than its sources is not built again, so that sudo needs no Swift.
+.build/release/mastergate: Package.swift $(shell find Sources -type f -not -path '*.docc/*')
+	$(MAKE) build
+
+install: $(BUILT) packaging-tools
+	docker/install.sh '$(BUILT)' '$(DESTDIR)$(PREFIX)'
+
+uninstall:
+	docker/install.sh --remove '$(DESTDIR)$(PREFIX)'
+
+dist: $(BUILT) packaging-tools
+	docker/dist.sh '$(BUILT)' .build/dist
+
+packaging-tools:
+	@command -v help2man >/dev/null 2>&1 && command -v patchelf >/dev/null 2>&1 || { \
+	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
+	    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends help2man patchelf; \
+	}
 
 # Built in a folder with nothing but debian/ in it, so that no file of it lands in the source tree.
 deb:
@@ -68,7 +93,7 @@ deb:
 	cd .build/debian/mastergate && SOURCE='$(CURDIR)' dpkg-buildpackage --build=binary --no-sign
 	@ls .build/debian/*.deb
 
-check-deb: deb
+check-deb: deb dist
 	python3 Tests/Tools/check-deb.py
 
 image:

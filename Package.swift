@@ -51,7 +51,7 @@ let package = Package(
         pure("Cluster", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
         pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
-        pure("Observability", ["Bytes"]),
+        pure("Observability", ["RESP", "Bytes"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
         .target(name: "EventLoop", dependencies: ["CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),

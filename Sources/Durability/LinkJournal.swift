@@ -50,8 +50,6 @@ public struct LinkJournal: ~Copyable {
         var repliesEnd = 0
     }
 
-    private static let refusal = "NOREPLICAS no replica is in step with the master (writes.without_replica); the command was not executed\r\n"
-
     private let holdsReads: Bool
     private var sorter: RequestSorter
     private var marker = LinkMarker()
@@ -135,7 +133,9 @@ public struct LinkJournal: ~Copyable {
         let opens = !sorter.isInTransaction && piece.kind == .multi && !sorter.isReadOnlyTransaction(rest)
         let writes = isExec ? sorter.queued.writes : piece.writes || opens
         let waits = writes || holdsReads && (isExec ? sorter.queued.readsData : piece.readsData)
-        if waits, !sorter.isInTransaction || isExec, !isAdmitted(writes: writes, to: &output, conditions) {
+        // An EXEC that is still to come waits by itself.
+        let isEarly = opens && !conditions.mayWrite && !sorter.isWholeTransaction(rest)
+        if waits, !isEarly, !sorter.isInTransaction || isExec, !isAdmitted(writes: writes, to: &output, conditions) {
             guard let waitingSince, conditions.now - waitingSince >= conditions.holdMilliseconds else { return false }
             // The commands after a refused MULTI would run on their own. Its EXEC is refused.
             if !opens {
@@ -149,7 +149,8 @@ public struct LinkJournal: ~Copyable {
         }
         if piece.kind.changesSession { marker.lost() }
         if writes, conditions.mayWrite, openMark == nil, sorter.mayInsert, marker.state == .ready { beginBatch(to: &output, conditions) }
-        isHolding = isHolding || waits
+        // Without a replica, only MULTI and what it queues get here.
+        isHolding = isHolding || waits && conditions.mayWrite
         note(piece, isHeld: isHolding)
         return true
     }
@@ -177,9 +178,11 @@ public struct LinkJournal: ~Copyable {
     private mutating func sendStandIn(to output: inout ByteBuffer) {
         guard let (isExec, byteCount) = refused.take() else { return }
         let standIn = OwnCommand.encode(isExec ? "DISCARD" : "PING")
-        let error = (isExec ? "-EXECABORT Transaction discarded because of: " : "-") + Self.refusal
         output.append(standIn)
-        entries.append(Entry(role: .refusal(Array(error.utf8)), repliesLeft: 1, ownerBytes: byteCount, sentBytes: standIn.count))
+        entries.append(
+            Entry(
+                role: .refusal(isExec ? ReplicaRefusal.ofTransaction : ReplicaRefusal.ofCommand), repliesLeft: 1, ownerBytes: byteCount,
+                sentBytes: standIn.count))
     }
 
     private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool) {
@@ -270,13 +273,14 @@ public struct LinkJournal: ~Copyable {
         case .refusal(let error): error.withUnsafeBytes { held.append($0) }
         case .creation where isError:
             marker.refused(now: now)
-            markerRefusal = String(decoding: beginning.dropFirst().prefix { $0 != ASCII.carriageReturn }, as: UTF8.self)
+            markerRefusal = errorText
         case .creation: marker.made(awaiting: ticket())
         // Replies were not turned off, so the other two commands have theirs.
         case .marker(let mark, isSilent: true) where isError:
             (entry.role, entry.repliesLeft, marker.maySilence) = (.marker(mark, isSilent: false), 2, false)
         // A replica runs no write after the marker either.
         case .marker(let mark, _) where isError && !NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: ":0".utf8):
+            if isError { markerRefusal = errorText }
             markerFailed(mark)
         case .marker: break
         }
@@ -285,6 +289,8 @@ public struct LinkJournal: ~Copyable {
         entries[answeredCount] = entry
         if entry.repliesLeft == 0 { answeredCount += 1 }
     }
+
+    private var errorText: String { String(decoding: beginning.dropFirst().prefix { $0 != ASCII.carriageReturn }, as: UTF8.self) }
 
     /// Notes that the key says nothing about the batches from `mark` on.
     private mutating func markerFailed(_ mark: Int) {
@@ -309,7 +315,8 @@ public struct LinkJournal: ~Copyable {
 
     /// Returns how many of the owner's last bytes have not reached the server, if the socket holds `socketBytes`.
     public func unsentBytes(socketBytes: Int) -> Int {
-        var (unsent, left, index) = (pending.count + (refused?.byteCount ?? 0), socketBytes, entries.count)
+        // What was dropped of a refused request must not keep the owner from giving the rest.
+        var (unsent, left, index) = (pending.count + (socketBytes > 0 ? refused?.byteCount ?? 0 : 0), socketBytes, entries.count)
         while left > 0, index > 0 {
             index -= 1
             let entry = entries[index]

@@ -50,11 +50,13 @@ struct RequestSorter {
     }
 
     /// Returns whether the transaction that `bytes` begin with is whole, and only reads.
-    func isReadOnlyTransaction(_ bytes: Span<UInt8>) -> Bool {
+    func isReadOnlyTransaction(_ bytes: Span<UInt8>) -> Bool { isWholeTransaction(bytes, mayWrite: false) }
+
+    func isWholeTransaction(_ bytes: Span<UInt8>, mayWrite: Bool = true) -> Bool {
         var start = 0
         while let frame = RequestScanner.wholeRequest(bytes.extracting(start..<bytes.count), limits: .checkedBefore) {
             let next = piece(frame, in: bytes.extracting(start..<bytes.count))
-            if next.writes { return false }
+            if next.writes, !mayWrite { return false }
             if next.kind == .exec || next.kind == .discard { return true }
             start += frame.byteCount
         }

@@ -33,6 +33,12 @@ extension ClientSession {
         window = min(Self.windowMin, rules.inFlightMax)
     }
 
+    /// When the oldest unanswered request on the client's own link was sent, in monotonic milliseconds.
+    public var oldestOwnSentAt: Int? { pinBox?.sent.firstSentAt }
+
+    /// Passes the unanswered requests on that link to `body`, if they are kept.
+    public func withOwnRequests(_ body: (Span<UInt8>) -> Void) { pinBox?.sent.withKept(body) }
+
     /// Notes a complete reply on the client's own link. Returns what it changed, for the connection to deal with.
     public mutating func ownReplyArrived(marker: UInt8, edges: ReplyEdges) -> OwnReplyEffect {
         guard let box = pinBox else { return .none }

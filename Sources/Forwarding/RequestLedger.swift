@@ -62,7 +62,7 @@ public struct RequestLedger: ~Copyable {
     public private(set) var count = 0
 
     /// - Parameter keepsRequests: whether requests are kept until they are answered, so that
-    ///   ``removeAll(unsentBytes:kinds:now:ageMax:)`` can tell which to run again.
+    ///   ``removeAll(unsentBytes:kinds:now:ageMax:judged:)`` can tell which to run again.
     public init(keepsRequests: Bool = true) {
         self.keepsRequests = keepsRequests
         ring = .allocate(capacity: mask + 1)
@@ -188,6 +188,25 @@ public struct RequestLedger: ~Copyable {
         return requests.withSpan { KeptRequest.kind(in: $0.extracting(0..<min(available, $0.count)), after: answered, kinds) }
     }
 
+    /// Passes the first unanswered requests to `body`, as far as they are kept.
+    public func forEachRequest(countMax: Int, _ body: (Owner, Span<UInt8>) -> Void) {
+        var (offset, left) = (0, countMax)
+        requests.withSpan { span in
+            for index in 0..<used where left > 0 {
+                let entry = ring[(head + index) & mask]
+                let end = min(offset + Int(entry.byteCount), span.count)
+                var answered = Int(entry.answered)
+                KeptRequest.forEach(in: span.extracting(min(offset, end)..<end), countMax: answered + left) { request in
+                    answered -= 1
+                    guard answered < 0 else { return }
+                    left -= 1
+                    body(entry.owner, request)
+                }
+                offset = end
+            }
+        }
+    }
+
     /// Removes and returns the requests of owners that have only reads in flight, in the order sent. The replies to them will be
     /// discarded.
     ///
@@ -294,10 +313,11 @@ public struct RequestLedger: ~Copyable {
     /// - Parameters:
     ///   - now: monotonic milliseconds.
     ///   - ageMax: the longest time in flight of a request that may run again, in milliseconds.
+    ///   - judged: gets each request with its verdict.
     /// - Returns: the verdicts on each owner's requests, in the order sent.
-    public mutating func removeAll(unsentBytes: Int, kinds: CommandKinds, now: Int = 0, ageMax: Int = .max) -> [(
-        owner: Owner, requests: [ReturnedRequest]
-    )] {
+    public mutating func removeAll(
+        unsentBytes: Int, kinds: CommandKinds, now: Int = 0, ageMax: Int = .max, judged: (Owner, [UInt8], ReturnedRequest) -> Void = { _, _, _ in }
+    ) -> [(owner: Owner, requests: [ReturnedRequest])] {
         var handedOver = max(0, requests.count - unsentBytes)
         var places: [Owner: Int] = [:]
         var all: [(owner: Owner, requests: [ReturnedRequest])] = []
@@ -312,6 +332,7 @@ public struct RequestLedger: ~Copyable {
                 replyCount > 0 && wasHandedOver
                 ? ReturnedRequest.transaction(commandCount: replyCount, endingIn: .unknown)
                 : [ReturnedRequest(request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)]
+            judged(owner, request, returned[returned.count - 1])
             if let place = places[owner] {
                 all[place].requests += returned
             } else {

@@ -93,6 +93,16 @@ public enum KeptRequest {
         return kind(of: bytes.extracting(start..<bytes.count), kinds)
     }
 
+    /// Passes the first requests to `body`.
+    public static func forEach(in bytes: Span<UInt8>, countMax: Int, _ body: (Span<UInt8>) -> Void) {
+        var start = 0
+        for _ in 0..<countMax {
+            guard start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) else { return }
+            body(bytes.extracting(start..<(start + frame.byteCount)))
+            start += frame.byteCount
+        }
+    }
+
     /// Returns a copy of each request.
     public static func all(in bytes: Span<UInt8>) -> [[UInt8]] {
         var all: [[UInt8]] = []

@@ -58,6 +58,11 @@ struct SentRequests: ~Copyable {
     /// The kind of the command that is answered next; nil if none is awaited.
     var firstKind: CommandKind? { entries.first?.kind }
 
+    var firstSentAt: Int? { entries.first?.sentAt }
+
+    /// Passes the kept requests to `body`, unless the first one is not among them.
+    func withKept(_ body: (Span<UInt8>) -> Void) { if entries.first?.isKept == true { bytes.withSpan(body) } }
+
     /// The first request; nil if it was not kept.
     var firstRequest: [UInt8]? {
         guard let first = entries.first, first.isKept else { return nil }

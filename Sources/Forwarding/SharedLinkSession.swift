@@ -80,6 +80,9 @@ public struct SharedLinkSession: ~Copyable {
     private var hasSurplus = false
     /// Whether any request was answered with an error.
     public private(set) var hasError = false
+    public var observer: (any ReplyObserver)?
+    /// The size from which on the observer learns of a reply.
+    public var notableReplyBytes = Int.max
     private var disowned: DisownedRequests?
     /// How many replies to the next request have arrived, if it is a transaction and the server is disowned.
     private var transactionReplies = 0
@@ -164,7 +167,9 @@ public struct SharedLinkSession: ~Copyable {
                     }
                     tally.countError(kind)
                     trust().clientTally?.countError(kind)
+                    if let owner = ledger.next { observer?.sawError(bytes.extracting((partialBytes == 0 ? start : end)..<end), for: owner) }
                 }
+                if partialBytes &+ end &- start >= notableReplyBytes, marker != UInt8(ascii: ">") { reportLarge(partialBytes + end - start) }
                 if marker == UInt8(ascii: ">"), reportsPushes, partialBytes == 0 {
                     return count > 0 ? .replies(count: count, end: start, next: start) : .push(start..<end)
                 }
@@ -182,6 +187,10 @@ public struct SharedLinkSession: ~Copyable {
                 }
             }
         }
+    }
+
+    @inline(never) private func reportLarge(_ byteCount: Int) {
+        ledger.forEachRequest(countMax: 1) { [observer] in observer?.sawLargeReply(byteCount, to: $1, for: $0) }
     }
 
     /// How many of the next bytes are the content of a string whose beginning the next owner has got. They may go there unread.
@@ -225,6 +234,7 @@ public struct SharedLinkSession: ~Copyable {
             case .reply(let marker, let end):
                 if marker == UInt8(ascii: ">") { return .failed("a message within a transaction") }
                 if marker == UInt8(ascii: "-") { tally.countError(.multi) }
+                if marker == UInt8(ascii: "-"), let owner = ledger.next { observer?.sawError(bytes.extracting(start..<end), for: owner) }
                 outcome.add(bytes.extracting(start..<end))
                 start = end
             }
@@ -378,7 +388,10 @@ public struct SharedLinkSession: ~Copyable {
             return Returned(owner: owner, requests: resumed)
         }
         var places = Dictionary(uniqueKeysWithValues: all.indices.map { (all[$0].owner, $0) })
-        for (owner, lost) in ledger.removeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax) {
+        let judged = ledger.removeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax) { [observer] owner, request, verdict in
+            observer?.lost(request.span, isRerun ? verdict.afterRerun : verdict, of: owner)
+        }
+        for (owner, lost) in judged {
             let requests = isRerun ? lost.map(\.afterRerun) : lost
             if let place = places[owner] {
                 all[place].requests += requests

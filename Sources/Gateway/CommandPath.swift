@@ -24,7 +24,9 @@ enum CommandPath {
             start = nameEnd + 1
             nameEnd = segmentEnd(in: path, from: start)
         }
-        guard nameEnd > start else { return GatewayAnswer(status: 403, message: "the request names no command") }
+        guard nameEnd > start else {
+            return GatewayAnswer(status: 403, message: "the request names no command; try /SET/hello/world, then /GET/hello")
+        }
 
         let marks = Marks(path, from: start)
         let lastStart = marks.lastStart

@@ -171,6 +171,9 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
     /// 503: nothing was sent to Redis, so the request may be repeated.
     public static let masterUnavailable = GatewayAnswer(
         status: 503, message: "there is no master at the moment; the command was not run", fields: "Retry-After: 1\r\n")
+    public static let noReplica = GatewayAnswer(
+        status: 503, message: "NOREPLICAS no replica is in step with the master (writes.without_replica); the command was not run",
+        fields: "Retry-After: 1\r\n")
     /// 413: the response to a batch has reached its size limit.
     static let batchTooLarge = GatewayAnswer(status: 413, message: "the answer is larger than http.max_reply allows; the command was not run")
     /// 503: all clients together hold as much memory as allowed. Nothing was sent to Redis.

@@ -59,6 +59,8 @@ public final class GatewayRules: Sendable {
     public let access: CommandAccess
     /// Whether the client's address matters.
     public let asksForPeer: Bool
+    /// Whether clients may log in with a name.
+    public var namesUsers: Bool { credentials != nil || access.asksForLogins }
     /// Whether the same rights apply to every client and every method.
     let isOpen: Bool
     /// The proxies whose `Forwarded` and `X-Forwarded-For` are trusted.

@@ -144,6 +144,9 @@ public struct HTTPIntake {
             let service = HostName.place(head, in: headSpan).flatMap { names.service(of: headSpan.extracting($0)) }
             if service != rules.service { return (.elsewhere(service: service), 0) }
         }
+        if memo.wantsUser, let field = head.authorization, let shown = BasicCredentials(authorization: headSpan.extracting(field)) {
+            memo.user = shown.isAccepted(by: rules) ? Array(shown.pair.prefix { $0 != UInt8(ascii: ":") }) : nil
+        }
         if rules.notesSender { memo.sender = Self.sender(head, in: headSpan, peer, rules) }
         if rules.hasHealth, !head.declaresBody, let asksForMaster = HealthQuestion.asksForMaster(head, in: headSpan, rules) {
             return (planned(.health(asksForMaster: asksForMaster, ResponseFraming(head, in: headSpan, rules)), command), headBytes)

@@ -9,7 +9,7 @@ public enum OpenAPIDocument {
             "version": "1",
             "description": "Redis by plain HTTP, always at the current master. GET /COMMAND/arg/... as in Webdis; several commands in one request as in Upstash's REST dialect; channels as streams; WebSockets at /.json and /.raw."
           },
-          "security": [{}, {"basic": []}, {"bearer": []}],
+          "security": [{}, {"basic": []}, {"bearer": []}, {"queryToken": []}],
           "paths": {
             "/{command}": {
               "get": {
@@ -29,6 +29,13 @@ public enum OpenAPIDocument {
                 "summary": "Run a command whose last argument is the body",
                 "parameters": [{"$ref": "#/components/parameters/command"}, \(formatParameters)],
                 "requestBody": {"required": true, "content": {"application/octet-stream": {}}},
+                \(responses)
+              },
+              "post": {
+                "operationId": "postToPath",
+                "summary": "Run a command; a body is its last argument",
+                "parameters": [{"$ref": "#/components/parameters/command"}, \(formatParameters)],
+                "requestBody": {"content": {"application/octet-stream": {}}},
                 \(responses)
               },
               "options": {
@@ -82,23 +89,15 @@ public enum OpenAPIDocument {
                 \(batch)
               }
             },
-            "/SUBSCRIBE/{channels}": {
-              "get": {
-                "operationId": "subscribe",
-                "summary": "Listen to channels: chunks of JSON, or Server-Sent Events to who accepts text/event-stream; PSUBSCRIBE the same for patterns",
-                "parameters": [{"$ref": "#/components/parameters/channels"}],
-                "responses": {
-                  "200": {
-                    "description": "What is published, for as long as the client stays.",
-                    "content": {"application/json": {}, "text/event-stream": {}}
-                  },
-                  "503": {"$ref": "#/components/responses/NoMaster"}
-                }
-              }
-            }
+            "/SUBSCRIBE/{channels}": \(stream("subscribe", "Listen to channels", "channels")),
+            "/PSUBSCRIBE/{channels}": \(stream("subscribeToPatterns", "Listen to the channels that match patterns", "channels")),
+            "/XREAD/STREAMS/{streams}": \(stream("follow", "Read streams; with text/event-stream, follow them without end", "streams")),
+            "/.json": \(webSocket("webSocket", "JSON arrays")),
+            "/.raw": \(webSocket("rawWebSocket", "Redis's protocol"))
           },
           "components": {
-            "securitySchemes": {"basic": {"type": "http", "scheme": "basic"}, "bearer": {"type": "http", "scheme": "bearer"}},
+            "securitySchemes": {"basic": {"type": "http", "scheme": "basic"}, "bearer": {"type": "http", "scheme": "bearer"},
+              "queryToken": {"type": "apiKey", "in": "query", "name": "_token"}},
             "parameters": {
               "type": {"name": "type", "in": "query", "schema": {"type": "string"}, "description": "Content type of the answer, in a text format"},
               "sep": {
@@ -108,7 +107,7 @@ public enum OpenAPIDocument {
                 "description": "What stands between the elements of a list in a text format"
               },
               "filename": {"name": "filename", "in": "query", "schema": {"type": "string"}, "description": "What a browser saves the body as"},
-              "jsonp": {"name": "jsonp", "in": "query", "schema": {"type": "string"}, "description": "The function that JSON is passed to, where http.jsonp is on; also callback"},
+              "jsonp": {"name": "jsonp", "in": "query", "schema": {"type": "string"}, "description": "The function that JSON is passed to, where http.jsonp is on"},
               "encoding": {
                 "name": "encoding",
                 "in": "query",
@@ -123,6 +122,25 @@ public enum OpenAPIDocument {
                 "description": "The command and its arguments between slashes, each percent-encoded: SET/key/value; behind the last one perhaps a format: .json .raw .txt .xml .msg .html .xhtml .js .css .png .jpg .jpeg .bin",
                 "example": "GET/hello.txt"
               },
+              "callback": {"name": "callback", "in": "query", "schema": {"type": "string"}, "description": "The same as jsonp"},
+              "range": {"name": "Range", "in": "header", "schema": {"type": "string"}, "description": "A part of a string in a text format"},
+              "ifNoneMatch": {"name": "If-None-Match", "in": "header", "schema": {"type": "string"}, "description": "ETags that the client has"},
+              "upstashEncoding": {"name": "Upstash-Encoding", "in": "header", "schema": {"type": "string", "enum": ["base64"]}},
+              "syncToken": {
+                "name": "Upstash-Sync-Token",
+                "in": "header",
+                "schema": {"type": "string"},
+                "description": "From the last response, so that replicas answer only once they have the client's writes"
+              },
+              "lastEventID": {"name": "Last-Event-ID", "in": "header", "schema": {"type": "string"}, "description": "The event after which to go on"},
+              "streams": {
+                "name": "streams",
+                "in": "path",
+                "required": true,
+                "schema": {"type": "string"},
+                "description": "Keys, then an id for each, between slashes",
+                "example": "temperatures/$"
+              },
               "database": {"name": "database", "in": "path", "required": true, "schema": {"type": "integer", "minimum": 0}},
               "channels": {
                 "name": "channels",
@@ -135,7 +153,7 @@ public enum OpenAPIDocument {
             },
             "responses": {
               "Reply": {
-                "description": "What Redis answered, errors included.",
+                "description": "What Redis answered, errors included. With a token of http.token it is in Upstash's dialect: a result, or an error.",
                 "content": {
                   "application/json": {"schema": {"type": "object"}, "example": {"GET": "value"}},
                   "binary/octet-stream": {},
@@ -152,44 +170,8 @@ public enum OpenAPIDocument {
                 "headers": {"ETag": {"schema": {"type": "string"}}}
               },
               "NotModified": {"description": "The body is the one whose ETag was named in If-None-Match."},
-              "BadRequest": {
-                "description": "The request is no HTTP, or no command.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "Unauthorized": {
-                "description": "No credentials were shown, or wrong ones.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "Forbidden": {
-                "description": "The rules do not let this client run the command.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "Nil": {"description": "The reply is nil, which a text format cannot say."},
-              "WrongMethod": {
-                "description": "The method runs no command, or not this one.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "TooLarge": {
-                "description": "The body is larger than http.max_body.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "HeadTooLarge": {
-                "description": "The head is larger than http.max_head.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "Unrenderable": {
-                "description": "The reply cannot be shown in this format, or is larger than http.max_reply.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              },
-              "NoMaster": {
-                "description": "There is no master at the moment; the command was not run and may be repeated.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}},
-                "headers": {"Retry-After": {"schema": {"type": "integer"}}}
-              },
-              "Unknown": {
-                "description": "The connection to the master was lost; whether the command was run is unknown.",
-                "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}
-              }
+              "Part": {"description": "The range that was asked for."},
+              \(errorResponses)
             },
             "schemas": {
               "Error": {
@@ -211,13 +193,79 @@ public enum OpenAPIDocument {
         }
         """
 
+    /// Every status by which a request can be refused.
+    static let errors: [(status: Int, name: String, meaning: String)] = [
+        (400, "BadRequest", "The request is no HTTP or no command; in Upstash's dialect and with http.error_status also an error of Redis."),
+        (401, "Unauthorized", "No credentials were shown, or wrong ones."),
+        (403, "Forbidden", "The rules do not let this client run the command, or the path names none."),
+        (404, "Nil", "The reply is nil, which a text format cannot say."),
+        (405, "WrongMethod", "The method runs no command, or not this one."),
+        (408, "TooSlow", "The request did not arrive in time."),
+        (409, "Conflict", "With http.error_status: the state of the key does not allow the command."),
+        (413, "TooLarge", "The body is larger than http.max_body, or has too many commands or arguments."),
+        (414, "TargetTooLong", "The path is too long."),
+        (415, "Compressed", "The body is compressed."),
+        (416, "NoSuchRange", "The range lies outside the value."),
+        (421, "UnknownHost", "The Host is not among http.hosts."),
+        (426, "WrongUpgrade", "The version of WebSocket is not 13."),
+        (429, "TooManyRequests", "The client is above its rate of commands; the command was not run."),
+        (431, "HeadTooLarge", "The head is larger than http.max_head."),
+        (501, "NotOverHTTP", "This command, method or transfer coding does not exist here."),
+        (502, "Unrenderable", "The reply cannot be shown in this format or is larger than http.max_reply, or Redis refuses the user."),
+        (503, "NoMaster", "There is no master or no memory at the moment; the command was not run and may be repeated."),
+        (504, "Unknown", "The connection to the master was lost; whether the command was run is unknown."),
+        (505, "WrongVersion", "The version of HTTP is not spoken."),
+        (507, "OutOfMemory", "With http.error_status: Redis is above its maxmemory."),
+    ]
+
+    private static let errorReferences = errors.map { ##""\##($0.status)": {"$ref": "#/components/responses/\##($0.name)"}"## }.joined(
+        separator: ",\n")
+
+    private static let errorResponses = errors.map { status, name, meaning in
+        let schema = ##"{"anyOf": [{"$ref": "#/components/schemas/Error"}, {"$ref": "#/components/schemas/UpstashError"}]}"##
+        let headers = status == 429 || status == 503 ? #", "headers": {"Retry-After": {"schema": {"type": "integer"}}}"# : ""
+        return #""\#(name)": {"description": "\#(meaning)", "content": {"application/json": {"schema": \#(schema)}}\#(headers)}"#
+    }.joined(separator: ",\n")
+
+    private static func stream(_ id: String, _ summary: String, _ parameter: String) -> String {
+        """
+        {"get": {
+          "operationId": "\(id)",
+          "summary": "\(summary)",
+          "parameters": [{"$ref": "#/components/parameters/\(parameter)"}, {"$ref": "#/components/parameters/lastEventID"}],
+          "responses": {
+            "200": {
+              "description": "Server-Sent Events for a client that accepts text/event-stream, otherwise JSON.",
+              "content": {"application/json": {}, "text/event-stream": {}}
+            },
+            \(errorReferences)
+          }
+        }}
+        """
+    }
+
+    private static func webSocket(_ id: String, _ format: String) -> String {
+        """
+        {"get": {
+          "operationId": "\(id)",
+          "summary": "Open a WebSocket whose messages are commands and replies as \(format)",
+          "responses": {"101": {"description": "The WebSocket is open."}, \(errorReferences)}
+        }}
+        """
+    }
+
     /// How an answer is written.
     private static let formatParameters = """
         {"$ref": "#/components/parameters/type"},
         {"$ref": "#/components/parameters/sep"},
         {"$ref": "#/components/parameters/filename"},
         {"$ref": "#/components/parameters/jsonp"},
-        {"$ref": "#/components/parameters/encoding"}
+        {"$ref": "#/components/parameters/callback"},
+        {"$ref": "#/components/parameters/encoding"},
+        {"$ref": "#/components/parameters/range"},
+        {"$ref": "#/components/parameters/ifNoneMatch"},
+        {"$ref": "#/components/parameters/upstashEncoding"},
+        {"$ref": "#/components/parameters/syncToken"}
         """
 
     /// The responses to a single command.
@@ -225,21 +273,14 @@ public enum OpenAPIDocument {
         "responses": {
           "200": {"$ref": "#/components/responses/Reply"},
           "304": {"$ref": "#/components/responses/NotModified"},
-          "400": {"$ref": "#/components/responses/BadRequest"},
-          "401": {"$ref": "#/components/responses/Unauthorized"},
-          "403": {"$ref": "#/components/responses/Forbidden"},
-          "404": {"$ref": "#/components/responses/Nil"},
-          "405": {"$ref": "#/components/responses/WrongMethod"},
-          "413": {"$ref": "#/components/responses/TooLarge"},
-          "431": {"$ref": "#/components/responses/HeadTooLarge"},
-          "502": {"$ref": "#/components/responses/Unrenderable"},
-          "503": {"$ref": "#/components/responses/NoMaster"},
-          "504": {"$ref": "#/components/responses/Unknown"}
+          "206": {"$ref": "#/components/responses/Part"},
+          \(errorReferences)
         }
         """
 
     /// The body and the responses of a request with several commands.
     private static let batch = """
+        "parameters": [{"$ref": "#/components/parameters/upstashEncoding"}, {"$ref": "#/components/parameters/syncToken"}],
         "requestBody": {
           "required": true,
           "content": {
@@ -261,13 +302,7 @@ public enum OpenAPIDocument {
               }
             }
           },
-          "400": {
-            "description": "No JSON, no commands, or an error of the whole.",
-            "content": {"application/json": {"schema": {"$ref": "#/components/schemas/UpstashError"}}}
-          },
-          "401": {"$ref": "#/components/responses/Unauthorized"},
-          "503": {"$ref": "#/components/responses/NoMaster"},
-          "504": {"$ref": "#/components/responses/Unknown"}
+          \(errorReferences)
         }
         """
 }

@@ -192,7 +192,9 @@ struct UpstashDialect {
         var arguments: [[UInt8]] = []
         let path = target.extracting(parts.path)
         forEachPart(path, from: path.count > 0 && path[0] == UInt8(ascii: "/") ? 1 : 0, UInt8(ascii: "/")) { arguments.append(Self.decoded($0)) }
-        guard arguments.first?.isEmpty == false else { return refuse(GatewayAnswer(status: 400, message: "the request names no command")) }
+        guard arguments.first?.isEmpty == false else {
+            return refuse(GatewayAnswer(status: 400, message: "the request names no command; try /SET/hello/world, then /GET/hello"))
+        }
         let name = arguments[0]
         let subscription = SubscriptionCommand(name.span)
         // A POST without a body arrives with an empty one from fetch(), so only PUT can store an empty value. @upstash/redis

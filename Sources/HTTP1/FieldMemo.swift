@@ -18,6 +18,10 @@ public struct FieldMemo: Sendable {
     /// Who has sent the last request, if somebody asks.
     public var sender = Sender()
 
+    /// Whether the name of the next request's user is wanted, and that name.
+    public var wantsUser = false
+    public var user: [UInt8]?
+
     public struct Sender: Sendable {
         /// The hash of its credentials; 0 if there are none.
         public var login: UInt64 = 0

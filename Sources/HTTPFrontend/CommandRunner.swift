@@ -40,6 +40,18 @@ struct CommandRunner {
     // MARK: Commands
 
     @inline(__always) func run(_ command: borrowing GatewayCommand) -> Bool {
+        guard client.unfinished?.isOverdue == true else { return start(command) }
+        return logging(command.arguments) { start(command) }
+    }
+
+    /// Runs `work` for a client that has waited too long, and logs `requests` if they are refused for lack of a master.
+    @inline(never) private func logging(_ requests: [UInt8], _ work: () -> Bool) -> Bool {
+        let (pool, before) = (pool, pool.counters.refusedNoMaster)
+        defer { if pool.counters.refusedNoMaster > before { context.traffic.failed(requests.span, .noMaster, of: client.owner) } }
+        return work()
+    }
+
+    @inline(__always) private func start(_ command: borrowing GatewayCommand) -> Bool {
         guard case .single = command.kind else { return beginStream(command) }
         var identity = 0
         if command.presentation.options != nil || !client.sending.isServed || client.sending.isSharedTransaction {
@@ -68,7 +80,7 @@ struct CommandRunner {
 
     @inline(__always) private func noteInFlight(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
         stopWaiting()
-        context.counters.countHTTPCommands(1)
+        context.countHTTPCommands(1, of: client.owner)
         client.inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &client.http.presentationReserve)
     }
 
@@ -173,7 +185,7 @@ struct CommandRunner {
         case .wait: return waitForLink(command.presentation)
         case .reply(let reply, let age):
             stopWaiting()
-            context.counters.countHTTPCommands(1)
+            context.countHTTPCommands(1, of: client.owner)
             pool.tally.sentRun(1, reads: 1)
             client.inFlight.append(command.presentation.reading(true).fromMemory(age: age), &client.http.presentationReserve)
             reply.withUnsafeBytes { client.receivedRouted($0, completing: 1) }
@@ -194,7 +206,7 @@ struct CommandRunner {
     // MARK: Batches
 
     func run(_ batch: GatewayBatch) -> Bool {
-        if batch.answer.isTransaction { return runTransaction(batch) }
+        if batch.answer.isTransaction { return logging(batch.transaction.requests) { runTransaction(batch) } }
         while client.socket != nil, let part = batch.next {
             // A long answer is being rendered on another thread.
             guard client.unfinished?.replies?.answeredCount ?? 0 == 0 else { return false }
@@ -251,7 +263,7 @@ struct CommandRunner {
         default: return withoutLink(answer, identity, batch.answer.presentation)
         }
         stopWaiting()
-        context.counters.countHTTPCommands(count)
+        context.countHTTPCommands(count, of: client.owner)
         for _ in 0..<(client.sending.isSharedTransaction ? 1 : count) { client.inFlight.append(shown) }
         return true
     }
@@ -328,6 +340,7 @@ struct CommandRunner {
         }
         dropLink()
         pool.counters.refusedNoMaster += 1
+        context.traffic.sawError(kind: "NOMASTER", for: client.owner)
         client.responder.respond(.masterUnavailable, copy shown)
         return true
     }

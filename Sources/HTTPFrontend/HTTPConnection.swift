@@ -120,7 +120,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         if flags[.mayBeHTTP2], beginsHTTP2(bytes, socket) { return }
-        context.counters.bytesFromClients += bytes.count
+        context.countBytes(bytes.count, from: owner)
         if let unfinished, !unfinished.input.isEmpty {
             unfinished.input.append(bytes)
             return pump()
@@ -134,7 +134,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Takes the head of the request of a stream of HTTP/2. Its body is the socket's input, up to ``bodyEnded()``.
     func take(_ head: AssembledHead) {
-        context.counters.bytesFromClients += head.listBytes
+        context.countBytes(head.listBytes, from: owner)
         intake.take(head)
         pump()
     }
@@ -275,7 +275,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         let (http, rules) = (http, rules)
         let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
+        if rules.namesUsers { http.fieldMemo.wantsUser = !context.traffic.accounts.knowsUser(of: http2?.connectionOwner ?? owner) }
         let read = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
+        if http.fieldMemo.wantsUser { http.meter.noteUser(read, &http.fieldMemo, of: owner) }
         switch context.rates == nil && context.accessLog == nil ? read : http.meter.watched(read, slot.command, of: self, by: http.fieldMemo.sender) {
         case .needInput:
             if !intake.isMidRequest, inputCount == 0 {
@@ -386,6 +388,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         unfinished?.returned?.replyArrived()
         pool.timeScripts(bytes, completing: count, for: owner)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
+        if count > 0, ReplicaRefusal.matches(bytes), unfinished?.replies?.hasPart != true { return replies.fail(.noReplica) }
         if count > 0, unfinished?.replies?.isEmpty != false { responder.respondToOldest(bytes) } else { replies.take(bytes, isWhole: count > 0) }
     }
 
@@ -409,7 +412,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         http2?.receivesLargeReply()
     }
 
-    func requestFailed(_ failure: RequestFailure) { if !inFlight.isEmpty { replies.fail(failure) } }
+    func requestFailed(_ failure: RequestFailure) { if !inFlight.isEmpty { replies.fail(GatewayAnswer(failure)) } }
     func receivedMessages(_ bytes: UnsafeRawBufferPointer) {}
     func writesWereOverlooked() { dispatcher.link?.writesWereOverlooked() }
 
@@ -456,7 +459,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let heldCount = unfinished?.replies?.holdWhileSending(bytes)
         if heldCount == nil {
             noteActivity()
-            context.counters.bytesToClients += bytes.count
+            context.countBytes(bytes.count, to: owner)
             bytes.withUnsafeBytes(socket.sendSoon)
         }
         if socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { cutForOutput() }
@@ -554,6 +557,11 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private func end() -> StreamSocket? {
         http.meter.forget(owner)
+        if let http2 {
+            context.traffic.accounts.move(owner, to: http2.connectionOwner)
+        } else if socket != nil {
+            context.traffic.accounts.close(self, owner)
+        }
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()
         unfinished?.end()

@@ -106,6 +106,8 @@ final class ReplyAssembly {
         if long != nil { client.noteUnsent() }
     }
 
+    var hasPart: Bool { !part.isEmpty || refusal != nil }
+
     /// Drops the received part of the current reply.
     func forgetPart() {
         part.removeAll()
@@ -113,9 +115,9 @@ final class ReplyAssembly {
     }
 
     /// Answers the command whose reply is next, or all whose results are missing.
-    func fail(_ failure: RequestFailure) {
+    func fail(_ answer: GatewayAnswer) {
         forgetPart()
-        for _ in 0..<(results.take()?.count ?? 1) { waiting.append(Whole(ByteBuffer(), GatewayAnswer(failure))) }
+        for _ in 0..<(results.take()?.count ?? 1) { waiting.append(Whole(ByteBuffer(), answer)) }
         answerWaiting()
     }
 
@@ -176,7 +178,7 @@ final class ReplyAssembly {
         let slice = answer.bytes.suffix(sending.leftBytes).prefix(Self.sliceBytes)
         client.noteActivity()
         client.webSocket?.noteActivity()
-        context.counters.bytesToClients += slice.count
+        context.countBytes(slice.count, to: client.owner)
         slice.withUnsafeBytes { socket.send($0) }
         socket.reportWhenSent()
         long?.leftBytes -= slice.count

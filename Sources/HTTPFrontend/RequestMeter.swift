@@ -27,6 +27,17 @@ package final class RequestMeter {
         if !logged.isEmpty { logged[owner.key] = nil }
     }
 
+    /// Notes the user of the request just read, unless it was refused: a wrong name may be a password.
+    func noteUser(_ step: HTTPIntake.Step, _ memo: inout FieldMemo, of owner: RequestLedger.Owner) {
+        let user = memo.user.take()
+        memo.wantsUser = false
+        switch step {
+        case .plan(.run), .plan(.batch), .plan(.upgrade):
+            context.traffic.accounts.note(gatewayUser: String(decoding: user ?? [], as: UTF8.self), of: owner)
+        default: break
+        }
+    }
+
     /// Returns the next step of a client whose rate is limited or whose requests are logged: a refusal if it has sent too many commands.
     func watched(_ step: HTTPIntake.Step, _ command: borrowing GatewayCommand, of client: HTTPConnection, by sender: FieldMemo.Sender)
         -> HTTPIntake.Step
@@ -67,6 +78,8 @@ package final class RequestMeter {
     /// Counts the responses to the client's oldest requests.
     @inline(__always) func count(_ status: Int, _ format: LoopCounters.HTTPFormat, times: Int = 1, of client: HTTPConnection) {
         context.counters.countResponse(status: status, format, times: times)
+        // The errors of Redis, and the lack of a master, are counted where they arise.
+        if format == .own, (400..<503).contains(status) { context.traffic.sawError(kind: "HTTP \(status)", for: client.owner) }
         if !logged.isEmpty { for _ in 0..<times { log(status, client) } }
         guard timed.owner == client.owner.key, times > 0 else { return }
         latencies.record(context.loop.turnStamp &- timed.since)

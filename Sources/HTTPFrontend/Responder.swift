@@ -49,7 +49,7 @@ struct Responder {
         }
         client.inFlight.dropFirst(taken)
         http.meter.count(200, .json, times: taken, of: client)
-        context.counters.bytesToClients += total
+        context.countBytes(total, to: client.owner)
         return (taken, start)
     }
 
@@ -152,7 +152,7 @@ struct Responder {
 
     @inline(__always) private func noteSent(_ count: Int, _ socket: StreamSocket) {
         client.noteActivity()
-        context.counters.bytesToClients += count
+        context.countBytes(count, to: client.owner)
         if socket.unsentBytes > context.comfortableOutputBytes { client.noteUnsent() }
     }
 }

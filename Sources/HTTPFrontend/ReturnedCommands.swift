@@ -45,7 +45,7 @@ final class ReturnedCommands: RetryingClient {
     }
 
     /// Returns false while some must wait.
-    func run() -> Bool { queue.isEmpty || queue.run(for: self, at: client.pool, isOverdue: client.unfinished?.isOverdue == true) }
+    func run() -> Bool { queue.isEmpty || queue.run(for: self, client.owner, at: client.pool, isOverdue: client.unfinished?.isOverdue == true) }
 
     var awaitsReplies: Bool { !client.inFlight.isEmpty }
 
@@ -61,7 +61,11 @@ final class ReturnedCommands: RetryingClient {
     }
 
     func answerReturned(with reply: [UInt8]) { client.responder.respond(commands.removeFirst().shown, reply: reply.span) }
-    func answerReturned(with failure: RequestFailure) { client.responder.respond(GatewayAnswer(failure), commands.removeFirst().shown) }
+
+    func answerReturned(with failure: RequestFailure) {
+        client.context.traffic.sawError(kind: failure == .unknown ? "UNKNOWN" : "NOMASTER", for: client.owner)
+        client.responder.respond(GatewayAnswer(failure), commands.removeFirst().shown)
+    }
 }
 
 extension GatewayAnswer {

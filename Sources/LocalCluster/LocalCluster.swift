@@ -11,6 +11,12 @@ package final class LocalCluster {
     /// as a newer version or Valkey's.
     package static let redisServer = getenv("REDIS_SERVER").map { String(cString: $0) } ?? "redis-server"
 
+    package static var hasRedisServer: Bool {
+        let folders = getenv("PATH").map { String(cString: $0) }?.split(separator: ":") ?? []
+        let paths: [String] = redisServer.utf8.contains(UInt8(ascii: "/")) ? [redisServer] : folders.map { "\($0)/\(redisServer)" }
+        return paths.contains(where: { (path: String) in access(path, X_OK) == 0 })
+    }
+
     package struct Options: Sendable {
         package var replicaCount = 2
         package var sentinelCount = 3

@@ -8,9 +8,12 @@ package enum FailoverPicture {
 
     /// Returns the diagram as SVG.
     ///
-    /// - Parameter isUnderWay: whether the failover is not over yet, so that commands are still waiting.
-    package static func svg(_ record: FailoverRecord, isUnderWay: Bool = false) -> String {
-        let end = min(max(record.entries.map(\.milliseconds).max() ?? 0, record.switchedAfterMilliseconds ?? 0, 1), 1 << 40)
+    /// - Parameters:
+    ///   - isUnderWay: whether the failover is not over yet, so that commands are still waiting.
+    ///   - now: milliseconds since 1970, up to which the diagram reaches then.
+    package static func svg(_ record: FailoverRecord, isUnderWay: Bool = false, now: Int = 0) -> String {
+        let last = record.switchedAfterMilliseconds ?? (isUnderWay ? now - record.beganAtMilliseconds : 0)
+        let end = min(max(record.entries.map(\.milliseconds).max() ?? 0, last, 1), 1 << 40)
         let span = width - left - 16
         func x(_ milliseconds: Int) -> Int { left + span * min(max(0, milliseconds), end) / end }
         let height = laneHeight * lanes.count + 26

@@ -22,25 +22,23 @@ package struct KeySamples: Sendable {
 
     private var counts = [String: Int](minimumCapacity: countedMax)
     private var total = 0
+    private var sampleCount = 0
 
     package init() {}
 
-    /// Counts a read of `key`.
-    mutating func note(_ key: String) {
-        total += 1
-        if counts[key] != nil || counts.count < Self.countedMax {
-            counts[key, default: 0] += 1
-        } else {
-            counts = counts.compactMapValues { $0 > 1 ? $0 - 1 : nil }
-        }
-        guard total >= Self.samplesMax else { return }
-        total /= 2
+    /// Counts a sample that stands for `weight` reads of `key`.
+    mutating func note(_ key: String, weight: Int) {
+        (total, sampleCount) = (total + weight, sampleCount + 1)
+        counts[key, default: 0] += weight
+        if counts.count > Self.countedMax, let least = counts.values.min() { counts = counts.compactMapValues { $0 > least ? $0 - least : nil } }
+        guard sampleCount >= Self.samplesMax else { return }
+        (total, sampleCount) = (total / 2, sampleCount / 2)
         counts = counts.compactMapValues { $0 > 1 ? $0 / 2 : nil }
     }
 
     /// The keys that are worth showing, most frequent first.
     package var frequent: [Key] {
-        guard total >= Self.samplesMin else { return [] }
+        guard sampleCount >= Self.samplesMin else { return [] }
         return counts.map { (key: $0.key, percent: $0.value * 100 / total) }.filter { $0.percent >= Self.percentMin }
             .sorted { ($1.percent, $0.key) < ($0.percent, $1.key) }.prefix(10).map {
                 Key(text: CommandSamples.shortened($0.key), percent: $0.percent)
@@ -49,7 +47,7 @@ package struct KeySamples: Sendable {
 
     /// Adds another loop's samples.
     mutating func add(_ other: KeySamples) {
-        total += other.total
+        (total, sampleCount) = (total + other.total, sampleCount + other.sampleCount)
         counts.merge(other.counts, uniquingKeysWith: +)
     }
 }

@@ -4,7 +4,7 @@ extension StatusDocument {
         var rows = cluster.shards.map { shard in
             [
                 code(shard.address), "\(shard.slotCount) <span class=\"event\">\(ClusterState.text(shard.slots))</span>",
-                "<span class=\"label\">epoch </span>\(shard.epoch)", "\(shard.linkCount)",
+                "\(shard.epoch)", "\(shard.linkCount)",
                 state(shard.isAnswering), shard.replicas.map { "\(code($0.address)) \(state($0.isAnswering))" }.joined(separator: "<br>"),
             ]
         }

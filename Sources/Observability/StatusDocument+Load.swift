@@ -25,33 +25,23 @@ extension StatusDocument {
             + "</div></section>"
     }
 
-    /// Returns the collapsible tables of commands, responses and clients.
+    /// Returns the collapsible tables of servers, clients, commands and responses.
     static func load(_ facts: StatusFacts) -> String {
-        "<section>" + commands(facts) + responses(facts.counters) + clients(facts.clients) + "</section>"
+        "<section>" + facts.report.tables.map { details($0, now: facts.now) }.joined() + responses(facts.counters) + clients(facts.clients)
+            + "</section>"
     }
 
-    private static func commands(_ facts: StatusFacts) -> String {
-        let counts = facts.samples.counts.prefix(15)
-        guard !counts.isEmpty else { return "" }
-        let sum = max(1, facts.samples.counts.reduce(0) { $0 + $1.count })
-        var html = "<details class=\"card\"><summary>Commands, of a sample</summary>"
-        html += table(
-            ["command", "share", "mean time"],
-            counts.map { [code($0.name), "\($0.count * 100 / sum) %", DurationText.short(microseconds: $0.sumMicroseconds / max(1, $0.count))] })
-        let keys = facts.samples.keys.frequent
-        if !keys.isEmpty {
-            html +=
-                "<h2>Keys that are read most</h2><p>Redis answers these. Add them to <code>cache.keys</code> to answer them from memory.</p>"
-                + table(["key", "part of the reads at Redis"], keys.map { [code($0.text), "\($0.percent) %"] })
+    private static func details(_ report: ReportTable, now: Int) -> String {
+        let columns = report.columns.indices.filter { column in report.rows.contains { !$0[column].text(now: now).isEmpty } }
+        guard !columns.isEmpty else { return "" }
+        let rows = report.rows.map { row in
+            columns.map { column in
+                let text = row[column].text(now: now)
+                return if case .code = row[column], !text.isEmpty { code(text) } else { HTMLText.escaped(text) }
+            }
         }
-        if !facts.samples.slow.isEmpty {
-            html +=
-                "<h2>The slowest</h2>"
-                + table(
-                    ["command", "time", "when"],
-                    facts.samples.slow.map { [code($0.text), DurationText.short(microseconds: $0.microseconds), age($0.atMilliseconds, facts.now)] })
-        }
-        return html + "</details>"
+        return "<details class=\"card\" id=\"\(report.id)\"\(report.id == "nodes" ? " open" : "")><summary>\(report.title)</summary>"
+            + table(columns.map { report.columns[$0].head }, rows) + "</details>"
     }
 
     private static func responses(_ counters: LoopCounters) -> String {

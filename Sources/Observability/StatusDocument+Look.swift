@@ -14,7 +14,7 @@ extension StatusDocument {
         .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
         th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
-        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad{white-space:nowrap}.label{display:none}
+        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
         .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.spark{width:100%;height:40px}.figure .scale{color:var(--soft);font-size:13px}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
         .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
@@ -27,24 +27,28 @@ extension StatusDocument {
         pre{overflow:auto;background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px}.log{padding-left:18px;overflow-wrap:anywhere}
         a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:21px}.picture .mark{r:8px}form{grid-template-columns:1fr}
         section>.cards:has(table){grid-template-columns:minmax(0,1fr)}h1{font-size:21px}
-        table:has(.event) thead{display:none}.label{display:inline}tr:has(.event){display:flex;flex-wrap:wrap;border-bottom:1px solid var(--line)}
-        tr:has(.event):last-child{border-bottom:0}tr:has(.event) td{border:0}td:has(.event){flex-basis:100%}}
+        td:first-child{white-space:normal}.broad thead,.broad td:empty{display:none}.broad tr{display:flex;flex-wrap:wrap;padding:6px 0;border-bottom:1px solid var(--line)}
+        .broad tr:last-child{border-bottom:0}.broad td{border:0;padding:0 14px 0 0;min-width:0}.broad td:first-child{font-weight:600}
+        .broad td+td::before{content:attr(data-head) " ";color:var(--soft);font-size:13px}}
         """
 
-    /// Renews the page when the server reports a change. Sections that the reader has opened stay open.
+    /// Renews the page when the server reports a change, and every second while something is wrong. Sections that the reader has opened stay open.
     static let script = """
-        (()=>{const page=document.getElementById('page');let busy=false;let token='';
+        (()=>{const page=document.getElementById('page');let busy=false;let token='';let seen=Date.now();
         function show(){page.querySelectorAll('button[data-command]').forEach(b=>{b.hidden=false})}show();
         async function command(button){const {command:name,master}=button.dataset;if(!confirm(button.textContent+(master?' ('+master+')':'')+'?'))return;
         const path=name+(master?'?master='+encodeURIComponent(master):'');const headers=token?{Authorization:'Bearer '+token}:{};
         let answer=await fetch(path,{method:'PUT',headers});if(answer.status===403){token=prompt('admin.token, which opens commands from here')||'';
         if(!token)return;answer=await fetch(path,{method:'PUT',headers:{Authorization:'Bearer '+token}})}alert((await answer.text()).trim());renew()}
         page.addEventListener('click',e=>{if(e.target.dataset&&e.target.dataset.command)command(e.target)});
-        async function renew(){if(busy)return;busy=true;try{const answer=await fetch('?part=body',{cache:'no-store'});if(!answer.ok)return;
-        const open=[...page.querySelectorAll('details')].map(d=>d.open);const count=open.length;page.innerHTML=await answer.text();
-        const now=page.querySelectorAll('details');if(now.length===count)now.forEach((d,i)=>{d.open=open[i]});show();
-        document.title=page.querySelector('.state').textContent+' · Mastergate'}catch(e){}finally{busy=false}}
-        const events=new EventSource('events');events.onmessage=renew;
-        events.onerror=()=>{const state=page.querySelector('.state');if(state&&!state.dataset.lost){state.dataset.lost='1';state.append(' — connection lost, trying again')}}})();
+        function lose(){const head=page.querySelector('header');if(head.classList.contains('lost'))return;head.className='unavailable lost';
+        head.querySelector('.state').lastChild.textContent='Mastergate does not answer: connection lost, trying again. This is how it was at '+new Date(seen).toLocaleTimeString();document.title='No answer · Mastergate'}
+        const title=d=>d.id||d.firstChild.textContent.split(':')[0].replace(/^\\d+/,'');
+        async function renew(){if(busy)return;busy=true;try{const answer=await fetch('?part=body',{cache:'no-store',signal:AbortSignal.timeout(3000)});if(!answer.ok)return lose();
+        const text=await answer.text();const open=new Map([...page.querySelectorAll('details')].reverse().map(d=>[title(d),d.open]));page.innerHTML=text;seen=Date.now();
+        page.querySelectorAll('details').forEach(d=>{if(open.has(title(d)))d.open=open.get(title(d))});show();
+        document.title=page.querySelector('.state').textContent+' · Mastergate'}catch(e){lose()}finally{busy=false}}
+        const events=new EventSource('events');events.onmessage=renew;events.onerror=renew;
+        setInterval(()=>{if(!page.querySelector('header.serving')||Date.now()-seen>\(TrafficHistory.stepMilliseconds + 1000))renew()},1000)})();
         """
 }

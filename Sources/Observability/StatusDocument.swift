@@ -25,7 +25,7 @@ package enum StatusDocument {
         let machine = facts.machine.isEmpty ? "" : " on \(HTMLText.escaped(facts.machine))"
         html += "<p class=\"meta\">Mastergate \(HTMLText.escaped(facts.version))\(machine), up \(HTMLText.escaped(facts.uptime))</p>"
         html += "<p class=\"meta wide\">\(facts.listeners.map(HTMLText.escaped).joined(separator: " · "))</p></header>"
-        for master in facts.masters { html += section(master) }
+        for master in facts.masters { html += section(master, now: facts.now) }
         html += traffic(facts)
         html += load(facts)
         html += problems(facts)
@@ -40,7 +40,7 @@ package enum StatusDocument {
         return html
     }
 
-    private static func section(_ master: StatusFacts.Master) -> String {
+    private static func section(_ master: StatusFacts.Master, now: Int) -> String {
         var html = "<section><h1><small>\(HTMLText.escaped(master.name))</small> "
         if let cluster = master.cluster, !cluster.shards.isEmpty {
             html += "\(count(cluster.shards.count, "master"))</h1><p>A Redis Cluster behind one address."
@@ -52,7 +52,7 @@ package enum StatusDocument {
             html += "no master</h1><p>"
         }
         if let problem = master.problem { html += " <strong class=\"bad\">\(HTMLText.escaped(problem))</strong>" }
-        html += "</p>"
+        html += (master.outlook.map { " " + HTMLText.escaped($0) } ?? "") + "</p>"
         if let load = master.load {
             html += "<p>\(count(load.clients, "client")), \(count(load.links, "link"))"
             html += load.clientsWaiting > 0 ? ", <strong class=\"bad\">\(load.clientsWaiting) wait for this master</strong></p>" : "</p>"
@@ -75,7 +75,7 @@ package enum StatusDocument {
         html += card("Reads from replicas", ["replica", "reads"], master.replicaReads.map { [code($0.address), "\($0.count)"] })
         if let figures = master.rules { html += rules(figures) }
         for (index, record) in master.failovers.reversed().prefix(5).enumerated() {
-            html += failover(record, isOpen: index == 0, isUnderWay: index < master.failoversUnderWay)
+            html += failover(record, isOpen: index == 0, isUnderWay: index < master.failoversUnderWay, now: now)
         }
         return html + "</section>"
     }
@@ -97,13 +97,14 @@ package enum StatusDocument {
                 ? mark(sentinel.isSubscribed, sentinel.isSubscribed ? "agrees" : "agreed last, sends no events")
                 : mark(false, sentinel.claim.map { "names \($0)" } ?? "names none")
         return [
-            code(sentinel.address), says, sentinel.epoch.map { "<span class=\"label\">epoch </span>\($0)" } ?? "",
+            code(sentinel.address), says, sentinel.epoch.map(String.init) ?? "",
             "<span class=\"event\">\(HTMLText.escaped(sentinel.lastEvent ?? ""))</span>",
         ]
     }
 
     private static func row(_ replica: StatusFacts.Replica) -> [String] {
-        [code(replica.address), replica.isOnline ? mark(true, "online") : mark(false, "offline"), replica.lagBytes.map { "\($0) B" } ?? ""]
+        let state = replica.awaitsMaster ? "<span class=\"warn\">\(replica.state)</span>" : mark(replica.isOnline, replica.state)
+        return [code(replica.address), state, replica.lagBytes.map { "\($0) B" } ?? ""]
     }
 
     private static func row(_ writes: WriteFacts) -> [String] {
@@ -111,12 +112,12 @@ package enum StatusDocument {
         return [code(writes.master), replicas, HTMLText.escaped(writes.concerns.joined(separator: "; "))]
     }
 
-    private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool) -> String {
+    private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool, now: Int) -> String {
         let rest = isUnderWay ? "is in trouble" : "stayed"
         let change = record.newMaster.map { "\(record.oldMaster ?? "none") → \($0)" } ?? "\(record.oldMaster ?? "none") \(rest)"
         let time = record.switchedAfterMilliseconds.map { " in \($0) ms" } ?? ""
         var html = "<details class=\"card\"\(isOpen ? " open" : "")><summary>\(record.title): \(HTMLText.escaped(change))\(time)</summary>"
-        html += "<div class=\"scroll\">\(FailoverPicture.svg(record, isUnderWay: isUnderWay))</div>"
+        html += "<div class=\"scroll\">\(FailoverPicture.svg(record, isUnderWay: isUnderWay, now: now))</div>"
         html +=
             "<p class=\"legend\"><span class=\"mark\">●</span> heard or decided <span class=\"held\">▬</span> commands wait <span class=\"switch\">┆</span> switched</p>"
         // These counts are available only once the failover is over.
@@ -133,9 +134,12 @@ package enum StatusDocument {
     static func count(_ number: Int, _ what: String) -> String { "\(number) \(what)\(number == 1 ? "" : "s")" }
 
     static func table(_ heads: [String], _ rows: [[String]]) -> String {
+        // On a narrow screen each row of a broad table becomes a paragraph, in which each cell carries its heading.
+        let isBroad = heads.count > 3
+        let cell = { (head: String, content: String) in "<td\(isBroad ? " data-head=\"\(head)\"" : "")>\(content)</td>" }
         let head = heads.map { "<th scope=\"col\">\($0)</th>" }.joined()
-        let body = rows.map { "<tr>" + $0.map { "<td>\($0)</td>" }.joined() + "</tr>" }.joined()
-        return "<div class=\"scroll\"><table><thead><tr>\(head)</tr></thead><tbody>\(body)</tbody></table></div>"
+        let body = rows.map { "<tr>" + zip(heads, $0).map(cell).joined() + "</tr>" }.joined()
+        return "<div class=\"scroll\"><table\(isBroad ? " class=\"broad\"" : "")><thead><tr>\(head)</tr></thead><tbody>\(body)</tbody></table></div>"
     }
 
     /// Returns a table with a heading; nothing if it has no rows.

@@ -12,6 +12,8 @@ package struct StatusFacts: Sendable {
         /// Its problem; nil if there is none.
         package var problem: String?
         package var isPaused = false
+        /// When the sentinels are due to act on a master that does not answer.
+        package var outlook: String?
         package var sentinels: [Sentinel] = []
         package var replicas: [Replica] = []
         /// Oldest first.
@@ -55,9 +57,14 @@ package struct StatusFacts: Sendable {
     package struct Replica: Sendable {
         package var address: String
         package var isOnline: Bool
+        /// Whether it answers, but has no link to a master.
+        package var awaitsMaster: Bool
         package var lagBytes: Int?
 
-        package init(address: String, isOnline: Bool, lagBytes: Int?) {
+        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, waits for a master" : "offline" }
+
+        package init(address: String, isOnline: Bool, awaitsMaster: Bool = false, lagBytes: Int?) {
+            self.awaitsMaster = awaitsMaster && !isOnline
             self.address = address
             self.isOnline = isOnline
             self.lagBytes = lagBytes
@@ -80,7 +87,7 @@ package struct StatusFacts: Sendable {
     package var history = TrafficHistory()
     /// The clients that hold the most memory come first.
     package var clients: [ClientFacts] = []
-    package var samples = CommandSamples()
+    package var report = OperatorReport()
     /// The last warnings and errors from the log, oldest first.
     package var problems: [Problem] = []
     /// Milliseconds since 1970.

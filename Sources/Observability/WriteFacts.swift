@@ -39,13 +39,16 @@ package struct WriteFacts: Sendable {
     package let replicasInStep: [String]
     /// What the promise needs and does not have, in words.
     package let concerns: [String]
+    private let refusesWithoutReplica: Bool
 
-    package init(master: String, replicasInStep: [String], concerns: [String]) {
+    package init(master: String, replicasInStep: [String], concerns: [String], refusesWithoutReplica: Bool = false) {
+        self.refusesWithoutReplica = refusesWithoutReplica
         (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
     }
 
     package var text: String {
-        let state = replicasInStep.isEmpty ? "are not protected" : "wait for \(replicasInStep.joined(separator: ", "))"
+        let bare = refusesWithoutReplica ? "wait for a replica, or are refused" : "are not protected"
+        let state = replicasInStep.isEmpty ? bare : "wait for \(replicasInStep.joined(separator: ", "))"
         return (["writes to \(master) \(state)"] + concerns).joined(separator: "; ")
     }
 }

@@ -66,7 +66,7 @@ package enum Server {
             "starting",
             metadata: ["version": "\(version)", "loops": "\(life.loopCount)", "open_files_max": "\(files)"])
         let budget = DescriptorBudget(files: files, loops: life.loopCount, settings)
-        budget.warn(log, files: files, settings)
+        budget.warn(log, files: files, configuration.current)
         try life.start(budget)
         let identity = settings.identity
         try ProcessIdentity.become(user: identity.user, group: identity.group, giving: life.socketFiles, file)

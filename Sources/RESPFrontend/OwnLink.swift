@@ -2,6 +2,7 @@ import Bytes
 import Cache
 import EventLoop
 import Forwarding
+import Observability
 import RESP
 import Upstream
 
@@ -17,6 +18,8 @@ final class OwnLink: UpstreamLinkOwner {
     private let showsName: Bool
     /// Since when the restoration has waited for the client that gets the invalidations, in monotonic milliseconds.
     private var listenerAwaitedSince: Int?
+    /// When the link last brought something, in monotonic milliseconds.
+    private var receivedAt = 0
     private static let listenerPatienceMilliseconds = 2000
 
     private var pool: UpstreamPool { client.pool }
@@ -181,6 +184,7 @@ final class OwnLink: UpstreamLinkOwner {
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         guard let socket = client.socket else { return }
         client.noteActivity()
+        noteIfLate()
         outdateTouchedKeys()
         pool.timeScripts(bytes, completing: 1, for: client.owner)
         if let restoring = replies.restoration { return read(bytes, restoring, on: link) }
@@ -198,7 +202,7 @@ final class OwnLink: UpstreamLinkOwner {
             }
             let read = readReplies(rest, on: link)
             if client.session.isMonitoring { replies.monitors(context.ownTraffic, Monitor(pool.census)) }
-            context.counters.bytesToClients &+= read.passed
+            context.countBytes(read.passed, to: client.owner)
             socket.sendNow(UnsafeRawBufferPointer(rebasing: rest[..<read.passed]))
             if let replacement = read.replacement { client.answer(replacement) }
             if read.isDisowned {
@@ -212,6 +216,23 @@ final class OwnLink: UpstreamLinkOwner {
         client.closeWhenSettled()
     }
 
+    private func noteIfLate() {
+        let (now, owner) = (context.loop.nowMilliseconds, client.owner)
+        let waited = now - max(exchange(&receivedAt, with: now), client.session.oldestOwnSentAt ?? now)
+        guard waited >= Incident.slowMilliseconds, !client.session.isBlocking, replies.partialBytes == 0 else { return }
+        context.traffic.repliesWereLate(waited) { examine in
+            client.session.withOwnRequests { KeptRequest.forEach(in: $0, countMax: TrafficMeter.examinedMax) { examine(owner, $0) } }
+        }
+    }
+
+    /// Reports an error or a large reply, of which `last` is the end.
+    private func report(_ last: Span<UInt8>, marker: UInt8, after earlierBytes: Int) {
+        let (traffic, owner, byteCount) = (context.traffic, client.owner, earlierBytes + last.count)
+        if marker == UInt8(ascii: "-") { traffic.sawError(earlierBytes == 0 ? last : last.extracting(0..<0), for: owner) }
+        guard byteCount >= traffic.notableReplyBytes, marker != UInt8(ascii: ">") else { return }
+        client.session.withOwnRequests { traffic.sawLargeReply(byteCount, to: $0, for: owner) }
+    }
+
     /// What is remembered of the keys must be outdated before the client gets a reply.
     private func outdateTouchedKeys() { for key in touched.keys { KeyVersions.shared.changed(key) } }
 
@@ -219,7 +240,7 @@ final class OwnLink: UpstreamLinkOwner {
     private func pass(_ bytes: UnsafeRawBufferPointer, _ socket: StreamSocket) {
         let shown = replies.monitorFilter?.shown(
             bytes.bindMemory(to: UInt8.self).span, traffic: context.ownTraffic, now: context.loop.nowMilliseconds)
-        context.counters.bytesToClients &+= shown?.count ?? bytes.count
+        context.countBytes(shown?.count ?? bytes.count, to: client.owner)
         if let shown { shown.withUnsafeBytes(socket.sendNow) } else { socket.sendNow(bytes) }
     }
 
@@ -240,7 +261,8 @@ final class OwnLink: UpstreamLinkOwner {
         let span = bytes.bindMemory(to: UInt8.self).span
         var start = 0
         while start < bytes.count, !client.session.isEndless {
-            let isWhole = replies.partialBytes == 0
+            let earlierBytes = replies.partialBytes
+            let isWhole = earlierBytes == 0
             let outcome = replies.advance(span, from: start, client.session.replyReading, dropsPushes: !client.session.mayReceivePushes)
             guard case .reply(let marker, let end, let edges) = outcome else {
                 switch outcome {
@@ -254,6 +276,7 @@ final class OwnLink: UpstreamLinkOwner {
             }
             let reply = span.extracting(start..<end)
             if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
+            report(reply, marker: marker, after: earlierBytes)
             if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
             var replacement = isWhole && client.session.awaitsInformation ? presentingCluster(reply) : nil
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
@@ -448,9 +471,11 @@ final class OwnLink: UpstreamLinkOwner {
         let (awaited, wasBlocked) = (client.session.awaitedCount, client.session.isBlocking)
         let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
         forget()
-        guard let requests = client.session.ownLinkLost(unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot),
-            !(wasBlocked && requests.contains(.unknown) && pool.settings.closesBlocked)
-        else {
+        var sent: [[UInt8]] = []
+        client.session.withOwnRequests { sent = KeptRequest.all(in: $0) }
+        let verdicts = client.session.ownLinkLost(unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot)
+        for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
+        guard let requests = verdicts, !(wasBlocked && requests.contains(.unknown) && pool.settings.closesBlocked) else {
             pool.counters.unknownOutcomes += awaited
             return client.leave()
         }

@@ -127,7 +127,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
-        context.counters.bytesFromClients &+= bytes.count
+        context.countBytes(bytes.count, from: owner)
         guard !hasPendingRequests else {
             begunSlowPath.input.append(bytes)
             return processPending()
@@ -158,10 +158,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
 
     /// Gives the proxy's own reply to the next request.
-    func answer(_ reply: [UInt8]) { if router?.passes(ownReply: reply) != false { reply.withUnsafeBytes(send) } }
+    func answer(_ reply: [UInt8]) {
+        guard router?.passes(ownReply: reply) != false else { return }
+        if reply.first == UInt8(ascii: "-") { context.traffic.sawError(reply.span, for: owner) }
+        reply.withUnsafeBytes(send)
+    }
 
     func send(_ bytes: UnsafeRawBufferPointer) {
-        context.counters.bytesToClients &+= bytes.count
+        context.countBytes(bytes.count, to: owner)
         socket?.send(bytes)
     }
 
@@ -205,21 +209,24 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, slowPath?.refusal != nil)
         session.isMessageBegun = own?.isBetweenReplies == false
         session.timePassed(now: context.loop.nowMilliseconds)
-        let ownBefore = session.ownAwaitedCount
+        let (ownBefore, isWhole) = (session.ownAwaitedCount, !session.isMidRequest)
         defer {
             context.rates?.chargeSent(to: owner, upTo: context.counters.commands &+ session.ownAwaitedCount, now: context.loop.nowMilliseconds)
-            context.counters.commands &+= max(0, session.ownAwaitedCount &- ownBefore)
+            if session.ownAwaitedCount > ownBefore { countOwn(session.ownAwaitedCount - ownBefore, in: isWhole ? bytes : nil) }
         }
         while socket != nil, slowPath?.isKilled != true, offset < bytes.count {
             if !access.isKnown, !checkAccess() { return offset }
             // The session may already rely on a link that is not settled, but nothing can be sent there yet.
             if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false { return offset }
-            let routed = router?.state ?? []
+            let (routed, refusedBefore) = (router?.state ?? [], isRefusing ? pool.counters.refusedNoMaster : .max)
             let (next, result): (Int, StepResult) =
                 switch context.rates == nil ? session.next(span, from: offset, routed) : nextLimited(span, from: offset, routed) {
                 case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads)
                 case let step: carryOut(step, bytes, from: offset)
                 }
+            if refusedBefore != .max, pool.counters.refusedNoMaster > refusedBefore, router == nil || session.inFlight == 0 {
+                context.traffic.failed(span.extracting(offset..<(next > offset ? next : bytes.count)), .noMaster, of: owner)
+            }
             switch result {
             case .done: offset = next
             case .again: continue
@@ -227,6 +234,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             }
         }
         return bytes.count
+    }
+
+    /// Counts commands that were sent over the client's own link.
+    private func countOwn(_ count: Int, in requests: UnsafeRawBufferPointer?) {
+        context.countCommands(count, of: owner)
+        if let requests { context.traffic.offer(requests, count: count, of: owner) }
     }
 
     /// Returns where the next request begins if the step is done.
@@ -334,7 +347,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool) {
         guard let socket else { return }
-        context.counters.bytesToClients &+= bytes.count
+        context.countBytes(bytes.count, to: owner)
         noteActivity()
         session.repliesArrived(count, bytes: bytes.count)
         pool.timeScripts(bytes, completing: count, for: owner)
@@ -363,7 +376,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === dispatcher.link ? socket : nil }
 
     func noteSpliced(_ count: Int) {
-        context.counters.bytesToClients &+= count
+        context.countBytes(count, to: owner)
         noteActivity()
     }
 
@@ -411,7 +424,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func processReturned() -> Bool {
         let beginning = session.setBeginningAside()
         defer { session.restoreBeginning(beginning) }
-        return slowPath?.retries?.run(for: self, at: pool, isOverdue: isRefusing) ?? true
+        return slowPath?.retries?.run(for: self, owner, at: pool, isOverdue: isRefusing) ?? true
     }
 
     var awaitsReplies: Bool { session.awaitedCount > 0 }
@@ -488,6 +501,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     // MARK: Facts for the loop
 
     var front: Front? { .resp }
+    var userName: String { pool.users.name(of: session.state.identity) }
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
     var heldBytes: Int { bufferedBytes + (slowPath?.input.capacity ?? 0) + session.keptBytes }
     /// A router counts for itself.
@@ -501,7 +515,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard let socket else { return nil }
         var facts = ClientFacts(
             front: "RESP", address: socket.peer.map { "\($0)" } ?? "", idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
-        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), pool.users.name(of: session.state.identity))
+        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), userName)
         (facts.database, facts.isWaiting) = (session.state.database, isWaiting)
         return facts
     }
@@ -565,6 +579,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func evict() { end()?.abort() }
 
     private func end() -> StreamSocket? {
+        if socket != nil { context.traffic.accounts.close(self, owner) }
         dropLinks()
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()

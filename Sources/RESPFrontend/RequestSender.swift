@@ -44,7 +44,7 @@ struct RequestSender {
         guard case .ready(let link) = answer else { return route(requests, by: answer, count: count, hasMore: hasMore) }
         let isTransaction = if case .transaction = unit { true } else { false }
         client.stopWaiting()
-        pool.context.counters.commands &+= count
+        pool.context.countCommands(count, of: client.owner)
         pool.tally.sentRun(count, reads: reads)
         if reads < count { pool.context.writes.sent(requests, of: client.owner, to: link.pool) }
         link.submit(requests, count: count, isTransaction: isTransaction, onlyReads: reads == count, for: client.owner)
@@ -85,7 +85,7 @@ struct RequestSender {
         client.stopWaiting()
         if link.submitTranslated(sent, written: request, for: client.owner) {
             client.sent(translation)
-            context.counters.commands &+= 1
+            context.countCommands(1, of: client.owner)
             pool.tally.count(translation.kind)
             client.session.shared(1)
         } else {
@@ -107,7 +107,7 @@ struct RequestSender {
             switch hotKeys.answer(rest.extracting(0..<frame.byteCount), frame, client.session.state, for: client.owner) {
             case .reply(let reply, _):
                 client.stopWaiting()
-                context.counters.commands &+= 1
+                context.countCommands(1, of: client.owner)
                 pool.tally.sentRun(1, reads: 1)
                 reply.withUnsafeBytes { client.send($0) }
                 offset += frame.byteCount
@@ -146,7 +146,7 @@ struct RequestSender {
             client.sent(translation)
         }
         client.stopWaiting()
-        context.counters.commands &+= count
+        context.countCommands(count, of: client.owner)
         router.submit(requests.bindMemory(to: UInt8.self).span, context.run, manner)
         client.session.shared(count)
         return .done
@@ -158,7 +158,7 @@ struct RequestSender {
         case .routed(let router):
             client.stopWaiting()
             guard router.beginPieces(bytes.bindMemory(to: UInt8.self).span, head: head, byteCount: byteCount) else { return .waits }
-            context.counters.commands &+= 1
+            context.countCommands(1, of: client.owner)
             client.session.beganPassing()
             return .again
         case .awaitsLink where client.isRefusing: return refuse(overdueReply(count: 1), endsHere: false)

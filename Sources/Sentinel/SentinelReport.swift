@@ -48,8 +48,9 @@ package struct ReplicaState: Sendable, Equatable {
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
+    package var isAnswering: Bool { !flags.contains("s_down") && !flags.contains("disconnected") }
     /// Whether it follows the master properly.
-    package var isOnline: Bool { isLinkUp && !flags.contains("s_down") && !flags.contains("disconnected") }
+    package var isOnline: Bool { isLinkUp && isAnswering }
 }
 
 /// A sentinel as described by another one.

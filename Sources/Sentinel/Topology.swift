@@ -49,6 +49,8 @@ package struct Topology: Sendable, Equatable {
     package var hasQuorum = false
     /// Number of known sentinels that form a majority.
     package var majority = 1
+    /// After how long without an answer the sentinels take a master for dead, in milliseconds; nil if they have not said.
+    package var downAfterMilliseconds: Int?
     package var replicas: [ReplicaState] = []
     package var sentinels: [SentinelState] = []
 

@@ -19,6 +19,17 @@ package enum TroubleCause {
         package var credentials: String?
         /// Whether the sentinels named the server, not a setting.
         package var isNamedBySentinels: Bool
+        private(set) var isUnproven = false
+        private(set) var isAnnounced = false
+
+        /// Returns the manner towards a peer that has never answered, where a mistake in the settings is the likely cause.
+        ///
+        /// - Parameter isAnnounced: whether its address comes from another server, not from a setting.
+        package func unproven(_ isUnproven: Bool, isAnnounced: Bool = false) -> Manner {
+            var manner = self
+            (manner.isUnproven, manner.isAnnounced) = (isUnproven, isUnproven && isAnnounced)
+            return manner
+        }
 
         package init(showsPassword: Bool, speaksTLS: Bool, credentials: String? = nil, isNamedBySentinels: Bool = false) {
             self.showsPassword = showsPassword
@@ -43,8 +54,29 @@ package enum TroubleCause {
         } else if text.contains("cluster support disabled") {
             "this server is no node of a Redis Cluster: name it in the setting upstream, not in cluster"
         } else {
-            connection(text, who, group, manner)
+            unreachable(text.lowercased(), manner) ?? handshake(text.lowercased(), who, group, manner) ?? connection(text, who, group, manner)
         }
+    }
+
+    package static let sentinelAsServer = "this is a sentinel and no Redis server: name it in sentinel.addresses"
+
+    private static func unreachable(_ text: String, _ manner: Manner) -> String? {
+        let signs = ["refused", "timed out", "no answer in time", "unreachable", "no route", "not known", "no address", "name resolution"]
+        guard manner.isAnnounced, signs.contains(where: { text.contains($0) }) else { return nil }
+        let what = text.contains("refused") ? "nobody listens there" : text.contains("resol") ? "the name is not known here" : "it does not answer"
+        return "\(what); if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
+            + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"
+    }
+
+    private static func handshake(_ text: String, _ who: String, _ group: String, _ manner: Manner) -> String? {
+        let ours = "\(group).tls_cert and \(group).tls_key"
+        if text.contains("certificate required") { return "\(who) wants a client certificate: set \(ours)" }
+        if text.contains("alert"), ["unknown ca", "certificate", "handshake failure"].contains(where: { text.contains($0) }) {
+            return "\(who) ends the handshake, most likely for a client certificate that is missing or that it does not accept: see \(ours)"
+        }
+        guard manner.isUnproven, text.contains("reset by peer") || text.hasPrefix("closed by") || text.contains("broken pipe") else { return nil }
+        return "\(who) closes the connection without an answer, and may require "
+            + (manner.speaksTLS ? "a client certificate (\(ours)), or no TLS (\(group).tls)" : "TLS: see \(group).tls")
     }
 
     private static func credentials(_ text: String, _ who: String, _ group: String, _ manner: Manner) -> String? {

@@ -38,7 +38,7 @@ extension SettingKey {
         "listen.sentinel", .listener, default: "off",
         "Where clients that know the protocol of Sentinel alone ask for the master, and are told listen.address; usually :26379")
     package static let listenSentinelPassword = SettingKey(
-        "listen.sentinel_password", .secret, default: "", "The password that these clients must show there")
+        "listen.sentinel_password", .secret, default: "", "The password for the Sentinel port")
 
     package static let listenSentinelMaxClients = SettingKey(
         "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096", "Most of these clients at a time")

@@ -50,6 +50,9 @@ extension SettingType {
         case .hostNames:
             guard WebName.isHost(text) else { throw expected(text) }
             return .texts([text])
+        case .addressMap:
+            guard AddressMap.entry(text) != nil else { throw expected(text) }
+            return .texts([text])
         case .origins:
             guard WebName.isOrigin(text) else { throw expected(text) }
             return .texts([text])
@@ -81,7 +84,7 @@ extension SettingType {
         case .servers, .endpoints: return .endpoints(items.flatMap(\.endpoints))
         case .ranges: return .ranges(items.flatMap(\.ranges))
         case .listeners: return .listeners(items.flatMap(\.listeners))
-        case .texts, .hostNames, .origins: return .texts(items.flatMap(\.texts))
+        case .texts, .hostNames, .addressMap, .origins: return .texts(items.flatMap(\.texts))
         case .rules: return .rules(items.flatMap(\.rules))
         case .secrets: return .secrets(items.flatMap(\.secrets))
         default: preconditionFailure("Cannot merge values of \(self), which is no list")
@@ -126,6 +129,7 @@ extension SettingType {
     }
 
     private func expected(_ text: String) -> SettingFault {
-        SettingFault("expected \(expectation), found \(QuotedText.message(text))")
+        let hint = isList && self != .rules && text.contains(" ") ? "; separate the items by commas, not by spaces" : ""
+        return SettingFault("expected \(expectation), found \(QuotedText.message(text))\(hint)")
     }
 }

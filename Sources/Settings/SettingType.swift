@@ -38,6 +38,8 @@ package enum SettingType: Equatable, Sendable {
     case texts
     /// Host names as in the `Host` field.
     case hostNames
+    /// Several `announced=reachable` (``AddressMap``).
+    case addressMap
     /// Origins of web pages, or `*`.
     case origins
     /// Rules about who may run which command (``CommandRule``).
@@ -50,7 +52,7 @@ package enum SettingType: Equatable, Sendable {
     /// Whether it accepts several items, as a sequence or separated by commas.
     package var isList: Bool {
         switch self {
-        case .masterNames, .servers, .endpoints, .listeners, .ranges, .texts, .hostNames, .origins, .rules, .secrets: true
+        case .masterNames, .servers, .endpoints, .listeners, .ranges, .texts, .hostNames, .addressMap, .origins, .rules, .secrets: true
         default: false
         }
     }
@@ -80,6 +82,7 @@ package enum SettingType: Equatable, Sendable {
         case .ranges: "a list of addresses and ranges such as 10.0.0.0/8"
         case .texts: "a list of texts"
         case .hostNames: "a list of host names, each perhaps with a port, such as redis.example or [::1]:7379"
+        case .addressMap: "a list of announced=reachable, such as 172.18.0.2:6379=127.0.0.1:16379 or redis-0=127.0.0.1"
         case .origins: "a list of origins scheme://host[:port] without a path, or *"
         case .rules: "a list of rules such as 'ip=10.0.0.0/8 -* +get'"
         case .routes: "a list of routes such as [{prefix: \"user:\", pool: users}, {pool: main}]"
@@ -109,6 +112,7 @@ package enum SettingType: Equatable, Sendable {
         case .ranges: "cidr,..."
         case .texts: "text,..."
         case .hostNames: "host,..."
+        case .addressMap: "announced=reachable,..."
         case .origins: "origin,..."
         case .rules: "rule,..."
         case .routes: "routes"

@@ -109,6 +109,7 @@ package struct Settings: Sendable, Equatable {
         package var watchCredentials: Credentials?
         /// Nil for plain connections.
         package var tls: UpstreamTLS?
+        package var addressMap: AddressMap
         package var connectTimeoutMilliseconds: Int
         package var probeIntervalMilliseconds: Int
         package var probeTimeoutMilliseconds: Int

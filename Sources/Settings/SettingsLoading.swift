@@ -197,7 +197,7 @@ extension Settings.Redis {
         self.init(
             credentials: values.credentials(.redisUser, .redisPassword),
             watchCredentials: values.credentials(.redisWatchUser, .redisWatchPassword),
-            tls: Settings.UpstreamTLS.redis(values),
+            tls: Settings.UpstreamTLS.redis(values), addressMap: AddressMap(values[.redisAddressMap].texts),
             connectTimeoutMilliseconds: values[.redisConnectTimeout].number,
             probeIntervalMilliseconds: values[.redisProbeInterval].number,
             probeTimeoutMilliseconds: values[.redisProbeTimeout].number,

@@ -70,6 +70,9 @@ extension SettingKey {
         "redis.watch_user", .text, default: "", "Another user for asking the servers for their roles and slots; clients never get its rights")
     package static let redisWatchPassword = SettingKey(
         "redis.watch_password", .secret, default: "", "The password of redis.watch_user; empty for redis.user and redis.password")
+    package static let redisAddressMap = SettingKey(
+        "redis.address_map", .addressMap, default: "",
+        "Where to reach servers, sentinels and cluster nodes that announce other addresses: announced=reachable, for addresses or hosts")
     package static let redisConnectTimeout = SettingKey(
         "redis.connect_timeout", .duration(SettingBounds.wait), default: "1s", "How long a connection to Redis may take")
     package static let redisProbeInterval = SettingKey(
@@ -126,7 +129,7 @@ extension SettingKey {
 
     static let redisKeys: [SettingKey] =
         [
-            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
+            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisAddressMap, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
             redisSharedLinks, redisWarmLinks, redisNamedLinks,
             redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCrossSlotTransactions, redisCommandTimeout, redisTCPUserTimeout,
             redisTCPKeepAlive,

@@ -1,5 +1,6 @@
 import Cluster
 import RESP
+import Sentinel
 
 /// Asks one node of a cluster for `CLUSTER NODES`, once for the time after which the others take it for dead, and on each connection
 /// for the id of its process.
@@ -19,6 +20,7 @@ struct ClusterNodeQuestions: ServerQuestions {
 
     /// Its `run_id`; empty if the node does not tell.
     private(set) var processID = ""
+    private var isSentinel = false
 
     func begin(isConnectionNew: Bool) -> [(Question, command: [String])] {
         let report = (Question.report, command: ["CLUSTER", "NODES"])
@@ -34,8 +36,10 @@ struct ClusterNodeQuestions: ServerQuestions {
         }
         if question == .process {
             processID = reply.text?.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") }.map(String.init) ?? ""
+            isSentinel = reply.text?.contains("_mode:sentinel") == true
             return .wait
         }
+        if isSentinel { return .found(.refused(TroubleCause.sentinelAsServer)) }
         if let report = reply.text.flatMap({ ClusterReport($0) }) { return .found(.report(report)) }
         if case .error(let text) = reply { return .found(.refused(text)) }
         return .found(.refused("unreadable answer to CLUSTER NODES"))

@@ -197,7 +197,8 @@ final class ClusterWatch: PoolWatch {
             node.isAnswering = false
             let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
             if exchange(&node.state.isAnswering, with: false), wasEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
-            noteTrouble(node, TroubleCause.words(reason, of: .redis, context.mannerTowardsServers) ?? reason)
+            let manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
+            noteTrouble(node, TroubleCause.words(reason, of: .redis, manner) ?? reason)
             forgetIfGone(node)
         }
     }

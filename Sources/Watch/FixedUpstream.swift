@@ -146,7 +146,7 @@ final class FixedUpstream: PoolWatch {
         case .found(.refused(let text), _, _) where RoleQuestions.isUnusable(text): failed(index, text)
         case .found(let role, let from, _):
             (server.role, server.address) = (role, from)
-            server.trouble = nil
+            if case .sentinel = role {} else { server.trouble = nil }
             if case .refused(let text) = role { noteUnknownRole(server, text) }
             choose()
         case .lost(let text): failed(index, text)
@@ -165,7 +165,7 @@ final class FixedUpstream: PoolWatch {
     private func noteUnlikelyRole(_ server: Candidate, _ role: ServerRole) {
         let words: String? =
             switch role {
-            case .sentinel: "this is a sentinel and no Redis server: use sentinel.addresses for sentinels"
+            case .sentinel: TroubleCause.sentinelAsServer
             case .replica: "this is a replica, which refuses writes"
             case .undisclosed: "Redis wants a password: without redis.password each client has to show it, which HTTP clients cannot"
             case .master, .refused: nil
@@ -178,7 +178,7 @@ final class FixedUpstream: PoolWatch {
     /// Logs why a server cannot be used: once, and again if the reason changes or persists.
     private func noteTrouble(_ server: Candidate, _ text: String) {
         let now = context.loop.nowMilliseconds
-        let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers)
+        let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(server.address == nil))
         let words = cause ?? text
         guard words != server.trouble || now - server.troubleLoggedAt >= Self.reminderMilliseconds else { return }
         (server.trouble, server.troubleLoggedAt) = (words, now)
@@ -205,6 +205,9 @@ final class FixedUpstream: PoolWatch {
         if let current, servers[current].isDoubted { return }
         let masters = servers.indices.filter { servers[$0].role?.isMaster == true }
         guard let index = masters.first(where: { $0 == current }) ?? masters.first, let role = servers[index].role else {
+            if current == nil, let sentinel = servers.first(where: { if case .sentinel = $0.role { true } else { false } }) {
+                noteTrouble(sentinel, TroubleCause.sentinelAsServer)
+            }
             if let current, case .replica = servers[current].role { context.routes.hold(.unconfirmed) }
             return
         }
@@ -234,7 +237,8 @@ final class FixedUpstream: PoolWatch {
         topology.generation = generation
         topology.master = MasterClaim(server.endpoint, epoch: 0)
         topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
-        topology.availability = .serving
+        // Its own commands still get through, but nobody must take it for Redis.
+        topology.availability = if case .sentinel = role { .unavailable("\(server.endpoint): \(TroubleCause.sentinelAsServer)") } else { .serving }
         context.publish(topology)
         context.log.notice("upstream answers", metadata: ["upstream": "\(server.endpoint)", "address": "\(from)"])
     }

@@ -28,7 +28,8 @@ extension MasterWatch {
                 "Redis wants a password and redis.password is not set: clients have to show it",
                 metadata: ["master": "\(name)", "candidate": "\(claim)"])
         }
-        guard let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers) else {
+        guard let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(topology.generation == 0, isAnnounced: true))
+        else {
             return context.log.info("candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "answer": "\(text)"])
         }
         candidateTrouble = "\(claim.endpoint): \(cause)"

@@ -76,6 +76,7 @@ final class MasterWatch: PoolWatch {
         context.replication.follow(self)
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
+            if !isAnswering { failovers.troubleLasts(shard: "") }
             failovers.timePassed()
         }
         monitorTimer = LoopTimer(
@@ -362,7 +363,9 @@ final class MasterWatch: PoolWatch {
             state.isContradicting = agreement.isContradicted(by: state.id)
             return state
         }
-        topology.replicas = replicas.map { replica in
+        topology.downAfterMilliseconds = noticing.milliseconds
+        // Until a sentinel lists the new master's replicas, the list is that of the old one.
+        topology.replicas = replicas.filter { $0.endpoint != topology.master?.endpoint }.map { replica in
             var replica = replica
             replica.lagBytes = offsets.replicas[replica.endpoint].map { offsets.master > $0 ? offsets.master - $0 : 0 }
             return replica

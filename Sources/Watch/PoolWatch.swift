@@ -38,7 +38,9 @@ extension PoolWatch {
     package var knownReplicas: [StatusFacts.Replica]? {
         guard recorder != nil else { return nil }
         return topology.replicas.map {
-            StatusFacts.Replica(address: $0.endpoint.description, isOnline: $0.isOnline, lagBytes: $0.lagBytes.map { Int(clamping: $0) })
+            StatusFacts.Replica(
+                address: $0.endpoint.description, isOnline: $0.isOnline, awaitsMaster: $0.isAnswering, lagBytes: $0.lagBytes.map { Int(clamping: $0) }
+            )
         }
     }
     package func injectFaults(_ isOn: Bool) -> Bool { false }

@@ -24,10 +24,11 @@ struct SentinelTroubles {
     /// Limits the lines about sentinels that come and go or keep changing their errors.
     private var pace = LinePace(linesMax: 10, milliseconds: 10_000)
 
-    /// Records why the sentinel at `address` cannot be used. Returns whether a new problem was logged.
-    mutating func note(_ address: SocketAddress, _ text: String, _ context: WatchContext) -> Bool {
-        let now = context.loop.nowMilliseconds
-        let cause = TroubleCause.words(text, of: .sentinel, context.mannerTowardsSentinels)
+    /// Records why a sentinel cannot be used. Returns whether a new problem was logged.
+    mutating func note(_ sentinel: SentinelConnection, _ text: String, _ context: WatchContext) -> Bool {
+        let (address, now) = (sentinel.address, context.loop.nowMilliseconds)
+        let cause = TroubleCause.words(
+            text, of: .sentinel, context.mannerTowardsSentinels.unproven(!sentinel.hasAnswered, isAnnounced: !sentinel.isSeed))
         let words = String((cause ?? text).prefix(Self.textMax))
         if var trouble = standing[address], trouble.words == words || (trouble.isCause && (cause == nil || TroubleCause.isConsequence(text))) {
             trouble.repetitions += 1
@@ -55,8 +56,8 @@ struct SentinelTroubles {
     }
 
     /// Records that a sentinel's name could not be resolved.
-    mutating func unresolved(_ endpoint: Endpoint, _ text: String, _ context: WatchContext) {
-        let words = TroubleCause.words(text, of: .sentinel, context.mannerTowardsSentinels) ?? text
+    mutating func unresolved(_ endpoint: Endpoint, _ text: String, isSeed: Bool, _ context: WatchContext) {
+        let words = TroubleCause.words(text, of: .sentinel, context.mannerTowardsSentinels.unproven(true, isAnnounced: !isSeed)) ?? text
         unresolvedWords = "\(endpoint): \(words)"
         context.log.warning("sentinel name not resolved", metadata: ["sentinel": "\(endpoint)", "error": "\(words)", "words": "\(text)"])
     }

@@ -108,7 +108,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
             case .failure(let error):
                 if unresolved.count >= Self.sentinelsMax { unresolved = [:] }
                 if unresolved.updateValue(context.loop.nowMilliseconds, forKey: endpoint) == nil {
-                    troubles.unresolved(endpoint, "\(error)", context)
+                    troubles.unresolved(endpoint, "\(error)", isSeed: isSeed, context)
                     for master in masters { master.troubleChanged() }
                 }
                 guard isSeed else { return }
@@ -284,7 +284,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     }
 
     private func noteFailure(_ connection: SentinelConnection, _ text: String) {
-        if troubles.note(connection.address, text, context) { for master in masters { master.troubleChanged() } }
+        if troubles.note(connection, text, context) { for master in masters { master.troubleChanged() } }
     }
 
     /// Returns the most likely reason why `masterName` was not found; nil if no problem is known.

@@ -51,6 +51,7 @@ package final class WatchContext {
             sentinelLogin.change(to: .init(settings.sentinel.credentials))
             // A link confirms writes for all its life, or never. The loops get the settings at the end of this turn.
             let (writes, former) = (settings.redis.writes, oldValue.redis.writes)
+            if former.areConfirmed, !writes.areConfirmed { replication.confirmationEnds() }
             if writes.areConfirmed != former.areConfirmed || writes.holdsReads != former.holdsReads { loop.atTurnEnd { [routes] in routes.reopen() } }
         }
     }
@@ -94,9 +95,10 @@ package final class WatchContext {
         if topology.isPaused { routes.hold(.pause) }
     }
 
-    /// Resolves `endpoint`; see ``NameLookups/resolve(_:isUrgent:timeoutMilliseconds:_:)``.
+    /// Resolves `endpoint`, or what `redis.address_map` has in its place; see ``NameLookups/resolve(_:isUrgent:timeoutMilliseconds:_:)``.
     func resolve(_ endpoint: Endpoint, isUrgent: Bool, _ done: @escaping NameLookups.Done) {
-        lookups.resolve(endpoint, isUrgent: isUrgent, timeoutMilliseconds: settings.sentinel.resolveTimeoutMilliseconds, done)
+        lookups.resolve(
+            settings.redis.addressMap[endpoint], isUrgent: isUrgent, timeoutMilliseconds: settings.sentinel.resolveTimeoutMilliseconds, done)
     }
 
     func random() -> UInt64 { generator.next() }

@@ -12,6 +12,7 @@ package final class WatchedPool {
     /// The pool's settings.
     package fileprivate(set) var settings: Settings.Pool
     package fileprivate(set) var watch: any PoolWatch
+    package private(set) lazy var survey = NodeSurvey(context)
     /// Nil if only the master answers reads.
     fileprivate var replicas: ReplicaWatch?
     /// What it is to the pool ``cluster``.

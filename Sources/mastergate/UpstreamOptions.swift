@@ -39,6 +39,7 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.redisPassword) var redisPassword: GivenFlag?
     @Option(.redisWatchUser) var redisWatchUser: GivenFlag?
     @Option(.redisWatchPassword) var redisWatchPassword: GivenFlag?
+    @Option(.redisAddressMap) var redisAddressMap: [GivenFlag]
     @Option(.redisConnectTimeout) var redisConnectTimeout: GivenFlag?
     @Option(.redisProbeInterval) var redisProbeInterval: GivenFlag?
     @Option(.redisProbeTimeout) var redisProbeTimeout: GivenFlag?

@@ -22,7 +22,7 @@ import Testing
         "Cluster": ["Routing", "Forwarding", "RESP", "Access", "Bytes"],
         "Gateway": ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"],
         "Settings": ["Rendering", "Access", "Bytes", "CYAML"],
-        "Observability": ["Bytes"],
+        "Observability": ["RESP", "Bytes"],
         "Compression": ["Bytes", "CZlib"],
         "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],

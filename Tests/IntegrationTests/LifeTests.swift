@@ -136,6 +136,19 @@ extension RealServers {
             #expect(try FileManager.default.contentsOfDirectory(atPath: place).isEmpty)
         }
 
+        @Test("the demo loses writes, and none if they are confirmed", arguments: ["none", "replicas"])
+        func theDemoLosesNoConfirmedWrite(confirmation: String) throws {
+            let folder = try TemporaryFolder(prefix: "mastergate-test")
+            let result = try Tool.run([Program.path, "demo", "--failover", "--writes-confirm", confirmation], in: folder, seconds: 90)
+            #expect(result.code == 0 && result.output.contains("Lost: 0 ") == (confirmation == "replicas"), "\(result.output)")
+        }
+
+        @Test("the demo without redis-server says how to get it") func theDemoWithoutRedisSaysHowToGetIt() throws {
+            let folder = try TemporaryFolder(prefix: "mastergate-test")
+            let result = try Tool.run(["env", "-u", "REDIS_SERVER", "PATH=\(folder.path)", Program.path, "demo"], in: folder)
+            #expect(result.code == 1 && result.output.contains("apt install redis-server"), "\(result.output)")
+        }
+
         @Test("the demo of a Redis Cluster loses a master, and the others do not notice") func theDemoOfAClusterLosesAMaster() throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let place = try folder.makeFolder("demo")

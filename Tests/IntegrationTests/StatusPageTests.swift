@@ -79,7 +79,8 @@ extension RealServers {
             #expect(try client.command("GET", "a-key-whose-name-is-long-and-may-tell-much") == .null)
             #expect(try sleeper.reply() == .ok)
             let page = try proxy.admin("/").text
-            for part in ["billing", "<code>GET</code>", "<code>GET a-key-whose-name-is-long…</code>", "Clients that hold most memory"] {
+            #expect(!page.contains("a-key-whose-name-is-long"))
+            for part in ["billing", "<code>GET</code>", "<code>DEBUG</code>", " at Redis</code>", "Clients that hold most memory"] {
                 #expect(page.contains(part), "\(part)")
             }
         }

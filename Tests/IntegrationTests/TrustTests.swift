@@ -85,6 +85,25 @@ extension RealServers {
             #expect(try proxy.metric("mastergate_acl_denied_total{reason=\"password\"}") == 2)
         }
 
+        @Test("a limit of open files that is too low for the max_clients that was set is a warning")
+        func aLowLimitOfOpenFilesIsAWarningIfMaxClientsIsSet() throws {
+            let redis = try RedisServer()
+            let proxy = try MastergateProcess(
+                executable: Program.path, ["--upstream", "127.0.0.1:\(redis.port)", "--listen-max-clients", "5000"], in: redis.folder,
+                launcher: ["sh", "-c", "ulimit -n 400; exec \"$@\"", "sh"])
+            try Patience.wait("the warning") { proxy.log.contains("the limit of open files is too low for max_clients") }
+        }
+
+        @Test("a sentinel that is named as Redis is not ready, and the reason says so", arguments: ["--upstream", "--cluster"])
+        func aSentinelThatIsNamedAsRedisIsNotReady(flag: String) throws {
+            let cluster = try LocalCluster(folderPrefix: "mastergate-test")
+            try cluster.startServers()
+            try cluster.startSentinels()
+            let proxy = try MastergateProcess(executable: Program.path, [flag, "127.0.0.1:\(cluster.sentinels[0].port)"], in: cluster.folder)
+            try Patience.wait("the reason") { (try? proxy.admin("/readyz"))?.text.contains("this is a sentinel and no Redis server") == true }
+            #expect(try proxy.admin("/readyz").status == 503)
+        }
+
         @Test("the proxy accepts no more clients than its file descriptors allow, and logs this")
         func theProxyAcceptsNoMoreClientsThanItsFileDescriptorsAllow() throws {
             let redis = try RedisServer()
@@ -92,8 +111,9 @@ extension RealServers {
                 executable: Program.path, ["--upstream", "127.0.0.1:\(redis.port)", "--threads", "1"], in: redis.folder,
                 launcher: ["sh", "-c", "ulimit -n 200; exec \"$@\"", "sh"])
             try proxy.awaitReady()
-            #expect(proxy.log.contains("the limit of open files is too low for max_clients"))
+            #expect(!proxy.log.contains(" warning "), "\(proxy.log)")
             let clients = try (0..<200).map { _ in try proxy.resp(timeoutMilliseconds: 3000) }
+            try Patience.wait("the warning") { proxy.log.contains("clients come near what the limit of open files allows") }
             #expect(try proxy.admin("/livez").status == 200)
             #expect(try clients[0].command("EVAL", "return 7", "0") == .integer(7))
             try Patience.wait("the line") { proxy.log.contains("no more clients are taken in") }

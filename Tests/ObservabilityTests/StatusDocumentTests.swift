@@ -67,21 +67,14 @@ import Testing
         #expect(!FailoverPicture.svg(record).contains("class=\"held\""))
     }
 
-    @Test("the most frequent and the slowest of the sampled commands are kept, up to a limit")
+    @Test("the most frequent of the sampled commands are kept, up to a limit")
     func samples() {
         var samples = CommandSamples()
-        for index in 0..<1000 { samples.note(["cmd\(index % 100)", "k"], microseconds: 10, now: index * 10_000, wallMilliseconds: 0) }
-        for index in 0..<100 {
-            samples.note(["get", String(repeating: "k", count: 100)], microseconds: 20_000 + index, now: 0, wallMilliseconds: index)
-        }
-        #expect(samples.counts.count == 64 && samples.slow.count == 10)
-        #expect(samples.slow.first?.microseconds == 20_099 && samples.slow.first?.text == "GET " + String(repeating: "k", count: 24) + "…")
-        samples.note(["get", "cart:4711:items"], microseconds: 30_000, now: 0, wallMilliseconds: 0)
-        #expect(samples.slow.first?.text == "GET cart:…")
-        #expect(samples.takes(30_000, now: 0) && !samples.takes(10, now: 500) && samples.takes(10, now: 4000))
+        for index in 0..<1000 { samples.note("CMD\(index % 100)") }
+        #expect(samples.counts.count == 64)
         var sum = samples
         sum.add(samples)
-        #expect(sum.counts.first?.count == 2 * (samples.counts.first?.count ?? 0) && sum.slow.count == 10)
+        #expect(sum.counts.first?.count == 20)
     }
 
     @Test("untrusted names are escaped")

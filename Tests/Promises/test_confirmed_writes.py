@@ -104,6 +104,36 @@ def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
     expect(any("no replica is in step" in words for words in concerns), f"the status: {concerns}")
 
 
+@promise(CONFIRMED, where=has_shards, way=["large value", "transaction"])
+def test_whatever_writes_is_refused_without_a_replica(cell, way):
+    client, key = confirming(cell, {"failover.hold": "1s"}), cell.key(shard=cell.layout.bare)
+    reply = client.transaction(["INCR", key]) if way == "transaction" else client.call("SET", key, "x" * (3 << 20))
+    expect("NOREPLICAS" in str(reply), f"the reply: {reply}")
+    expect_equal(client.call("GET", key), None, "the value")
+
+
+@promise(CONFIRMED, RESP, where=has_shards)
+def test_transaction_that_is_sent_in_steps_is_refused_without_a_replica(cell):
+    client, key = confirming(cell, {"failover.hold": "1s"}), cell.key(shard=cell.layout.bare)
+    expect_equal([client.call("MULTI"), client.call("INCR", key)], ["OK", "QUEUED"], "MULTI and INCR")
+    expect("NOREPLICAS" in str(client.call("EXEC")), "EXEC is not refused")
+    expect_equal(client.call("GET", key), None, "the value")
+
+
+@promise(CONFIRMED, [RESP2])
+def test_reload_that_ends_confirmation_answers_the_writes_on_their_way(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    gate, key = cell.own_gate(CONFIRM), cell.key()
+    await_replicas(cell, gate)
+    client = cell.connect(gate)
+    client.must("SET", key, 0)
+    with ThreadPoolExecutor() as pool:
+        replies = pool.submit(lambda: [client.call("INCR", key) for _ in range(500)])
+        gate.reload({"writes.confirm": "none"})
+        replies = replies.result()
+    expect(sum(is_error(reply, "UNKNOWN") for reply in replies) <= 1 and replies[-1] in (499, 500), f"the last reply: {replies[-1]}")
+
+
 @promise(CONFIRMED)
 def test_large_values_pass_the_journal(cell):
     client, key, value = confirming(cell), cell.key(), "x" * (3 << 20)

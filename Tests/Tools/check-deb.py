@@ -116,6 +116,25 @@ def wait(what, condition, seconds=20.0):
     raise AssertionError('waited %d s in vain for %s' % (seconds, what))
 
 
+def archive_alone(folder):
+    """The archive of make dist, unpacked on the bare Debian."""
+    archive = max(glob.glob(os.path.join(ROOT, '.build', 'dist', '*.tar.gz')), key=os.path.getmtime)
+    run('sha256sum', '--check', archive + '.sha256', cwd=os.path.dirname(archive))
+    os.makedirs(path('/opt/archive'))
+    run('tar', '-xzf', archive, '-C', path('/opt/archive'), '--strip-components', '1')
+    assert LIBC.unshare(CLONE_NEWNET) == 0, 'no network namespace'
+    run('ip', 'link', 'set', 'lo', 'up')
+    start_redis(folder)
+    process = subprocess.Popen(['chroot', DEBIAN, '/opt/archive/bin/mastergate', '--sentinel', '127.0.0.1:%d' % SENTINEL], stderr=subprocess.DEVNULL)
+    try:
+        wait('open ports', lambda: socket.create_connection(('127.0.0.1', 6379), 1).close() or True)
+        check_served()
+    finally:
+        process.terminate()
+        process.wait()
+    print('the archive serves on a bare Debian', flush=True)
+
+
 def check_served():
     """A PING by Redis's protocol, a SET and a GET over HTTP."""
     with socket.create_connection(('127.0.0.1', 6379), 10) as client:
@@ -294,7 +313,7 @@ def main():
         SCENARIOS[sys.argv[1]](folder)
 
 
-SCENARIOS = {'without-systemd': without_systemd, 'with-systemd': with_systemd}
+SCENARIOS = {'archive': archive_alone, 'without-systemd': without_systemd, 'with-systemd': with_systemd}
 
 if __name__ == '__main__':
     main()

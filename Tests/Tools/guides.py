@@ -410,7 +410,7 @@ def check_lists():
         text = open(os.path.join(ROOT, path)).read()
         for guide in files(CATALOGUE + '/*.md'):
             name = os.path.basename(guide)[:-3]
-            if name not in ('Documentation', 'Contributing' if path == 'README.md' else '') and pattern % name not in text:
+            if name != 'Documentation' and pattern % name not in text:
                 wrong.append('%s:1: does not name %s' % (path, guide))
     return wrong
 

@@ -23,7 +23,7 @@ final class HTTP2Connection: StreamSocketDelegate {
     let http: HTTPLoopState
     let service: Int
     let pool: UpstreamPool
-    private let owner: RequestLedger.Owner
+    let owner: RequestLedger.Owner
     private let socket: StreamSocket
     private let session: HTTP2Session
     private let peer: SocketAddress?
@@ -144,7 +144,12 @@ final class HTTP2Connection: StreamSocketDelegate {
         hasLeft = true
         closeStreams()
         context.counters.http2Connections -= 1
+        context.traffic.accounts.close(self, owner)
         context.remove(self, owner)
+    }
+
+    func facts(now: Int) -> ClientFacts? {
+        ClientFacts(front: "HTTP/2", address: peer.map { "\($0)" } ?? "", idleMilliseconds: 0, heldBytes: heldBytes)
     }
 
     private func closeStreams() {

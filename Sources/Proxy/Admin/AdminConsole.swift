@@ -27,12 +27,21 @@ final class AdminConsole {
         "MASTERGATE STATUS: masters, sentinels, replicas and the last failovers, as text",
         "MASTERGATE SENTINELS: each sentinel and the master that it names", "MASTERGATE LINKS: links to Redis",
         "MASTERGATE CLIENTS: clients by front, and those that wait for a master", "MASTERGATE CONFIG: the effective configuration, secrets masked",
+        "MASTERGATE TOP: the noisiest clients and users", "MASTERGATE SLOWLOG: slow and failed commands, with their clients",
+        "MASTERGATE KEYS: the largest replies, and the keys that are read most", "MASTERGATE ERRORS: errors by kind",
+        "MASTERGATE NODES: load, memory and lag of each server", "MASTERGATE CACHE: the hit rate", "MASTERGATE COMMANDS: the share of each command",
         "MASTERGATE RELOAD: read the configuration again", "MASTERGATE PAUSE [master]: hold commands back",
         "MASTERGATE RESUME [master]: let commands go on", "MASTERGATE FAILOVER [master]: move the master to a replica",
         "MASTERGATE LOGLEVEL level: set the log level until the configuration is read again",
         "MASTERGATE FAULTS on|off: inject the configured faults, or leave them out until the configuration changes",
         "MASTERGATE UPGRADE: start the program again from its file, and let the new process take all new clients",
         "MASTERGATE DRAIN: end the service as SIGTERM does", "AUTH token: permit commands that change something, if the address does not",
+    ]
+
+    /// The tables of the ``OperatorReport`` that each subcommand shows.
+    private static let questions = [
+        "TOP": ["noisy_clients", "noisy_users"], "SLOWLOG": ["incidents", "slowest"], "KEYS": ["largest_replies", "hot_keys"],
+        "ERRORS": ["error_kinds"], "NODES": ["nodes"], "CACHE": ["cache"], "COMMANDS": ["command_shares"],
     ]
 
     /// Runs a command, and passes the reply to `done` on the control loop.
@@ -111,7 +120,12 @@ final class AdminConsole {
         let control = endpoint.control
         switch name {
         case "HELP": say(.array(Self.help.map { .simpleString($0) }))
-        case "STATUS": say(Self.text(StatusText.text(control)))
+        case "STATUS": StatusFacts.collect(control) { say(Self.text(StatusText.text(control, $0.report))) }
+        case _ where Self.questions[name] != nil:
+            StatusFacts.collect(control) { facts in
+                let tables = facts.report.tables.filter { Self.questions[name]?.contains($0.id) == true }
+                say(Self.text(tables.map { StatusText.lines($0).joined(separator: "\n") + "\n" }.joined(separator: "\n")))
+            }
         case "CONFIG": say(Self.text(control.configuration.current.yaml))
         case "SENTINELS": say(Self.sentinels(control))
         case "LINKS", "CLIENTS":

@@ -103,7 +103,7 @@ final class AdminEndpoint {
         case "/livez": done(AdminPage(status: 200, text: "ok\n"))
         case "/readyz", "/healthz": done(readiness(of: Self.value("pool", in: query)))
         case "/status" where query == "format=text":
-            done(AdminPage(status: 200, text: StatusText.text(control)))
+            StatusFacts.collect(control) { [control] in done(AdminPage(status: 200, text: StatusText.text(control, $0.report))) }
         case "/status":
             done(AdminPage(status: 200, contentType: "application/json", text: StatusPage.json(control)))
         case "/metrics":
@@ -114,8 +114,7 @@ final class AdminEndpoint {
         case "/openapi.json":
             done(AdminPage(status: 200, contentType: "application/json", text: OpenAPIDocument.text))
         case "/":
-            control.askLoops(\.facts) { [self] loops in
-                let facts = StatusFacts(control, loops)
+            StatusFacts.collect(control) { [self] facts in
                 switch query {
                 case "format=json": done(AdminPage(status: 200, contentType: "application/json", text: StatusPage.json(control, facts)))
                 case "part=body": done(AdminPage(status: 200, contentType: "text/html; charset=utf-8", text: StatusDocument.body(facts)))

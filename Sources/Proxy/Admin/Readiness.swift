@@ -1,3 +1,4 @@
+import Observability
 import Watch
 
 /// Whether the process can do its work, and if not, why.
@@ -36,6 +37,21 @@ enum Readiness {
 
     private static func problems(_ control: ControlPlane) -> [String] {
         control.pools.current.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
+    }
+
+    /// Names a master whose replicas are all gone; nil if there is none. Where nobody has set up replicas, none are missed.
+    static func lackOfReplicas(_ control: ControlPlane, _ nodes: [NodeFacts]) -> String? {
+        for pool in control.pools.current {
+            let replicas = pool.watch.knownReplicas ?? []
+            guard !replicas.isEmpty || pool.failovers.contains(where: { $0.newMaster != nil }) else { continue }
+            // For a moment after a failover, the sentinels have no connection to the replicas.
+            let hasReplica = replicas.contains(where: \.isOnline) || nodes.contains { $0.pool == pool.name && $0.master != nil && $0.isAnswering }
+            let bare =
+                pool.watch.cluster.map { $0.shards.first { !$0.replicas.contains(where: \.isAnswering) }?.address }
+                ?? (hasReplica ? nil : pool.watch.topology.master?.endpoint.description)
+            if let bare { return "\(pool.name): \(bare) has no replica left" }
+        }
+        return nil
     }
 
     /// Returns what is wrong although the process is ready; nil if nothing is.

@@ -6,12 +6,27 @@ import Sentinel
 import Watch
 
 extension StatusFacts {
-    /// Collects the current facts.
-    init(_ control: ControlPlane, _ loops: [LoopFacts]) {
+    /// Asks the servers and the loops, and passes the current facts to `done`.
+    static func collect(_ control: ControlPlane, _ done: @escaping (StatusFacts) -> Void) {
+        let pools = control.pools.current
+        var nodes = [[NodeFacts]?](repeating: nil, count: pools.count)
+        let askLoops = { control.askLoops(\.facts) { done(StatusFacts(control, $0, nodes: nodes.flatMap { $0 ?? [] })) } }
+        if pools.isEmpty { askLoops() }
+        for (index, pool) in pools.enumerated() {
+            pool.survey.ask(pool) { facts in
+                nodes[index] = facts
+                if !nodes.contains(nil) { askLoops() }
+            }
+        }
+    }
+
+    private init(_ control: ControlPlane, _ loops: [LoopFacts], nodes: [NodeFacts]) {
         self.init()
         now = MonotonicClock.wallMilliseconds()
         counters = control.sum(loops.map(\.counters))
-        for loop in loops { samples.add(loop.samples) }
+        let counted = control.pools.current.map { [counters] in ($0.name, counters.pools.dropFirst($0.context.pool).first ?? PoolCounters()) }
+        report = OperatorReport(
+            loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, pools: counted, since: control.startedAtMilliseconds)
         clients = Array(loops.flatMap(\.clients).sorted { $0.heldBytes > $1.heldBytes }.prefix(LoopFacts.clientsMax))
         machine = MachineName.current()
         let settings = control.settings
@@ -29,7 +44,7 @@ extension StatusFacts {
         uptime = DurationText.text(now - control.startedAtMilliseconds)
         if let problem = Readiness.problem(control) {
             (state, stateText) = (.unavailable, problem)
-        } else if let problem = Readiness.degradation(control) {
+        } else if let problem = Readiness.degradation(control) ?? Readiness.lackOfReplicas(control, nodes) {
             (state, stateText) = (.degraded, "Serving, but \(problem)")
         } else {
             (state, stateText) = (.serving, "Serving")
@@ -40,6 +55,7 @@ extension StatusFacts {
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
             master.replicas = pool.watch.knownReplicas ?? []
+            master.outlook = StatusText.outlook(of: pool, now: now)
             (master.writes, master.losses) = (control.pools.writeFacts(of: pool), pool.context.losses.last)
             master.rules = control.ruleFigures(of: pool, counters)
             master.replicaReads = readers.filter { $0.pool == pool.name }.map { ($0.address, $0.counters.commandsByClass.reduce(0, +)) }

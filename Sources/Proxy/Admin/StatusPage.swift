@@ -35,10 +35,29 @@ enum StatusPage {
             JSONString.append(line.text, to: &output)
             output.append(UInt8(ascii: "}"))
         }
-        output.append(utf8: "],\"configuration\":")
+        output.append(UInt8(ascii: "]"))
+        for table in facts.report.tables { append(table, to: &output) }
+        output.append(utf8: ",\"configuration\":")
         JSONString.append(facts.configuration, to: &output)
         output.append(utf8: "}\n")
         return String(decoding: output, as: UTF8.self)
+    }
+
+    private static func append(_ table: ReportTable, to output: inout [UInt8]) {
+        output.append(utf8: ",\"\(table.id)\":[")
+        for (index, row) in table.rows.enumerated() {
+            for (place, cell) in row.enumerated() {
+                output.append(utf8: "\(place > 0 ? "," : index > 0 ? ",{" : "{")\"\(table.columns[place].id)\":")
+                switch cell {
+                case .text(let text?), .code(let text?): JSONString.append(text, to: &output)
+                case .count(let number?), .bytes(let number?), .microseconds(let number?), .percent(let number), .moment(let number):
+                    output.append(utf8: "\(number)")
+                default: output.append(utf8: "null")
+                }
+            }
+            output.append(UInt8(ascii: "}"))
+        }
+        output.append(UInt8(ascii: "]"))
     }
 
     private static func appendMasters(_ control: ControlPlane, to output: inout [UInt8]) {
@@ -67,7 +86,7 @@ enum StatusPage {
         output.append(utf8: ",\"replicas\":[")
         for (index, replica) in topology.replicas.enumerated() {
             output.append(utf8: index > 0 ? ",{" : "{")
-            output.append(utf8: "\"online\":\(replica.isOnline),\"offset\":\(replica.offset)")
+            output.append(utf8: "\"online\":\(replica.isOnline),\"answering\":\(replica.isAnswering),\"offset\":\(replica.offset)")
             output.append(utf8: ",\"lag_bytes\":\(replica.lagBytes.map(String.init) ?? "null")")
             member("address", replica.endpoint.description)
             member("flags", replica.flags.joined(separator: ","))

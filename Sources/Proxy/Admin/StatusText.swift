@@ -1,3 +1,4 @@
+import Bytes
 import EventLoop
 import Observability
 import Sentinel
@@ -5,7 +6,7 @@ import Watch
 
 /// The state of the watch as text for people, as printed by `mastergate status`.
 enum StatusText {
-    static func text(_ control: ControlPlane) -> String {
+    static func text(_ control: ControlPlane, _ report: OperatorReport) -> String {
         let now = MonotonicClock.wallMilliseconds()
         var lines = ["mastergate: \(Readiness.problem(control) ?? Readiness.degradation(control).map { "ready, but degraded: \($0)" } ?? "ready")"]
         for pool in control.pools.current {
@@ -16,6 +17,7 @@ enum StatusText {
                 lines += cluster.shards.flatMap(shard)
             } else {
                 lines += master(topology, isAnswering: pool.watch.isAnswering, now: now)
+                lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += topology.sentinels.map { sentinel($0, topology) }
                 lines += (pool.watch.knownReplicas ?? []).map(replica)
             }
@@ -23,7 +25,22 @@ enum StatusText {
             lines += pool.context.losses.last.map { "  \(DurationText.text(now - $0.atMilliseconds)) ago, \($0.text)" }
             lines += pool.failovers.suffix(failoversMax).map { failover($0, now: now) }
         }
+        for table in report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    static func lines(_ table: ReportTable) -> [String] {
+        table.lines(now: MonotonicClock.wallMilliseconds()) { VisibleText.escaped($0, keepingLines: false) }
+    }
+
+    /// Says when the sentinels are due to act on a master that does not answer; nil if it answers.
+    static func outlook(of pool: WatchedPool, now: Int) -> String? {
+        guard !pool.watch.isAnswering, pool.failoversUnderWay > 0, let trouble = pool.failovers.last, trouble.newMaster == nil,
+            let patience = pool.watch.topology.downAfterMilliseconds.map({ min(max(0, $0), 1 << 40) })
+        else { return nil }
+        let left = trouble.beganAtMilliseconds + patience - now
+        let due = left > 0 ? "in about \(DurationText.text(max(1000, left)))" : "now; if they do not, check their quorum and the replicas"
+        return "The sentinels take a master for dead after \(DurationText.text(patience)) (down-after-milliseconds), so they are due to act \(due)."
     }
 
     private static let failoversMax = 5
@@ -60,7 +77,7 @@ enum StatusText {
     }
 
     private static func replica(_ replica: StatusFacts.Replica) -> String {
-        "  replica \(replica.address): \(replica.isOnline ? "online" : "offline")\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
+        "  replica \(replica.address): \(replica.state)\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
     }
 
     private static func failover(_ record: FailoverRecord, now: Int) -> String {

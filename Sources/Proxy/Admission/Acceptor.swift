@@ -24,6 +24,7 @@ final class Acceptor {
     private let counts: AdmissionCounts
     private let log: Logger
     private var listeners: [Listener] = []
+    private var hasWarnedOfFiles = false
     /// Most clients of all fronts together, limited by the file descriptors.
     private let clientsMax: Int
     private var fullPaces: [Front: LinePace] = [:]
@@ -136,6 +137,7 @@ final class Acceptor {
             let reply = front == .resp ? Self.maxClientsReply : Self.unavailableReply
             return accepted.refuse(with: listener.isSecure ? [] : reply)
         }
+        if !hasWarnedOfFiles, total >= clientsMax / 5 * 4 { warnOfFiles() }
         var accepted = accepted
         if listener.isSecure {
             // Without a certificate, a TLS port must not accept plain connections.
@@ -146,6 +148,14 @@ final class Acceptor {
         let loop = hasStopped ? 0 : LoopLoad.next(among: loads)
         loads[loop].clients.add(front, 1)
         deal(loop, accepted, front, listener.service)
+    }
+
+    private func warnOfFiles() {
+        hasWarnedOfFiles = true
+        guard clientsMax < Front.allCases.reduce(0, { $0 + admission.maxClients(of: $1) }) else { return }
+        log.warning(
+            "clients come near what the limit of open files allows: raise it (ulimit -n, LimitNOFILE)",
+            metadata: ["clients": "\(total)", "clients_max": "\(clientsMax)"])
     }
 
     private func clientCount(_ front: Front) -> Int {

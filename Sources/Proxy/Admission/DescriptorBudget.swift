@@ -37,9 +37,13 @@ struct DescriptorBudget {
     /// Returns the most links of one loop to each of `masters` masters.
     func linksMax(masters: Int) -> Int { max(Self.linksMin, linksPerLoop / max(1, masters)) }
 
-    /// Logs a warning if fewer clients can be served than the settings allow.
-    func warn(_ log: Logger, files: Int, _ settings: Settings) {
+    /// Logs a warning if fewer clients can be served than somebody has asked for.
+    func warn(_ log: Logger, files: Int, _ loaded: LoadedSettings) {
         guard isLowered else { return }
+        guard [SettingKey.listenMaxClients, .httpMaxClients].contains(where: { loaded.resolved.source(of: $0) != .standard }) else {
+            return log.info("the limit of open files bounds the number of clients", metadata: ["clients_max": "\(clientsMax)"])
+        }
+        let settings = loaded.settings
         log.warning(
             "the limit of open files is too low for max_clients: fewer clients are taken in; raise it (ulimit -n, LimitNOFILE), or lower listen.max_clients and http.max_clients",
             metadata: [

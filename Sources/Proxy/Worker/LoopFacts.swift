@@ -8,7 +8,7 @@ struct LoopFacts: Sendable {
     static let clientsMax = 20
 
     let counters: LoopCounters
-    let samples: CommandSamples
+    let traffic: TrafficFindings
     /// The clients that hold the most memory.
     let clients: [ClientFacts]
 }
@@ -18,7 +18,7 @@ extension Worker {
     private static let clientsExaminedMax = 10_000
 
     var facts: LoopFacts {
-        LoopFacts(counters: snapshot(), samples: context.samples, clients: largestClients)
+        LoopFacts(counters: snapshot(), traffic: context.traffic.findings, clients: largestClients)
     }
 
     private var largestClients: [ClientFacts] {

@@ -307,6 +307,7 @@ final class Worker {
         if context.memory.isExceeded { context.evict() }
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)
+        context.traffic.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
         if let percent = meter?.percent() { load.measured(percent: percent, fill: context.settings.threadFillPercent) }
         sweepCount &+= 1

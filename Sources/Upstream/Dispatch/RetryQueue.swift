@@ -41,8 +41,10 @@ public final class RetryQueue {
 
     /// Handles what can be handled now. Returns false while some must wait.
     ///
-    /// - Parameter isOverdue: whether the client has waited so long for a link that its requests are refused.
-    public func run(for client: some RetryingClient, at pool: UpstreamPool, isOverdue: Bool) -> Bool {
+    /// - Parameters:
+    ///   - owner: the client, for the log of failed commands.
+    ///   - isOverdue: whether the client has waited so long for a link that its requests are refused.
+    public func run(for client: some RetryingClient, _ owner: RequestLedger.Owner? = nil, at pool: UpstreamPool, isOverdue: Bool) -> Bool {
         while let verdict = verdicts.first {
             if case .resend = verdict {} else if client.awaitsReplies { return false }
             switch Recovery(verdict, mayRerun: !isOverdue && pool.dedicatedLinks.mayRerun) {
@@ -56,6 +58,7 @@ public final class RetryQueue {
             case .answer(let reply): client.answerReturned(with: reply)
             case .fail(let failure):
                 if verdict.isToRun { pool.count(.unknown) }
+                if case .rerun(let request) = verdict { pool.context.traffic.failed(request.span, .unknown, of: owner) }
                 client.answerReturned(with: failure)
             }
             verdicts.dropFirst()

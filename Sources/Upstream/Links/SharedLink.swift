@@ -2,6 +2,7 @@ import Bytes
 import Cache
 import EventLoop
 import Forwarding
+import Observability
 import RESP
 
 /// The sender of requests on a ``SharedLink``.
@@ -111,9 +112,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// One request at a time is timed: when it was sent, and how many replies are left up to its own.
     private var timedSince = 0
     private var timedRepliesLeft = 0
-    /// The beginning of that request, if it was sent alone: the first ``timedHeadBytes`` of the buffer.
-    private var timedHead = [UInt8](repeating: 0, count: 96)
-    private var timedHeadBytes = 0
+    /// Its name if it is a sample, and its words if it is to be logged.
+    private var timedSample: String?
+    private var timedWords: [String]?
     private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
     /// Whether clients of other pools have used it.
     var servesOtherPools = false
@@ -138,6 +139,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         session = SharedLinkSession(
             kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.settings.nestingDepthMax,
             discardedBytesMax: pool.settings.client.largeReplyBytes)
+        session.observer = context.traffic
         waitingSince = loop.nowMilliseconds
         link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
         if link == nil { return nil }
@@ -182,8 +184,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if timedSince == 0, owner != session.ledger.bystander {
             (timedSince, timedRepliesLeft) = (loop.turnStamp, session.ledger.count)
             timedOwner = owner
-            timedHeadBytes = count == 1 ? min(requests.count, timedHead.count) : 0
-            timedHead.withUnsafeMutableBytes { $0.copyMemory(from: UnsafeRawBufferPointer(rebasing: requests[..<timedHeadBytes])) }
+            if context.accessLog != nil, count == 1 { timedWords = LoopContext.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
+        }
+        if let sample = context.traffic.offer(requests, count: commandCount, of: owner), timedSample == nil, timedWords == nil {
+            (timedSince, timedRepliesLeft, timedOwner, timedSample) = (loop.turnStamp, session.ledger.count, owner, sample)
         }
         if confirmsWrites, onlyReads, !isOwn, !isDedicated { link?.send(reads: requests, count: count) } else { link?.send(requests) }
         if !onlyReads, !isSampleDue, let sampler = pool.sampler, sampler.isDue { noteForSample(requests) }
@@ -280,7 +284,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             return translated.withUnsafeBytes { self.link(link, received: $0) }
         }
         let span = bytes.bindMemory(to: UInt8.self).span
-        waitingSince = loop.nowMilliseconds
+        if loop.nowMilliseconds &- waitingSince >= Incident.slowMilliseconds { noteLateReplies() }
+        (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
         let isFull = session.ledger.keptBytes > pool.settings.failover.linkMemoryBytes
         defer { if isFull, session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes { pool.waiters.wake() } }
         var start = 0
@@ -323,6 +328,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if isRetired { recycleWhenIdle() }
     }
 
+    @inline(never) private func noteLateReplies() {
+        guard !session.ledger.isEmpty, session.partialBytes == 0, !session.mayBeBlocked else { return }
+        context.traffic.repliesWereLate(loop.nowMilliseconds - waitingSince) { session.ledger.forEachRequest(countMax: TrafficMeter.examinedMax, $0) }
+    }
+
     /// Returns how many bytes `user` has taken of the replies to its pipeline.
     private func offerLeading(_ bytes: Span<UInt8>, from start: Int, to user: any FrontConnection) -> Int {
         let countMax = session.leadingCount(from: start)
@@ -356,7 +366,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let microseconds = loop.turnStamp &- timedSince
         pool.latencies.record(microseconds)
         if servesOtherPools { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
-        if timedHeadBytes > 0 { context.noteSample(timedHead, byteCount: timedHeadBytes, microseconds, of: timedOwner) }
+        if timedSample != nil, let name = timedSample.take() { context.traffic.sampleAnswered(name, microseconds: microseconds) }
+        if timedWords != nil, let words = timedWords.take() { context.logTimed(words, microseconds, of: timedOwner) }
         timedSince = 0
     }
 
@@ -428,8 +439,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer)
         }
         if !writes.isEmpty { writes.lost(.shared) }
-        large = nil
-        timedSince = 0
+        (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)
         if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted() } }
         for lost in all { clients[lost.owner]?.requestsReturned(lost.requests, replyHasBegun: lost.replyHasBegun, from: self) }
     }

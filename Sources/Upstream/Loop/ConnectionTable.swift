@@ -27,6 +27,8 @@ package protocol FrontConnection: SharedLinkUser {
     func gatewayRulesChanged()
     /// Returns what the status page shows of the client; nil for nothing.
     func facts(now: Int) -> ClientFacts?
+    /// The user as which it has logged in with Redis; empty if it has not.
+    var userName: String { get }
     /// Returns what CLIENT LIST shows of the client where the proxy answers it; nil for nothing.
     func listing(now: Int) -> ListedClient?
     /// Returns the id of the client's own link, which no other client gets afterwards; nil if it has none.
@@ -46,6 +48,7 @@ extension FrontConnection {
     public var inFlightWhileHeld: Int { 0 }
     public var inFlightAtHeldPools: [(pool: Int, count: Int)] { [] }
     public var bufferedBytes: Int { 0 }
+    public var userName: String { "" }
     public func drain() {}
     public func gatewayRulesChanged() {}
     package func facts(now: Int) -> ClientFacts? { nil }
@@ -131,6 +134,8 @@ extension LoopContext {
     /// Removes a client whose socket has closed.
     package func remove(_ connection: any FrontConnection, _ owner: RequestLedger.Owner) {
         rates?.forget(owner)
-        if clients.remove(owner) { events?.removed(connection) }
+        guard clients.remove(owner) else { return }
+        traffic.accounts.forget(owner)
+        events?.removed(connection)
     }
 }

@@ -1,6 +1,6 @@
 import EventLoop
 import Forwarding
-import RESP
+import Observability
 
 /// Events of links, some of which all loops must know.
 extension LoopContext {
@@ -51,30 +51,14 @@ extension LoopContext {
         tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { _ = $0.pools[index].scripts.note(event) } }
     }
 
-    /// Records how long a command took that was sent alone.
-    ///
-    /// - Parameters:
-    ///   - beginning: begins with the first `byteCount` bytes of the request.
-    ///   - owner: the client that has sent it.
-    func noteSample(_ beginning: [UInt8], byteCount: Int, _ microseconds: Int, of owner: RequestLedger.Owner) {
-        if accessLog != nil, let client = clients[router(owner)?.client ?? owner]?.facts(now: loop.nowMilliseconds), client.front == "RESP" {
-            logAccess(client, Self.shownWords(of: beginning.span.extracting(..<byteCount)), microseconds)
-        }
-        guard samples.takes(microseconds, now: loop.turnStamp) else { return }
-        guard let (words, traits) = Self.shown(of: beginning.span.extracting(..<byteCount)) else { return }
-        samples.note(
-            words, isRead: traits.isReadOnly && traits.firstKey == 1 && traits.lastKey == 1, microseconds: microseconds, now: loop.turnStamp,
-            wallMilliseconds: MonotonicClock.wallMilliseconds())
+    /// Logs a Redis client's command that was sent alone and timed.
+    func logTimed(_ words: [String], _ microseconds: Int, of owner: RequestLedger.Owner) {
+        guard let client = clients[router(owner)?.client ?? owner]?.facts(now: loop.nowMilliseconds), client.front == "RESP" else { return }
+        logAccess(client, words, microseconds)
     }
 
     /// Returns the name of a command and its key. Any other argument can be a password.
-    package static func shownWords(of beginning: Span<UInt8>) -> [String] { shown(of: beginning)?.words ?? [] }
-
-    private static func shown(of beginning: Span<UInt8>) -> (words: [String], traits: CommandTraits)? {
-        let words = RequestArguments.all(of: beginning).prefix(2)
-        guard let name = words.first else { return nil }
-        let second = words.count > 1 ? words[1] : []
-        let traits = CommandTable.standard.traits(of: name.span, second: second.span)
-        return (words.prefix(traits.firstKey == 1 ? 2 : 1).map { String(decoding: $0, as: UTF8.self) }, traits)
+    package static func shownWords(of beginning: Span<UInt8>) -> [String] {
+        ShownCommand(beginning).map { [$0.name, $0.key].compactMap(\.self) } ?? []
     }
 }

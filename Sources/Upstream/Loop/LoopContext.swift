@@ -59,7 +59,7 @@ public final class LoopContext {
     package let commands = LearnedCommands()
     public let kinds: CommandKinds
     package var counters = LoopCounters()
-    package internal(set) var samples = CommandSamples()
+    package let traffic = TrafficMeter()
     /// The limits for new clients while the size of their replies is unknown.
     public let newcomers = NewcomerWindow()
     public var ownTraffic = OwnTraffic()
@@ -96,6 +96,7 @@ public final class LoopContext {
         kinds = CommandKinds(commands.catalog)
         memory = MemoryBounds(settings.memory)
         notices = LoopNotices(log, loopIndex: index)
+        traffic.context = self
         checkMemory()
     }
 

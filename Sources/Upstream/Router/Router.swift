@@ -65,7 +65,7 @@ public final class Router: MasterWaiter {
     init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?, isOfFrontend: Bool = false) {
         (self.group, self.client, context) = (group, client, group.context)
         links = RouterLinks(group.pool)
-        output = RouterOutput(group.pool, receiver)
+        output = RouterOutput(group.pool, receiver, client: client)
         session = ClusterSession(
             links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
         let holder = isOfFrontend ? client ?? links.owner : links.owner

@@ -238,6 +238,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
+    func foundNoMaster(for request: [UInt8]) { context.traffic.failed(request.span, .noMaster, of: router.client) }
     var restartsScans: Bool { context.settings.failover.restartsScans }
     var splitsTransactions: Bool { pool.settings.redis.splitsTransactions }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }

@@ -68,7 +68,12 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     /// One request at a time is timed: its number, and when it came.
     private var timed: (number: Int, since: Int)?
 
-    init(_ pool: UpstreamPool, _ receiver: any RouterClient) { (self.pool, self.receiver) = (pool, receiver) }
+    /// Whose errors these are; nil if they go to another router.
+    private let client: RequestLedger.Owner?
+
+    init(_ pool: UpstreamPool, _ receiver: any RouterClient, client: RequestLedger.Owner?) {
+        (self.pool, self.receiver, self.client) = (pool, receiver, receiver is NestedRouter ? nil : client)
+    }
 
     var byteCount: Int { bytes.count }
     var isIdle: Bool { awaited.isEmpty && events.isEmpty }
@@ -112,7 +117,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     // MARK: ClusterAnswers
 
     func answer(_ part: UnsafeRawBufferPointer) {
-        marker = marker ?? part.first
+        if marker == nil { begins(part) }
         guard silentCount == 0 || awaited.first?.isSilent != true else { return }
         guard let translator = treatment?.translator, !translator.isDone else { return append(part) }
         translator.translated(part)?.withUnsafeBytes(append)
@@ -124,7 +129,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         let (isPlain, shift) = (treatments.isEmpty && silentCount == 0, bytes.count &- start)
         var next = start
         for end in ends {
-            if isPlain { marker = marker ?? (next < end ? run[next] : nil) } else { answer(UnsafeRawBufferPointer(rebasing: run[next..<end])) }
+            let reply = UnsafeRawBufferPointer(rebasing: run[next..<end])
+            if !isPlain { answer(reply) } else if marker == nil { begins(reply) }
             endAnswer(at: isPlain ? end &+ shift : bytes.count, nil)
             next = end
         }
@@ -153,6 +159,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         let (request, isError) = (awaited.removeFirst(), failure != nil || marker == UInt8(ascii: "-"))
         lastWasError = isError
         if isError { pool.tally.countError(request.kind) }
+        if let failure { failure.reply.withUnsafeBytes(begins) }
         if request.blocks { blockingCount -= 1 }
         if request.isSilent { silentCount -= 1 }
         if let effects = treatment?.effects {
@@ -165,6 +172,12 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         }
         (answeredCount, marker) = (answeredCount &+ 1, nil)
         add(request.isSilent ? .reply : failure.map(Event.failure) ?? .reply, at: end)
+    }
+
+    /// Notes the first bytes of a reply.
+    @inline(__always) private func begins(_ reply: UnsafeRawBufferPointer) {
+        marker = reply.first
+        if marker == UInt8(ascii: "-"), let client { pool.context.traffic.sawError(reply.bindMemory(to: UInt8.self).span, for: client) }
     }
 
     // MARK: Delivery

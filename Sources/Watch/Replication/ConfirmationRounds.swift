@@ -1,6 +1,7 @@
 import Bytes
 import Durability
 import EventLoop
+import Forwarding
 import RESP
 import Sentinel
 
@@ -117,8 +118,18 @@ final class ConfirmationRounds {
     }
 
     /// Commands that change nothing, and show whether the watch may settle lost links.
-    var trial: ScriptedQuestions.Script {
-        [ScriptedQuestions.line("CLIENT", "KILL", "ID", "\(Int64.max)") { [unowned self] in note($0, to: "CLIENT KILL") }]
+    func trial(markerTag: String?) -> ScriptedQuestions.Script {
+        let key = markerTag.map { Marker(name: name, tag: $0, database: 0).key }
+        let commands = [["CLIENT", "KILL", "ID", "\(Int64.max)"], ["SELECT", "0"]] + (key.map { [["PEXPIRETIME", $0]] } ?? [])
+        return commands.map { command in
+            // A server that lacks a command is reported by its version.
+            let answered: ScriptedQuestions.Question = { [unowned self] in
+                if $0.errorText?.hasPrefix("ERR unknown") != true || command[0] == "CLIENT" {
+                    note($0, to: command[0] == "CLIENT" ? "CLIENT KILL" : command[0])
+                }
+            }
+            return (answered, [OwnCommand.spelled(command[0])] + command.dropFirst())
+        }
     }
 
     private func note(_ reply: ReplyValue, to name: String) {

@@ -42,6 +42,7 @@ package final class ReplicationWatch {
     private var (surveyedAt, surveyPause) = (0, busyMilliseconds)
     /// The master's `min-replicas-to-write`, and until when writes wait for a new master to have as many.
     private var (replicasMin, goodReplicasDueAt) = (0, 0)
+    private var lastRoundsAt = 0
     private var published = Protection()
     private var concerns = WriteConcerns()
     /// The watch of the cluster's node that has taken over.
@@ -56,6 +57,8 @@ package final class ReplicationWatch {
 
     private var now: Int { context.loop.nowMilliseconds }
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
+    /// Links that a reload has cut are settled even if it has turned confirmation off.
+    private var runsRounds: Bool { confirms || now < lastRoundsAt }
     private var limit: Int { holdMilliseconds ?? context.settings.failover.holdMilliseconds }
     private var replacesEmptyMaster: Bool { context.settings.redis.writes.replacesEmptyMaster && arbiter?.candidates != nil }
 
@@ -64,7 +67,7 @@ package final class ReplicationWatch {
         guard confirms, arbiter != nil, let place else { return nil }
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.replicas.members.map { "\($0)" }.sorted() : [],
-            concerns: concerns.all)
+            concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica)
     }
 
     // MARK: The route
@@ -85,6 +88,8 @@ package final class ReplicationWatch {
         (place, successor) = (Place(address: address, serverName: serverName, generation: generation), nil)
         connect()
     }
+
+    func confirmationEnds() { lastRoundsAt = now + limit }
 
     func routeClosed() {
         place = nil
@@ -127,7 +132,7 @@ package final class ReplicationWatch {
         rounds.closeProbes { _ in true }
         add(rounds.takeSettlements())
         defer { publish() }
-        guard let place, arbiter != nil, successor == nil, expectsReplicas || confirms else { return }
+        guard let place, arbiter != nil, successor == nil, expectsReplicas || runsRounds else { return }
         let questions = ScriptedQuestions { [unowned self] in script(isConnectionNew: $0) }
         connection = ServerConnection(context, Endpoint(host: place.serverName, port: place.address.endpoint.port), at: place.address, questions) {
             [unowned self] answer in
@@ -136,7 +141,7 @@ package final class ReplicationWatch {
             case .lost(let reason): lost(reason)
             }
         }
-        ask(after: process == nil || confirms || replicasMin != 0 ? 0 : Self.reportMilliseconds)
+        ask(after: process == nil || runsRounds || replicasMin != 0 ? 0 : Self.reportMilliseconds)
     }
 
     private func ask(after milliseconds: Int) {
@@ -156,12 +161,14 @@ package final class ReplicationWatch {
     private func script(isConnectionNew: Bool) -> ScriptedQuestions.Script {
         if isConnectionNew { isIdentified = false }
         survey = nil
-        guard isIdentified else { return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial : []) }
-        let isDue = (!confirms || now - surveyedAt >= surveyPause) && !concerns.isBlind
+        guard isIdentified else {
+            return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial(markerTag: markerTag) : [])
+        }
+        let isDue = (!runsRounds || now - surveyedAt >= surveyPause) && !concerns.isBlind
         let isSameProcess = { [self] (asked: ConfirmationRounds.Asked, generation: UInt64) -> Bool? in
             concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
         }
-        return (confirms ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : [])
+        return (runsRounds ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : [])
             + (isDue ? surveying(["replication", "persistence"]) : [])
     }
 
@@ -179,7 +186,7 @@ package final class ReplicationWatch {
     private func roundEnded(beganAt: Int) {
         guard let arbiter else { return }
         guard isIdentified else { return survey.map(identify) ?? () }
-        if confirms, let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
+        if runsRounds, let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
             history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
         }
         if let survey, survey.isUsableMaster {
@@ -190,11 +197,12 @@ package final class ReplicationWatch {
         if confirms, survey != nil || concerns.isBlind {
             let found = concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, others: arbiter.concerns, now: now)
             for words in found {
-                context.log.warning("writes are not fully protected", metadata: ["master": "\(place?.serverName ?? "")", "reason": "\(words)"])
+                context.log.warning(
+                    "writes are not fully protected", metadata: ["master": "\(place.map { "\($0.address)" } ?? "")", "reason": "\(words)"])
             }
         }
         publish()
-        ask(after: confirms ? min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)) : surveyPause)
+        ask(after: runsRounds ? min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)) : surveyPause)
     }
 
     /// Finds out which server has answered, and what it has of the former one.
@@ -221,10 +229,10 @@ package final class ReplicationWatch {
         if let former = processIDs[place.generation], former != id, confirms { return context.routes.reopen() }
         processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }
         processIDs[place.generation] = id
-        guard confirms || !concerns.isBlind else { return connection.take()?.close() ?? publish() }
+        guard runsRounds || !concerns.isBlind else { return connection.take()?.close() ?? publish() }
         isIdentified = true
         publish()
-        ask(after: confirms ? 0 : surveyPause)
+        ask(after: runsRounds ? 0 : surveyPause)
     }
 
     private func note(_ survey: ServerSurvey, _ sample: ReplicationHistory.Sample) {

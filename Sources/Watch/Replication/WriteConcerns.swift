@@ -1,7 +1,7 @@
 /// What confirmed writes need at one master, and do not have.
 struct WriteConcerns {
     /// How long a refused marker is remembered, and how long replicas may take to show up, in milliseconds.
-    private static let (memoryMilliseconds, graceMilliseconds) = (60_000, 1000)
+    private static let (memoryMilliseconds, graceMilliseconds) = (15_000, 1000)
 
     private(set) var all: [String] = []
     /// Whether the watch may not call INFO.

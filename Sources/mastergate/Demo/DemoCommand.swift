@@ -28,6 +28,11 @@ struct DemoCommand: ParsableCommand {
     var writesConfirm = Confirmation.none
 
     func run() throws {
+        guard LocalCluster.hasRedisServer else {
+            StandardStreams.writeError(
+                "demo: \(LocalCluster.redisServer) is not found. Install it (apt install redis-server), or name it in the variable REDIS_SERVER.\n")
+            throw ExitCode(1)
+        }
         TerminationSignals.block()
         let replacement = writesConfirm == .replicas && !cluster ? ["--failover-empty-master", "replace"] : []
         do {

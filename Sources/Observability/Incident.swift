@@ -1,0 +1,68 @@
+/// A command that was slow, or that got no reply from Redis.
+package struct Incident: Sendable, Equatable {
+    package enum Outcome: String, Sendable {
+        case slow
+        case unknown = "UNKNOWN"
+        case noMaster = "NOMASTER"
+    }
+
+    /// A command that takes at least this long is slow, in milliseconds.
+    package static let slowMilliseconds = 10
+
+    package var outcome: Outcome
+    package var command: ShownCommand
+    package var client: ClientName
+    /// When it ended, in milliseconds since 1970.
+    package var atMilliseconds: Int
+    /// How long a slow one took.
+    package var microseconds: Int
+
+    package init(_ outcome: Outcome, _ command: ShownCommand, client: ClientName, atMilliseconds: Int, microseconds: Int = 0) {
+        (self.outcome, self.command, self.client) = (outcome, command, client)
+        (self.atMilliseconds, self.microseconds) = (atMilliseconds, microseconds)
+    }
+}
+
+/// Tells the commands that kept a server busy from those that waited behind them. Pure.
+///
+/// A link shows only that its replies came late, and whose commands were in flight. The server's SLOWLOG shows which command it was, but names
+/// the link as its client. Together they give both.
+package enum SlowCommands {
+    /// SLOWLOG has whole seconds.
+    private static let toleranceMilliseconds = 1200
+
+    /// - Parameters:
+    ///   - late: the commands whose replies came late.
+    ///   - logged: what the servers have logged; nil if they do not tell.
+    package static func causes(late: [Incident], logged: [Incident]?) -> [Incident] {
+        let named = (logged ?? []).map { entry in
+            let near = late.filter { isNear($0, entry) && $0.microseconds >= entry.microseconds * 3 / 4 }
+            let same = near.filter { $0.command.name == entry.command.name && $0.command.key == entry.command.key }
+            // What a transaction or a script has run is logged under its own name.
+            let senders = same.isEmpty ? near.filter { $0.command.name == "EXEC" || $0.command.cost == .script } : same
+            guard let sender = senders.min(by: { distance($0, entry) < distance($1, entry) }) else { return entry }
+            return Incident(.slow, entry.command, client: sender.client, atMilliseconds: sender.atMilliseconds, microseconds: entry.microseconds)
+        }
+        let costMin: ShownCommand.Cost = logged == nil ? .ordinary : .high
+        let unexplained = late.filter { one in
+            one.command.cost.rawValue >= costMin.rawValue && !(logged ?? []).contains { isNear(one, $0) && $0.microseconds >= one.microseconds / 4 }
+        }
+        var likely: [Incident] = []
+        for one in unexplained.sorted(by: { ($0.command.cost.rawValue, $0.microseconds) > ($1.command.cost.rawValue, $1.microseconds) })
+        where !likely.contains(where: { overlap($0, one) }) {
+            likely.append(one)
+        }
+        return named + likely
+    }
+
+    private static func distance(_ late: Incident, _ entry: Incident) -> Int { abs(late.atMilliseconds - (entry.atMilliseconds + 500)) }
+
+    private static func isNear(_ late: Incident, _ entry: Incident) -> Bool {
+        distance(late, entry) <= toleranceMilliseconds + entry.microseconds / 1000
+    }
+
+    private static func overlap(_ one: Incident, _ other: Incident) -> Bool {
+        let begin = max(one.atMilliseconds - one.microseconds / 1000, other.atMilliseconds - other.microseconds / 1000)
+        return min(one.atMilliseconds, other.atMilliseconds) - begin >= Incident.slowMilliseconds / 2
+    }
+}

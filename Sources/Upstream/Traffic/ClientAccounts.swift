@@ -1,0 +1,111 @@
+import Forwarding
+import Observability
+
+/// Counts the commands, bytes and errors of a loop's clients, for the present period and the one before.
+package struct ClientAccounts {
+    /// 16 bytes for each slot of the loop's connections.
+    private struct Account {
+        var commands: UInt32 = 0
+        var errors: UInt32 = 0
+        var bytes = 0
+
+        var use: ClientUse { ClientUse(commands: Int(commands), bytes: bytes, errors: Int(errors)) }
+    }
+
+    private static let periodMilliseconds = 300_000
+    private static let gatewayUsersMax = 1024
+
+    private var accounts: [Account] = []
+    /// The users of HTTP clients, which show them with each request: by slot, an index into ``gatewayUsers`` plus one.
+    private var userNumbers: [UInt16] = []
+    private var gatewayUsers: [String] = []
+    /// The clients that have left in this period, and all of the period before.
+    private var closed = ClientRanking()
+    private var former = ClientRanking()
+    private var periodBegan: Int?
+
+    @inline(__always) package mutating func count(commands: Int = 0, bytes: Int = 0, errors: Int = 0, of owner: RequestLedger.Owner) {
+        let slot = Int(owner.slot)
+        if slot >= accounts.count { grow(to: slot) }
+        if commands > 0 { accounts[slot].commands &+= UInt32(truncatingIfNeeded: commands) }
+        if errors > 0 { accounts[slot].errors &+= UInt32(truncatingIfNeeded: errors) }
+        accounts[slot].bytes &+= bytes
+    }
+
+    /// Grows by a quarter, because doubling would cost an idle client twice as much.
+    @inline(never) private mutating func grow(to slot: Int) {
+        let count = slot + slot / 4 + 64
+        accounts = (0..<count).map { $0 < accounts.count ? accounts[$0] : Account() }
+    }
+
+    package func knowsUser(of owner: RequestLedger.Owner) -> Bool { Int(owner.slot) < userNumbers.count && userNumbers[Int(owner.slot)] != 0 }
+
+    package mutating func note(gatewayUser user: String, of owner: RequestLedger.Owner) {
+        if !gatewayUsers.contains(user), gatewayUsers.count < Self.gatewayUsersMax { gatewayUsers.append(user) }
+        while userNumbers.count <= Int(owner.slot) { userNumbers.append(0) }
+        userNumbers[Int(owner.slot)] = gatewayUsers.firstIndex(of: user).map { UInt16($0 + 1) } ?? 0
+    }
+
+    private func gatewayUser(_ slot: Int) -> String? {
+        slot < userNumbers.count && userNumbers[slot] != 0 ? gatewayUsers[Int(userNumbers[slot]) - 1] : nil
+    }
+
+    func name(of client: any FrontConnection, slot: Int) -> ClientName {
+        guard let facts = client.facts(now: 0) else { return ClientName() }
+        return ClientName(front: facts.front, address: facts.address, name: facts.name, user: gatewayUser(slot) ?? facts.user)
+    }
+
+    /// Empties a slot for its next client. Returns what it held.
+    private mutating func empty(_ slot: Int) -> ClientUse {
+        if slot < userNumbers.count { userNumbers[slot] = 0 }
+        return slot < accounts.count ? exchange(&accounts[slot], with: Account()).use : ClientUse()
+    }
+
+    mutating func forget(_ owner: RequestLedger.Owner) { _ = empty(Int(owner.slot)) }
+
+    /// Closes the account of a client that is about to leave. Its address counts without the port from now on.
+    package mutating func close(_ client: any FrontConnection, _ owner: RequestLedger.Owner) {
+        guard Int(owner.slot) < accounts.count, accounts[Int(owner.slot)].commands | accounts[Int(owner.slot)].errors != 0 else { return }
+        var name = name(of: client, slot: Int(owner.slot))
+        if let colon = name.address.utf8.lastIndex(of: UInt8(ascii: ":")), !name.address.hasPrefix("unix") { name.address.removeSubrange(colon...) }
+        var use = empty(Int(owner.slot))
+        use.closedConnections = 1
+        closed.add(use, of: name)
+        closed.add(use, ofUser: name.user)
+    }
+
+    /// Gives what a stream of HTTP/2 has used to its connection.
+    package mutating func move(_ stream: RequestLedger.Owner, to connection: RequestLedger.Owner) {
+        let slot = Int(stream.slot)
+        if knowsUser(of: stream), !knowsUser(of: connection), let user = gatewayUser(slot) { note(gatewayUser: user, of: connection) }
+        let use = empty(slot)
+        count(commands: use.commands, bytes: use.bytes, errors: use.errors, of: connection)
+    }
+
+    /// Returns the present period. Of the clients that are still there, only the leading ones are asked for their names.
+    private func present(_ clients: ConnectionTable) -> ClientRanking {
+        var (ranking, active) = (closed, [(Int, ClientUse)]())
+        for slot in 0..<min(accounts.count, clients.slotCount) where accounts[slot].commands | accounts[slot].errors != 0 {
+            guard let client = clients[slot: slot] else { continue }
+            active.append((slot, accounts[slot].use))
+            ranking.add(accounts[slot].use, ofUser: gatewayUser(slot) ?? client.userName)
+        }
+        for (slot, use) in ClientRanking.leading(active) {
+            if let client = clients[slot: slot] { ranking.add(use, of: name(of: client, slot: slot)) }
+        }
+        return ranking
+    }
+
+    func ranking(_ clients: ConnectionTable) -> ClientRanking {
+        var all = present(clients)
+        all.add(former)
+        return all
+    }
+
+    mutating func timePassed(now: Int, _ clients: ConnectionTable) {
+        periodBegan = periodBegan ?? now
+        guard let began = periodBegan, now - began >= Self.periodMilliseconds else { return }
+        (former, closed, periodBegan) = (present(clients), ClientRanking(), now)
+        for slot in accounts.indices { accounts[slot] = Account() }
+    }
+}

@@ -1,0 +1,148 @@
+import Bytes
+import EventLoop
+import Forwarding
+import Observability
+
+/// Collects what an operator asks about the clients of one loop. A usual request costs it a few additions; the rest has a bounded rate.
+package final class TrafficMeter: ReplyObserver {
+    /// Of the requests on a link whose reply came late, so many are examined, and so many of the costliest are kept.
+    package static let examinedMax = 256
+    private static let suspectsMax = 8
+    private static let errorWordBytesMax = 15
+
+    /// Set by the loop's context, which owns the meter.
+    unowned(unsafe) var context: LoopContext!
+    package var accounts = ClientAccounts()
+    private var found = TrafficFindings()
+    private var clock = SampleClock(seed: .random(in: .min ... .max))
+    // Each has a period of one sweep.
+    private var latePace = NotePace(countMax: 4, sizeMin: Incident.slowMilliseconds)
+    private var largePace = NotePace(countMax: 8, sizeMin: 1024)
+    private var failureCount = 0
+
+    package var notableReplyBytes: Int { largePace.threshold }
+
+    package var findings: TrafficFindings {
+        var all = found
+        all.ranking = accounts.ranking(context.clients)
+        return all
+    }
+
+    package func timePassed(now: Int) {
+        latePace.beginPeriod()
+        largePace.beginPeriod()
+        failureCount = 0
+        clock.timePassed(now: now)
+        accounts.timePassed(now: now, context.clients)
+    }
+
+    /// Returns the client for which `owner` sends; nil for the proxy's own commands, and for a client that has left.
+    private func client(_ owner: RequestLedger.Owner) -> (connection: any FrontConnection, slot: Int)? {
+        if let connection = context.clients[owner], connection.front != nil { return (connection, Int(owner.slot)) }
+        return context.router(owner)?.client.flatMap { sender in context.clients[sender].map { ($0, Int(sender.slot)) } }
+    }
+
+    private func name(_ owner: RequestLedger.Owner) -> ClientName? { client(owner).map { accounts.name(of: $0.connection, slot: $0.slot) } }
+
+    // MARK: Samples
+
+    /// Offers `count` requests that are sent to Redis. Returns the name of the last sample among them, if there is one.
+    @discardableResult @inline(__always) package func offer(_ requests: UnsafeRawBufferPointer, count: Int, of owner: RequestLedger.Owner) -> String?
+    {
+        clock.isDue(among: count) ? sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner) : nil
+    }
+
+    @inline(never) private func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
+        var (due, index, last) = (clock.take(of: count, now: context.loop.nowMilliseconds)[...], -1, String?.none)
+        guard let end = due.last?.index, client(owner) != nil else { return nil }
+        KeptRequest.forEach(in: requests, countMax: end + 1) { request in
+            index += 1
+            guard due.first?.index == index, let weight = due.popFirst()?.weight, let command = ShownCommand(request) else { return }
+            found.samples.note(command.name, readKey: command.readsOneKey ? command.key : nil, weight: weight)
+            last = command.name
+        }
+        return last
+    }
+
+    func sampleAnswered(_ name: String, microseconds: Int) { found.samples.answered(name, microseconds: microseconds) }
+
+    // MARK: Slow and failed commands
+
+    /// Notes that a link was silent for `milliseconds` while it owed replies.
+    ///
+    /// - Parameter forEach: passes each request in flight to its argument.
+    package func repliesWereLate(_ milliseconds: Int, _ forEach: ((RequestLedger.Owner, Span<UInt8>) -> Void) -> Void) {
+        guard latePace.takes(milliseconds) else { return }
+        var suspects: [(owner: RequestLedger.Owner, command: ShownCommand)] = []
+        forEach { owner, request in
+            guard let command = ShownCommand(request) else { return }
+            let place = suspects.firstIndex { $0.command.cost.rawValue < command.cost.rawValue } ?? suspects.count
+            guard place < Self.suspectsMax, !suspects.contains(where: { $0.command == command }) else { return }
+            suspects.insert((owner, command), at: place)
+        }
+        let now = MonotonicClock.wallMilliseconds()
+        for (owner, command) in suspects.prefix(Self.suspectsMax) {
+            if let client = name(owner) {
+                found.note(Incident(.slow, command, client: client, atMilliseconds: now, microseconds: milliseconds * 1000))
+            }
+        }
+    }
+
+    /// Logs the first of `requests`, which get no reply from Redis.
+    package func failed(_ requests: Span<UInt8>, _ outcome: Incident.Outcome, of owner: RequestLedger.Owner?) {
+        guard failureCount < TrafficFindings.failuresMax, let client = owner.flatMap(name) else { return }
+        var commands: [ShownCommand] = []
+        KeptRequest.forEach(in: requests, countMax: Self.suspectsMax) { if let command = ShownCommand($0) { commands.append(command) } }
+        if commands.isEmpty { commands = [ShownCommand(requests) ?? ShownCommand("(large)")] }
+        for command in commands { found.note(Incident(outcome, command, client: client, atMilliseconds: MonotonicClock.wallMilliseconds())) }
+        failureCount += commands.count
+    }
+
+    package func lost(_ request: Span<UInt8>, _ verdict: ReturnedRequest, of owner: RequestLedger.Owner) {
+        if verdict == .unknown || verdict == .notExecuted { failed(request, verdict == .unknown ? .unknown : .noMaster, of: owner) }
+    }
+
+    // MARK: Replies
+
+    package func sawLargeReply(_ byteCount: Int, to request: Span<UInt8>, for owner: RequestLedger.Owner) {
+        guard largePace.takes(byteCount), let command = ShownCommand(request), let client = name(owner) else { return }
+        found.note(TrafficFindings.LargeReply(command, client: client, bytes: byteCount, atMilliseconds: MonotonicClock.wallMilliseconds()))
+    }
+
+    /// Counts an error that `owner` gets, if that is a client. A router counts what it makes of the errors of its nodes.
+    package func sawError(_ error: Span<UInt8>, for owner: RequestLedger.Owner) {
+        var end = 1
+        while end < min(error.count, Self.errorWordBytesMax + 1), (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(error[end]) { end += 1 }
+        // A script may put anything into an error, so only a word in capitals is taken for its kind.
+        let isWord = end > 1 && end < error.count && error[end] <= UInt8(ascii: " ")
+        sawError(kind: isWord ? error.extracting(1..<end).withUnsafeBytes { String(decoding: $0, as: UTF8.self) } : "other", for: owner)
+    }
+
+    package func sawError(kind: String, for owner: RequestLedger.Owner) {
+        guard context.clients[owner]?.front != nil else { return }
+        accounts.count(errors: 1, of: owner)
+        found.noteError(kind)
+    }
+}
+
+extension LoopContext {
+    @inline(__always) package func countCommands(_ count: Int, of owner: RequestLedger.Owner) {
+        counters.commands &+= count
+        traffic.accounts.count(commands: count, of: owner)
+    }
+
+    @inline(__always) package func countHTTPCommands(_ count: Int, of owner: RequestLedger.Owner) {
+        counters.countHTTPCommands(count)
+        traffic.accounts.count(commands: count, of: owner)
+    }
+
+    @inline(__always) package func countBytes(_ count: Int, from owner: RequestLedger.Owner) {
+        counters.bytesFromClients &+= count
+        traffic.accounts.count(bytes: count, of: owner)
+    }
+
+    @inline(__always) package func countBytes(_ count: Int, to owner: RequestLedger.Owner) {
+        counters.bytesToClients &+= count
+        traffic.accounts.count(bytes: count, of: owner)
+    }
+}

@@ -1,0 +1,110 @@
+import Bytes
+import EventLoop
+import Observability
+import RESP
+
+/// Asks the servers of a pool for their load and their slow commands, but only while an operator looks.
+package final class NodeSurvey {
+    /// How long an operator waits for a server, how long an answer counts as fresh, and how long an unused connection stays.
+    private static let patienceMilliseconds = 300
+    private static let freshMilliseconds = 100
+    private static let idleMilliseconds = 30_000
+    private static let slowEntriesMax = 128
+
+    private final class Node {
+        var connection: ServerConnection<ScriptedQuestions>?
+        var information = ServerSurvey()
+        var slowLog: ReplyValue?
+        /// When the last round ended, in milliseconds since 1970, and why it failed.
+        var answeredAt = 0
+        var isAnswering = false
+        var problem: String? = "has not answered yet"
+    }
+
+    private let context: WatchContext
+    private var nodes: [Endpoint: Node] = [:]
+    private var waiters: [() -> Void] = []
+    private var timer: LoopTimer?
+
+    init(_ context: WatchContext) { self.context = context }
+
+    /// Passes the facts of all servers of `pool` to `done`, soon even if some do not answer.
+    package func ask(_ pool: WatchedPool, _ done: @escaping ([NodeFacts]) -> Void) {
+        let (groups, name, now) = (pool.watch.replicaGroups, pool.name, MonotonicClock.wallMilliseconds())
+        let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.replicas })
+        for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.connection?.close() }
+        for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).connection?.ask() }
+        waiters.append { [self] in done(groups.flatMap { facts(of: $0, pool: name) }) }
+        if waiters.count == 1 { timer = LoopTimer(context.loop, milliseconds: Self.patienceMilliseconds) { [self] in finish() } }
+        finishIfAnswered()
+    }
+
+    private func node(_ endpoint: Endpoint) -> Node {
+        if let known = nodes[endpoint] { return known }
+        let node = Node()
+        let questions = ScriptedQuestions { [unowned node] _ in
+            [
+                ScriptedQuestions.line("INFO") { reply in
+                    node.information = ServerSurvey()
+                    node.information.add(reply)
+                },
+                ScriptedQuestions.line("SLOWLOG", "GET", "\(Self.slowEntriesMax)") { node.slowLog = $0 },
+            ]
+        }
+        node.connection = ServerConnection(context, endpoint, questions) { [unowned self, unowned node] answer in
+            node.answeredAt = MonotonicClock.wallMilliseconds()
+            node.isAnswering = if case .lost = answer { false } else { true }
+            node.problem = node.isAnswering ? node.information.refusal.map { _ in "refuses INFO" } : "does not answer"
+            finishIfAnswered()
+        }
+        nodes[endpoint] = node
+        return node
+    }
+
+    private func finishIfAnswered() { if !waiters.isEmpty, nodes.values.allSatisfy({ $0.connection?.askedAt == nil }) { finish() } }
+
+    private func finish() {
+        timer = LoopTimer(context.loop, milliseconds: Self.idleMilliseconds) { [self] in
+            for node in exchange(&nodes, with: [:]).values { node.connection?.close() }
+            timer = nil
+        }
+        for waiter in exchange(&waiters, with: []) { waiter() }
+    }
+
+    private func facts(of group: ReplicaGroup, pool: String) -> [NodeFacts] {
+        let master = group.master.map { facts($0, pool: pool, master: nil) }
+        let replicas = group.replicas.filter { $0 != group.master }.map { endpoint in
+            var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
+            if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
+            return replica
+        }
+        return [master].compactMap(\.self) + replicas.sorted { $0.address < $1.address }
+    }
+
+    private func facts(_ endpoint: Endpoint, pool: String, master: String?) -> NodeFacts {
+        var facts = NodeFacts(pool: pool, address: "\(endpoint)", master: master)
+        guard let node = nodes[endpoint] else { return facts }
+        let information = node.information
+        let size = { (name: StaticString) in information.number(name).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
+        // Its clock may differ from ours.
+        let shift = size("server_time_usec:").map { node.answeredAt - $0 / 1000 } ?? 0
+        facts.slow = node.slowLog?.elements?.compactMap { Self.incident($0, shift: node.problem == nil ? shift : 0) }
+        facts.problem = node.connection?.askedAt == nil ? node.problem : "does not answer"
+        facts.isAnswering = node.isAnswering && node.connection?.askedAt == nil
+        guard facts.problem == nil else { return facts }
+        (facts.commandsPerSecond, facts.clients) = (size("instantaneous_ops_per_sec:"), size("connected_clients:"))
+        (facts.memoryBytes, facts.memoryBytesMax) = (size("used_memory:"), size("maxmemory:").flatMap { $0 > 0 ? $0 : nil })
+        facts.offset = size("master_repl_offset:")
+        return facts
+    }
+
+    /// Reads an entry of SLOWLOG. Source: https://redis.io/docs/latest/commands/slowlog-get/
+    private static func incident(_ entry: ReplyValue, shift: Int) -> Incident? {
+        guard let fields = entry.elements, fields.count >= 4, case .integer(let second) = fields[1], case .integer(let microseconds) = fields[2],
+            (0..<1 << 40).contains(second), (0..<1 << 40).contains(microseconds),
+            let command = ShownCommand(words: (fields[3].elements ?? []).prefix(4).compactMap(\.text))
+        else { return nil }
+        let client = ClientName(address: fields.dropFirst(4).first?.text.map { "\($0.prefix(64)) at Redis" } ?? "")
+        return Incident(.slow, command, client: client, atMilliseconds: Int(second) * 1000 + shift, microseconds: Int(microseconds))
+    }
+}

@@ -1,0 +1,49 @@
+import Testing
+
+@testable import Observability
+
+@Suite("An operator's questions")
+struct OperatorReportTests {
+    private func slow(_ words: [String], by client: String, at: Int = 10_300, milliseconds: Int = 150) throws -> Incident {
+        Incident(
+            .slow, try #require(ShownCommand(words: words)), client: ClientName(address: client), atMilliseconds: at,
+            microseconds: milliseconds * 1000)
+    }
+
+    private func named(_ incidents: [Incident]) -> [String] { incidents.map { "\($0.command.name) \($0.client.address)" } }
+
+    @Test("the server's log names the cause, and the link names its client")
+    func causeByLog() throws {
+        let late = try [slow(["GET", "a"], by: "reader"), slow(["SMEMBERS", "small"], by: "other"), slow(["SMEMBERS", "large"], by: "culprit")]
+        #expect(try named(SlowCommands.causes(late: late, logged: [slow(["SMEMBERS", "large"], by: "link", at: 10_000)])) == ["SMEMBERS culprit"])
+        let logged = try [slow(["KEYS", "*"], by: "link", at: 10_000)]
+        #expect(try named(SlowCommands.causes(late: late + [slow(["EXEC"], by: "culprit")], logged: logged)) == ["KEYS culprit"])
+        #expect(named(SlowCommands.causes(late: late, logged: logged)) == ["KEYS link"])
+    }
+
+    @Test("without the server's log, the costliest of those that were late together is named")
+    func causeByCost() throws {
+        let waiting = try [slow(["GET", "a"], by: "reader"), slow(["SET", "a", "v"], by: "writer")]
+        #expect(try named(SlowCommands.causes(late: waiting + [slow(["EVAL", "", "0"], by: "culprit")], logged: nil)) == ["EVAL culprit"])
+        #expect(SlowCommands.causes(late: waiting, logged: []).isEmpty)
+    }
+
+    @Test(
+        "of a command only its name and its key are shown",
+        arguments: [
+            (["auth", "user", "secret"], nil), (["set", "user:17", "secret"], "user:17"), (["eval", "secret", "1", "k"], "k"),
+            (["eval", "return 1", "0", "secret"], nil), (["get", "session:0123456789abcdef01234567:cart"], "session:0123…:cart"),
+        ] as [([String], String?)])
+    func shown(words: [String], key: String?) { #expect(ShownCommand(words: words)?.maskedKey == key) }
+
+    @Test("the leaders by commands, by bytes and by errors outlast any number of other clients")
+    func ranking() {
+        var ranking = ClientRanking()
+        ranking.add(ClientUse(commands: 1000), of: ClientName(name: "busy"))
+        ranking.add(ClientUse(commands: 1, bytes: 1 << 30), of: ClientName(name: "large"))
+        ranking.add(ClientUse(commands: 1, errors: 1), of: ClientName(name: "wrong"))
+        for number in 0..<5000 { ranking.add(ClientUse(commands: 2, bytes: 9), of: ClientName(name: "\(number)")) }
+        let names = ClientRanking.leading(ranking.clients.map { ($0, $1) }).map(\.0.name)
+        #expect(ranking.clients.count <= 512 && names.first == "busy" && names.suffix(2) == ["large", "wrong"])
+    }
+}

@@ -1,0 +1,170 @@
+"""The admin port answers an operator's questions, and names the cause of a mistake."""
+
+import contextlib
+import json
+import select
+import socket
+import threading
+
+from clients import HTTP, RESP, RESP2, RESPClient, verdict
+from matrix import expect, expect_equal, promise
+from processes import HOST, eventually, wait_until
+from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
+from topologies import Routed
+
+BUSY = "local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end local e = now() + 60000 while now() < e do end"
+
+
+def report(gate, table):
+    return json.loads(gate.admin("GET", "/?format=json"))[table]
+
+
+def address_of(client):
+    return "{}:{}".format(*client.socket.getsockname())
+
+
+def shown_everywhere(gate, subcommand, words):
+    with contextlib.closing(RESPClient(gate.admin_port)) as console:
+        texts = [gate.admin("GET", "/"), gate.admin("GET", "/status?format=text"), console.must("MASTERGATE", subcommand)]
+    return all(words in text for text in texts)
+
+
+@promise(CALM)
+def test_noisy_client_is_named_with_its_errors(cell):
+    gate, key = cell.own_gate(), cell.key()
+    quiet, noisy = cell.connect(gate), cell.connect(gate)
+    quiet.must("SET", key, "text")
+    for _ in range(100):
+        noisy.call("LPUSH", key, 1)
+    first = report(gate, "noisy_clients")[0]
+    expect_equal([first["client"], first["errors"]], [address_of(noisy), 100], "the first client and its errors")
+    expect(100 <= first["commands"] <= 103 and first["bytes"] > 100 * len(key), f"its figures: {first}")
+    expect_equal(report(gate, "error_kinds"), [{"kind": "WRONGTYPE", "count": 100}], "the kinds of error")
+    expect(shown_everywhere(gate, "TOP", address_of(noisy)), "it is missing somewhere")
+    noisy.close()
+    expect(eventually(lambda: report(gate, "noisy_clients")[0]["closed_connections"] == 1), "it is forgotten once it has left")
+    expect_equal(report(gate, "noisy_users")[0]["errors"], 100, "the errors of the default user")
+
+
+@promise(CALM, way=["alone", "transaction", "pipeline"])
+def test_slow_script_is_named_and_not_the_reads_behind_it(cell, way):
+    gate, key = cell.own_gate(), cell.key()
+    culprit, reader, script = cell.connect(gate), cell.connect(gate), ["EVAL", BUSY, 1, key, "secret-value"]
+    sender = {"alone": culprit.call, "transaction": lambda *c: culprit.transaction(c), "pipeline": lambda *c: culprit.pipeline(["GET", key], c)}[way]
+    thread = threading.Thread(target=sender, args=script)
+    thread.start()
+    for _ in range(100_000):
+        reader.must("GET", key)
+        if not thread.is_alive():
+            break
+    thread.join()
+    listed = [(entry["command"], entry["client"]) for entry in report(gate, "slowest") if entry["key"] == key]
+    expect(("EVAL", address_of(culprit)) in listed, f"the slowest: {listed}")
+    logged = str(cell.home.master.direct.must("SLOWLOG", "GET", 128))
+    expect(("GET", address_of(reader)) not in listed or "'GET'" in logged, f"a read is blamed: {listed}")
+    expect("secret-value" not in gate.admin("GET", "/"), "a value is shown")
+
+
+@promise(CALM)
+def test_largest_reply_is_named_as_text(cell):
+    gate, key = cell.own_gate(), cell.key("<b>\x1b")
+    client = cell.connect(gate)
+    client.must("SET", key, "x" * 300_000)
+    client.must("GET", key)
+    first = report(gate, "largest_replies")[0]
+    expect_equal([first["command"], first["key"], first["bytes"] // 1000, first["client"]], ["GET", key, 300, address_of(client)], "the entry")
+    expect("<b>" not in gate.admin("GET", "/") and "\x1b" not in gate.admin("GET", "/status?format=text"), "the key is not escaped")
+
+
+@promise(CALM, RESP)
+def test_commands_after_a_pause_count_no_more_than_others(cell):
+    gate, keys = cell.own_gate(), [cell.key("first"), cell.key("second")]
+    client = cell.connect(gate)
+    for _ in range(1000):
+        client.pipeline(["GET", keys[0]], ["SET", keys[0], 1], ["GET", keys[1]], ["SET", keys[1], 1])
+    shares = {entry["command"]: entry["percent"] for entry in report(gate, "command_shares")}
+    expect(30 <= shares["GET"] <= 70 and 30 <= shares["SET"] <= 70, f"the shares: {shares}")
+
+
+@promise(CONFIRMED, [RESP2])
+def test_each_server_is_listed_with_its_load(cell):
+    gate = cell.own_gate()
+    wait_until(lambda: any(node["address"] == cell.home.master.address and node["memory_bytes"] for node in report(gate, "nodes")), "it answers")
+    expect(shown_everywhere(gate, "NODES", cell.home.master.address), "the master is missing somewhere")
+    if cell.layout.has_shards:
+        replica = cell.home.replicas[0].address
+        expect(eventually(lambda: any(n["address"] == replica and n["lag_bytes"] is not None for n in report(gate, "nodes"))), "no lag is shown")
+
+
+@promise(LOST_REPLIES)
+def test_write_of_unknown_outcome_is_logged_with_its_client(cell):
+    gate, key = cell.own_gate(), cell.key()
+    client = cell.connect(gate)
+    client.must("SET", key, 1)
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send("MSET", key, "secret-value", cell.long_key(), 1)
+    yield Moment.LINKS_LOST
+    assert verdict(client.receive()) == "UNKNOWN"
+    failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
+    expect_equal(failed, [("MSET", key, "UNKNOWN", address_of(client))], "the log")
+    expect_equal(report(gate, "error_kinds"), [{"kind": "UNKNOWN", "count": 1}], "the kinds of error")
+
+
+@promise(CRASH, [RESP2, HTTP])
+def test_outage_is_shown_as_it_is(cell):
+    gate, key = cell.own_gate({"failover.hold": "300ms", "redis.read_policy": "master"}), cell.key()
+    client = cell.connect(gate)
+    yield Moment.DEAD
+    gate.catch_up()
+    assert verdict(client.call("SET", key, "secret-value")) == "NOMASTER"
+    failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
+    expect_equal(failed, [("SET", key, "NOMASTER", address_of(client))], "the log")
+    expect(shown_everywhere(gate, "SLOWLOG", "NOMASTER"), "it is missing somewhere")
+    if isinstance(cell.layout, Routed):
+        expect(eventually(lambda: "they are due to act" in gate.admin("GET", "/")), "the page does not say when the sentinels act")
+        expect("offline" not in gate.admin("GET", "/status?format=text"), "a replica that answers is offline")
+    yield Moment.REPLACED
+    for pool in report(gate, "masters"):
+        expect(pool["master"] not in [replica["address"] for replica in pool["replicas"]], "a master is its own replica")
+
+
+@contextlib.contextmanager
+def relay(target):
+    """Yields the port of a relay to `target`, and the bytes that it has passed there."""
+    listener, seen, partners, is_over = socket.create_server((HOST, 0)), bytearray(), {}, threading.Event()
+
+    def serve():
+        while not is_over.is_set():
+            for ready in select.select([listener, *partners], [], [], 0.05)[0]:
+                if ready is listener:
+                    near, far = listener.accept()[0], socket.create_connection((HOST, target))
+                    partners.update({near: far, far: near})
+                elif ready in partners:
+                    with contextlib.suppress(OSError):
+                        if chunk := ready.recv(65536):
+                            seen.extend(chunk)
+                            partners[ready].sendall(chunk)
+                            continue
+                    for end in (partners.pop(ready), ready):
+                        partners.pop(end, None)
+                        end.close()
+
+    thread = threading.Thread(target=serve)
+    thread.start()
+    try:
+        yield listener.getsockname()[1], seen
+    finally:
+        is_over.set()
+        thread.join()
+        for end in [listener, *partners]:
+            end.close()
+
+
+@promise(CALM, [RESP2])
+def test_master_is_reached_at_its_mapped_address(cell):
+    key, master = cell.key(), cell.home.master
+    with relay(master.port) as (port, seen):
+        gate = cell.own_gate({"redis.address_map": [f"{master.address}={HOST}:{port}"]})
+        expect_equal(cell.connect(gate).call("SET", key, "by the relay"), "OK", "SET")
+        expect(b"by the relay" in seen, "the command took another way")
