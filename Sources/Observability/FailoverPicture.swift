@@ -11,7 +11,8 @@ package enum FailoverPicture {
     /// - Parameters:
     ///   - isUnderWay: whether the failover is not over yet, so that commands are still waiting.
     ///   - now: milliseconds since 1970, up to which the diagram reaches then.
-    package static func svg(_ record: FailoverRecord, isUnderWay: Bool = false, now: Int = 0) -> String {
+    ///   - isDown: whether the master is still gone, so that commands have waited from the start.
+    package static func svg(_ record: FailoverRecord, isUnderWay: Bool = false, now: Int = 0, isDown: Bool = false) -> String {
         let last = record.switchedAfterMilliseconds ?? (isUnderWay ? now - record.beganAtMilliseconds : 0)
         let end = min(max(record.entries.map(\.milliseconds).max() ?? 0, last, 1), 1 << 40)
         let span = width - left - 16
@@ -32,7 +33,8 @@ package enum FailoverPicture {
             svg +=
                 "<line x1=\"\(x(switched))\" x2=\"\(x(switched))\" y1=\"4\" y2=\"\(laneHeight * lanes.count)\" class=\"switch\"><title>switched at \(switched) ms</title></line>"
         }
-        if isUnderWay, record.switchedAfterMilliseconds == nil, let since = record.entries.first(where: { lane(of: $0) == 2 })?.milliseconds {
+        let waitBegan = isDown ? 0 : record.entries.first { lane(of: $0) == 2 }?.milliseconds
+        if isUnderWay, record.switchedAfterMilliseconds == nil, let since = waitBegan {
             let y = laneHeight * 2 + laneHeight / 2 + 4
             svg +=
                 "<line x1=\"\(x(since))\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands wait since \(since) ms</title></line>"

@@ -35,12 +35,16 @@ package enum SlowCommands {
     ///   - late: the commands whose replies came late.
     ///   - logged: what the servers have logged; nil if they do not tell.
     package static func causes(late: [Incident], logged: [Incident]?) -> [Incident] {
+        // A wait explains no more logged time than it has lasted.
+        var unspent = late.map(\.microseconds)
         let named = (logged ?? []).map { entry in
-            let near = late.filter { isNear($0, entry) && $0.microseconds >= entry.microseconds * 3 / 4 }
-            let same = near.filter { $0.command.name == entry.command.name && $0.command.key == entry.command.key }
+            let near = late.indices.filter { isNear(late[$0], entry) && unspent[$0] >= entry.microseconds * 3 / 4 }
+            let same = near.filter { late[$0].command.name == entry.command.name && late[$0].command.key == entry.command.key }
             // What a transaction or a script has run is logged under its own name.
-            let senders = same.isEmpty ? near.filter { $0.command.name == "EXEC" || $0.command.cost == .script } : same
-            guard let sender = senders.min(by: { distance($0, entry) < distance($1, entry) }) else { return entry }
+            let senders = same.isEmpty ? near.filter { late[$0].command.name == "EXEC" || late[$0].command.cost == .script } : same
+            guard let index = senders.min(by: { distance(late[$0], entry) < distance(late[$1], entry) }) else { return entry }
+            let sender = late[index]
+            if !same.isEmpty { unspent[index] -= entry.microseconds }
             return Incident(.slow, entry.command, client: sender.client, atMilliseconds: sender.atMilliseconds, microseconds: entry.microseconds)
         }
         let costMin: ShownCommand.Cost = logged == nil ? .ordinary : .high

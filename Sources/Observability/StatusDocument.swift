@@ -52,7 +52,7 @@ package enum StatusDocument {
             html += "no master</h1><p>"
         }
         if let problem = master.problem { html += " <strong class=\"bad\">\(HTMLText.escaped(problem))</strong>" }
-        html += (master.outlook.map { " " + HTMLText.escaped($0) } ?? "") + "</p>"
+        html += "</p>" + (master.outlook.map { "<p>\(HTMLText.escaped($0))</p>" } ?? "")
         if let load = master.load {
             html += "<p>\(count(load.clients, "client")), \(count(load.links, "link"))"
             html += load.clientsWaiting > 0 ? ", <strong class=\"bad\">\(load.clientsWaiting) wait for this master</strong></p>" : "</p>"
@@ -75,7 +75,7 @@ package enum StatusDocument {
         html += card("Reads from replicas", ["replica", "reads"], master.replicaReads.map { [code($0.address), "\($0.count)"] })
         if let figures = master.rules { html += rules(figures) }
         for (index, record) in master.failovers.reversed().prefix(5).enumerated() {
-            html += failover(record, isOpen: index == 0, isUnderWay: index < master.failoversUnderWay, now: now)
+            html += failover(record, isOpen: index == 0, isUnderWay: index < master.failoversUnderWay, now: now, isDown: master.isDown)
         }
         return html + "</section>"
     }
@@ -112,12 +112,12 @@ package enum StatusDocument {
         return [code(writes.master), replicas, HTMLText.escaped(writes.concerns.joined(separator: "; "))]
     }
 
-    private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool, now: Int) -> String {
+    private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool, now: Int, isDown: Bool) -> String {
         let rest = isUnderWay ? "is in trouble" : "stayed"
         let change = record.newMaster.map { "\(record.oldMaster ?? "none") → \($0)" } ?? "\(record.oldMaster ?? "none") \(rest)"
         let time = record.switchedAfterMilliseconds.map { " in \($0) ms" } ?? ""
         var html = "<details class=\"card\"\(isOpen ? " open" : "")><summary>\(record.title): \(HTMLText.escaped(change))\(time)</summary>"
-        html += "<div class=\"scroll\">\(FailoverPicture.svg(record, isUnderWay: isUnderWay, now: now))</div>"
+        html += "<div class=\"scroll\">\(FailoverPicture.svg(record, isUnderWay: isUnderWay, now: now, isDown: isDown))</div>"
         html +=
             "<p class=\"legend\"><span class=\"mark\">●</span> heard or decided <span class=\"held\">▬</span> commands wait <span class=\"switch\">┆</span> switched</p>"
         // These counts are available only once the failover is over.

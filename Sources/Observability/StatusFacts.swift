@@ -12,6 +12,7 @@ package struct StatusFacts: Sendable {
         /// Its problem; nil if there is none.
         package var problem: String?
         package var isPaused = false
+        var isDown: Bool { problem != nil || cluster?.problem != nil }
         /// When the sentinels are due to act on a master that does not answer.
         package var outlook: String?
         package var sentinels: [Sentinel] = []

@@ -73,6 +73,7 @@ extension Settings {
     /// Warnings about addresses without a name that lead to one of `services`, although another pool is the first one.
     package var unnamedAddressWarnings: [String] {
         guard let service = services.first, service.pool != 0, let other = services.first(where: { $0.pool == 0 }) else { return [] }
+        guard !pools[service.pool].routes.contains(where: { $0.pool == pools[0].name }) else { return [] }
         return unnamedAddresses.map {
             "\($0) leads to the service \(service.name), not to \(other.name), because it has no name; write \(service.name)=\($0) or \(other.name)=\($0)"
         }
