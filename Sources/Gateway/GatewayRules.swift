@@ -60,7 +60,7 @@ public final class GatewayRules: Sendable {
     /// Whether the client's address matters.
     public let asksForPeer: Bool
     /// Whether clients may log in with a name.
-    public var namesUsers: Bool { credentials != nil || access.asksForLogins }
+    public let namesUsers: Bool
     /// Whether the same rights apply to every client and every method.
     let isOpen: Bool
     /// The proxies whose `Forwarded` and `X-Forwarded-For` are trusted.
@@ -122,6 +122,7 @@ public final class GatewayRules: Sendable {
         self.isReadOnlyGet = isReadOnlyGet
         self.etagBytesMax = etagBytesMax
         self.access = access
+        namesUsers = self.credentials != nil || self.access.asksForLogins
         asksForPeer = notesSender || !access.isOpen || !trustedProxies.isEmpty || self.localNames == .checkedOnLoopback
         isOpen = access.isOpen && !isReadOnlyGet
         self.trustedProxies = trustedProxies

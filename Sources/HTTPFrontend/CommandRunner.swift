@@ -80,7 +80,7 @@ struct CommandRunner {
 
     @inline(__always) private func noteInFlight(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
         stopWaiting()
-        context.countHTTPCommands(1, of: client.owner)
+        context.counters.countHTTPCommands(1)
         client.inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &client.http.presentationReserve)
     }
 
@@ -185,7 +185,7 @@ struct CommandRunner {
         case .wait: return waitForLink(command.presentation)
         case .reply(let reply, let age):
             stopWaiting()
-            context.countHTTPCommands(1, of: client.owner)
+            context.counters.countHTTPCommands(1)
             pool.tally.sentRun(1, reads: 1)
             client.inFlight.append(command.presentation.reading(true).fromMemory(age: age), &client.http.presentationReserve)
             reply.withUnsafeBytes { client.receivedRouted($0, completing: 1) }
@@ -263,7 +263,7 @@ struct CommandRunner {
         default: return withoutLink(answer, identity, batch.answer.presentation)
         }
         stopWaiting()
-        context.countHTTPCommands(count, of: client.owner)
+        context.counters.countHTTPCommands(count)
         for _ in 0..<(client.sending.isSharedTransaction ? 1 : count) { client.inFlight.append(shown) }
         return true
     }

@@ -241,7 +241,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard !flags[.isPumping] else { return }
         flags[.isPumping] = true
         defer { flags[.isPumping] = false }
+        let before = context.unaccountedHTTPCommands
         while socket != nil, unfinished == nil || beginBacklog(), readRequest() {}
+        context.accountHTTPCommands(since: before, to: owner)
         guard let socket else { return }
         if let stream, flags[.isDraining] { return stream.finish() }
         if let webSocket, flags[.isDraining], inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
@@ -275,7 +277,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         let (http, rules) = (http, rules)
         let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
-        if rules.namesUsers { http.fieldMemo.wantsUser = !context.traffic.accounts.knowsUser(of: http2?.connectionOwner ?? owner) }
+        if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: http2?.connectionOwner ?? owner) }
         let read = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
         if http.fieldMemo.wantsUser { http.meter.noteUser(read, &http.fieldMemo, of: owner) }
         switch context.rates == nil && context.accessLog == nil ? read : http.meter.watched(read, slot.command, of: self, by: http.fieldMemo.sender) {
@@ -558,9 +560,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func end() -> StreamSocket? {
         http.meter.forget(owner)
         if let http2 {
-            context.traffic.accounts.move(owner, to: http2.connectionOwner)
+            context.accounts.move(owner, to: http2.connectionOwner)
         } else if socket != nil {
-            context.traffic.accounts.close(self, owner)
+            context.accounts.close(self, owner)
         }
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()

@@ -33,7 +33,7 @@ package final class RequestMeter {
         memo.wantsUser = false
         switch step {
         case .plan(.run), .plan(.batch), .plan(.upgrade):
-            context.traffic.accounts.note(gatewayUser: String(decoding: user ?? [], as: UTF8.self), of: owner)
+            context.accounts.note(gatewayUser: String(decoding: user ?? [], as: UTF8.self), of: owner)
         default: break
         }
     }

@@ -2,7 +2,18 @@ import Bytes
 import RESP
 
 extension ShownCommand {
-    private static let scriptCalls: Set = ["EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "FCALL", "FCALL_RO"]
+    /// Returns the cost of a whole request, without a copy.
+    package static func cost(of request: Span<UInt8>) -> Cost? {
+        guard let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore) else { return nil }
+        let name = request.extracting(frame.name)
+        return cost(of: name, CommandTable.standard.traits(of: name, second: request.extracting(frame.second)))
+    }
+
+    private static func cost(of name: Span<UInt8>, _ traits: CommandTraits) -> Cost {
+        let isScript = ASCII.equalsIgnoringCase(name.extracting(first: 4), "EVAL") || ASCII.equalsIgnoringCase(name.extracting(first: 5), "FCALL")
+        return isScript
+            ? .script : traits.flags.contains(.fast) ? .constant : traits.flags.contains(.write) && traits.firstKey > 0 ? .ordinary : .high
+    }
 
     /// Reads the beginning of a request; nil if it has no name.
     package init?(_ request: Span<UInt8>) {
@@ -20,12 +31,11 @@ extension ShownCommand {
         guard let name = words.first?.uppercased() else { return nil }
         let (first, second) = (Array(name.utf8), Array((words.dropFirst().first ?? "").utf8))
         let traits = CommandTable.standard.traits(of: first.span, second: second.span)
-        let isScript = Self.scriptCalls.contains(name)
-        let place = isScript ? (words.count > 2 && (Int(words[2]) ?? 0) > 0 ? 3 : 0) : traits.firstKey
-        let isWriteOfKey = traits.flags.contains(.write) && traits.firstKey > 0
+        let cost = Self.cost(of: first.span, traits)
+        let place = cost == .script ? (words.count > 2 && (Int(words[2]) ?? 0) > 0 ? 3 : 0) : traits.firstKey
         self.init(
             name, key: place > 0 && place < words.count ? String(words[place].prefix(Self.keyBytesMax)) : nil,
-            cost: isScript ? .script : traits.flags.contains(.fast) ? .constant : isWriteOfKey ? .ordinary : .high,
+            cost: cost,
             readsOneKey: traits.isReadOnly && traits.firstKey == 1 && traits.lastKey == 1)
     }
 }

@@ -239,7 +239,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Counts commands that were sent over the client's own link.
     private func countOwn(_ count: Int, in requests: UnsafeRawBufferPointer?) {
         context.countCommands(count, of: owner)
-        if let requests { context.traffic.offer(requests, count: count, of: owner) }
+        if let requests { context.offer(requests, count: count, of: owner) }
     }
 
     /// Returns where the next request begins if the step is done.
@@ -579,7 +579,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func evict() { end()?.abort() }
 
     private func end() -> StreamSocket? {
-        if socket != nil { context.traffic.accounts.close(self, owner) }
+        if socket != nil { context.accounts.close(self, owner) }
         dropLinks()
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()

@@ -49,7 +49,7 @@ final class HTTPStream: ChannelListener {
 
     /// Begins the response to `command`, as the Redis user `identity`.
     static func begin(_ command: GatewayCommand, as identity: Int, on connection: HTTPConnection) {
-        connection.context.countHTTPCommands(1, of: connection.owner)
+        connection.context.counters.countHTTPCommands(1)
         if case .subscription = command.kind,
             TopicMemory.bytes(ofRequest: command.arguments.span) > connection.context.settings.failover.clientMemoryBytes
         {

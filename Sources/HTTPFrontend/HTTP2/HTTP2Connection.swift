@@ -144,7 +144,7 @@ final class HTTP2Connection: StreamSocketDelegate {
         hasLeft = true
         closeStreams()
         context.counters.http2Connections -= 1
-        context.traffic.accounts.close(self, owner)
+        context.accounts.close(self, owner)
         context.remove(self, owner)
     }
 

@@ -51,7 +51,7 @@ final class WebSocketSubscriptions: ChannelListener {
             (hub, hubUser) = (connection.http.hubs.next(at: connection.pool, identity: identity), user)
         }
         let named = RequestArguments.all(of: command.arguments.span).dropFirst().map { ChannelTopic(isPattern: subscription.isPattern, name: $0) }
-        connection.context.countHTTPCommands(1, of: connection.owner)
+        connection.context.counters.countHTTPCommands(1)
         if subscription.isSubscribe {
             pending = Pending(isSubscribe: true, shown: command.presentation, topics: named, missing: Set(named))
             hub?.add(self, named)

@@ -186,7 +186,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             timedOwner = owner
             if context.accessLog != nil, count == 1 { timedWords = LoopContext.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
         }
-        if let sample = context.traffic.offer(requests, count: commandCount, of: owner), timedSample == nil, timedWords == nil {
+        if let sample = context.offer(requests, count: commandCount, of: owner), timedSample == nil, timedWords == nil {
             (timedSince, timedRepliesLeft, timedOwner, timedSample) = (loop.turnStamp, session.ledger.count, owner, sample)
         }
         if confirmsWrites, onlyReads, !isOwn, !isDedicated { link?.send(reads: requests, count: count) } else { link?.send(requests) }

@@ -135,7 +135,7 @@ extension LoopContext {
     package func remove(_ connection: any FrontConnection, _ owner: RequestLedger.Owner) {
         rates?.forget(owner)
         guard clients.remove(owner) else { return }
-        traffic.accounts.forget(owner)
+        accounts.forget(owner)
         events?.removed(connection)
     }
 }

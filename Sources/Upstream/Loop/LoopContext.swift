@@ -60,6 +60,10 @@ public final class LoopContext {
     public let kinds: CommandKinds
     package var counters = LoopCounters()
     package let traffic = TrafficMeter()
+    // Every request touches these, so they are not behind the meter.
+    package var accounts = ClientAccounts()
+    package var accountedHTTPCommands = 0
+    package var sampleClock = SampleClock(seed: .random(in: .min ... .max))
     /// The limits for new clients while the size of their replies is unknown.
     public let newcomers = NewcomerWindow()
     public var ownTraffic = OwnTraffic()

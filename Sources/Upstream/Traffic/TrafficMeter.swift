@@ -12,9 +12,7 @@ package final class TrafficMeter: ReplyObserver {
 
     /// Set by the loop's context, which owns the meter.
     unowned(unsafe) var context: LoopContext!
-    package var accounts = ClientAccounts()
     private var found = TrafficFindings()
-    private var clock = SampleClock(seed: .random(in: .min ... .max))
     // Each has a period of one sweep.
     private var latePace = NotePace(countMax: 4, sizeMin: Incident.slowMilliseconds)
     private var largePace = NotePace(countMax: 8, sizeMin: 1024)
@@ -24,7 +22,7 @@ package final class TrafficMeter: ReplyObserver {
 
     package var findings: TrafficFindings {
         var all = found
-        all.ranking = accounts.ranking(context.clients)
+        all.ranking = context.accounts.ranking(context.clients)
         return all
     }
 
@@ -32,8 +30,8 @@ package final class TrafficMeter: ReplyObserver {
         latePace.beginPeriod()
         largePace.beginPeriod()
         failureCount = 0
-        clock.timePassed(now: now)
-        accounts.timePassed(now: now, context.clients)
+        context.sampleClock.timePassed(now: now)
+        context.accounts.timePassed(now: now, context.clients)
     }
 
     /// Returns the client for which `owner` sends; nil for the proxy's own commands, and for a client that has left.
@@ -42,18 +40,12 @@ package final class TrafficMeter: ReplyObserver {
         return context.router(owner)?.client.flatMap { sender in context.clients[sender].map { ($0, Int(sender.slot)) } }
     }
 
-    private func name(_ owner: RequestLedger.Owner) -> ClientName? { client(owner).map { accounts.name(of: $0.connection, slot: $0.slot) } }
+    private func name(_ owner: RequestLedger.Owner) -> ClientName? { client(owner).map { context.accounts.name(of: $0.connection, slot: $0.slot) } }
 
     // MARK: Samples
 
-    /// Offers `count` requests that are sent to Redis. Returns the name of the last sample among them, if there is one.
-    @discardableResult @inline(__always) package func offer(_ requests: UnsafeRawBufferPointer, count: Int, of owner: RequestLedger.Owner) -> String?
-    {
-        clock.isDue(among: count) ? sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner) : nil
-    }
-
-    @inline(never) private func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
-        var (due, index, last) = (clock.take(of: count, now: context.loop.nowMilliseconds)[...], -1, String?.none)
+    @inline(never) fileprivate func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
+        var (due, index, last) = (context.sampleClock.take(of: count, now: context.loop.nowMilliseconds)[...], -1, String?.none)
         guard let end = due.last?.index, client(owner) != nil else { return nil }
         KeptRequest.forEach(in: requests, countMax: end + 1) { request in
             index += 1
@@ -74,8 +66,13 @@ package final class TrafficMeter: ReplyObserver {
     package func repliesWereLate(_ milliseconds: Int, _ forEach: ((RequestLedger.Owner, Span<UInt8>) -> Void) -> Void) {
         guard latePace.takes(milliseconds) else { return }
         var suspects: [(owner: RequestLedger.Owner, command: ShownCommand)] = []
+        // By cost. Naming a command takes ten times as long as finding that.
+        var counts = [0, 0, 0, 0]
         forEach { owner, request in
-            guard let command = ShownCommand(request) else { return }
+            let cost = ShownCommand.cost(of: request) ?? .high
+            guard counts[cost.rawValue] < Self.suspectsMax, let command = ShownCommand(request) else { return }
+            // Reads such as HGETALL are many, and any of them may be the one.
+            if cost != .high { counts[cost.rawValue] += 1 }
             let place = suspects.firstIndex { $0.command.cost.rawValue < command.cost.rawValue } ?? suspects.count
             guard place < Self.suspectsMax, !suspects.contains(where: { $0.command == command }) else { return }
             suspects.insert((owner, command), at: place)
@@ -120,7 +117,7 @@ package final class TrafficMeter: ReplyObserver {
 
     package func sawError(kind: String, for owner: RequestLedger.Owner) {
         guard context.clients[owner]?.front != nil else { return }
-        accounts.count(errors: 1, of: owner)
+        context.accounts.count(errors: 1, of: owner)
         found.noteError(kind)
     }
 }
@@ -128,21 +125,31 @@ package final class TrafficMeter: ReplyObserver {
 extension LoopContext {
     @inline(__always) package func countCommands(_ count: Int, of owner: RequestLedger.Owner) {
         counters.commands &+= count
-        traffic.accounts.count(commands: count, of: owner)
+        accounts.count(commands: count, of: owner)
     }
 
-    @inline(__always) package func countHTTPCommands(_ count: Int, of owner: RequestLedger.Owner) {
-        counters.countHTTPCommands(count)
-        traffic.accounts.count(commands: count, of: owner)
+    /// HTTP commands that are counted for the loop, but for no client yet. That is done once for a whole pipeline.
+    @inline(__always) package var unaccountedHTTPCommands: Int { counters.httpCommands &- accountedHTTPCommands }
+
+    @inline(__always) package func accountHTTPCommands(since before: Int, to owner: RequestLedger.Owner) {
+        let count = unaccountedHTTPCommands &- before
+        accountedHTTPCommands &+= count
+        accounts.count(commands: count, of: owner)
+    }
+
+    /// Offers `count` requests that are sent to Redis to the sample. Returns the name of the last one that is taken.
+    @discardableResult @inline(__always) package func offer(_ requests: UnsafeRawBufferPointer, count: Int, of owner: RequestLedger.Owner) -> String?
+    {
+        sampleClock.isDue(among: count) ? traffic.sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner) : nil
     }
 
     @inline(__always) package func countBytes(_ count: Int, from owner: RequestLedger.Owner) {
         counters.bytesFromClients &+= count
-        traffic.accounts.count(bytes: count, of: owner)
+        accounts.count(bytes: count, of: owner)
     }
 
     @inline(__always) package func countBytes(_ count: Int, to owner: RequestLedger.Owner) {
         counters.bytesToClients &+= count
-        traffic.accounts.count(bytes: count, of: owner)
+        accounts.count(bytes: count, of: owner)
     }
 }
