@@ -36,15 +36,18 @@ package enum SlowCommands {
     ///   - logged: what the servers have logged; nil if they do not tell.
     package static func causes(late: [Incident], logged: [Incident]?) -> [Incident] {
         // A wait explains no more logged time than it has lasted.
-        var unspent = late.map(\.microseconds)
+        var (unspent, unspentWithin) = (late.map(\.microseconds), late.map(\.microseconds))
         let named = (logged ?? []).map { entry in
-            let near = late.indices.filter { isNear(late[$0], entry) && unspent[$0] >= entry.microseconds * 3 / 4 }
-            let same = near.filter { late[$0].command.name == entry.command.name && late[$0].command.key == entry.command.key }
+            let near = late.indices.filter { isNear(late[$0], entry) }
+            let same = near.filter { late[$0].command == entry.command && unspent[$0] >= entry.microseconds * 3 / 4 }
             // What a transaction or a script has run is logged under its own name.
-            let senders = same.isEmpty ? near.filter { late[$0].command.name == "EXEC" || late[$0].command.cost == .script } : same
-            guard let index = senders.min(by: { distance(late[$0], entry) < distance(late[$1], entry) }) else { return entry }
+            let around = near.filter {
+                (late[$0].command.name == "EXEC" || late[$0].command.cost == .script && entry.command.cost != .script)
+                    && unspentWithin[$0] >= entry.microseconds * 3 / 4
+            }
+            guard let index = (same.isEmpty ? around : same).min(by: { distance(late[$0], entry) < distance(late[$1], entry) }) else { return entry }
+            if same.isEmpty { unspentWithin[index] -= entry.microseconds } else { unspent[index] -= entry.microseconds }
             let sender = late[index]
-            if !same.isEmpty { unspent[index] -= entry.microseconds }
             return Incident(.slow, entry.command, client: sender.client, atMilliseconds: sender.atMilliseconds, microseconds: entry.microseconds)
         }
         let costMin: ShownCommand.Cost = logged == nil ? .ordinary : .high

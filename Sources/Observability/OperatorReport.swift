@@ -33,9 +33,9 @@ package struct OperatorReport: Sendable {
         ReportTable(
             id: "nodes", title: "Servers",
             columns: [
-                ("address", "address"), ("pool", "pool"), ("replica_of", "follows"), ("commands_per_second", "commands/s"),
+                ("address", "address"), ("pool", "pool"), ("replica_of", "its master"), ("commands_per_second", "commands/s"),
                 ("connections", "connections"),
-                ("memory_bytes", "memory"), ("memory_max_bytes", "limit"), ("lag_bytes", "behind"), ("problem", "problem"),
+                ("memory_bytes", "memory"), ("memory_max_bytes", "limit"), ("lag_bytes", "lag"), ("problem", "problem"),
             ],
             rows: nodes.map {
                 [
@@ -48,7 +48,7 @@ package struct OperatorReport: Sendable {
     private static func clients(_ ranking: ClientRanking) -> ReportTable {
         ReportTable(
             id: "noisy_clients", title: "Noisiest clients, last 5 to 10 minutes",
-            columns: senderColumns + [("front", "front")] + useColumns + [("closed_connections", "closed connections")],
+            columns: senderColumns + [("protocol", "protocol")] + useColumns + [("closed_connections", "closed connections")],
             rows: ClientRanking.leading(ranking.clients.map { ($0, $1) }).map {
                 cells($0) + [.text($0.front)] + cells($1) + [.count($1.closedConnections > 0 ? $1.closedConnections : nil)]
             })
@@ -101,7 +101,8 @@ package struct OperatorReport: Sendable {
     private static func commands(_ samples: CommandSamples) -> ReportTable {
         let sum = max(1, samples.counts.reduce(0) { $0 + $1.count })
         return ReportTable(
-            id: "command_shares", title: "Commands, of a sample", columns: [("command", "command"), ("percent", "share"), ("mean_us", "mean time")],
+            id: "command_shares", title: "Commands sent to Redis, of a sample",
+            columns: [("command", "command"), ("percent", "share"), ("mean_us", "mean time")],
             rows: samples.counts.prefix(15).map {
                 [.code($0.name), .percent($0.count * 100 / sum), .microseconds($0.timedCount > 0 ? $0.sumMicroseconds / $0.timedCount : nil)]
             })

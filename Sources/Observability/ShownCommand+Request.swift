@@ -37,5 +37,6 @@ extension ShownCommand {
             name, key: place > 0 && place < words.count ? String(words[place].prefix(Self.keyBytesMax)) : nil,
             cost: cost,
             readsOneKey: traits.isReadOnly && traits.firstKey == 1 && traits.lastKey == 1)
+        isInTable = traits.isKnown
     }
 }

@@ -12,6 +12,8 @@ package struct ShownCommand: Sendable, Hashable {
     package let key: String?
     package let cost: Cost
     package let readsOneKey: Bool
+    /// Whether the built-in table of commands has it.
+    package internal(set) var isInTable = false
 
     package init(_ name: String, key: String? = nil, cost: Cost = .ordinary, readsOneKey: Bool = false) {
         self.readsOneKey = readsOneKey

@@ -54,15 +54,15 @@ extension SettingKey {
     package static let cacheCommands = SettingKey(
         "cache.commands", .texts, default: "", "The commands that are answered so, such as get,hgetall; empty for all that the guide Hot keys lists")
     package static let cacheMemory = SettingKey(
-        "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", "Most memory for remembered replies, for all worker threads together")
+        "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", "Maximum memory for cached replies, for all worker threads together")
     package static let cacheValueMax = SettingKey(
-        "cache.value_max", .size(1...SettingBounds.sizeMax), default: "64kb", "The longest reply that is remembered")
+        "cache.value_max", .size(1...SettingBounds.sizeMax), default: "64kb", "The longest reply that is cached")
     package static let cacheAgeMax = SettingKey(
         "cache.age_max", .duration(1...SettingBounds.durationMax), default: "60s",
-        "How long a reply is remembered at most, even if Redis reports no change")
+        "How long a reply is cached at most, even if Redis reports no change")
     package static let cacheStrict = SettingKey(
         "cache.strict", .boolean, default: "false",
-        "Whether a write drops the remembered replies of its keys when it is sent, and not only when it is answered")
+        "Whether a write drops the cached replies of its keys when it is sent, and not only when it is answered")
 
     static let cacheKeyList: [SettingKey] = [cacheKeys, cacheCommands, cacheMemory, cacheValueMax, cacheAgeMax, cacheStrict]
 }

@@ -16,13 +16,13 @@ extension SettingKey {
         "How long commands wait while Mastergate is paused, before they are refused")
     package static let failoverLinkMemory = SettingKey(
         "failover.link_memory", .size(4096...SettingBounds.sizeMax), default: "16mb",
-        "Most memory for unanswered commands of a shared connection, kept to run them again; more commands wait")
+        "Maximum memory for unanswered commands of a shared connection, kept to run them again; more commands wait")
     package static let failoverClientMemory = SettingKey(
         "failover.client_memory", .size(4096...SettingBounds.sizeMax), default: "1mb",
-        "Most memory for the unanswered commands and subscriptions of a client with a connection of its own, kept to repeat them")
+        "Maximum memory for the unanswered commands and subscriptions of a client with a connection of its own, kept to repeat them")
     package static let failoverScriptMemory = SettingKey(
         "failover.script_memory", .size(0...SettingBounds.sizeMax), default: "4mb",
-        "Most memory per worker thread for scripts, kept to load them into a new master; 0 for none")
+        "Maximum memory per worker thread for scripts, kept to load them into a new master; 0 for none")
     package static let scanRestart = SettingKey(
         "scan.restart", .boolean, default: "false",
         "Whether a SCAN that was begun on the former master starts again on the new one, which repeats some elements; otherwise it gets an error. The same for HSCAN, SSCAN and ZSCAN"

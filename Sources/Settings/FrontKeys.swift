@@ -6,10 +6,10 @@ extension SettingKey {
     package static let listenAllow = SettingKey(
         "listen.allow", .ranges, default: "", "The networks from which Redis clients may connect; overrides client.allow")
     package static let listenMaxClients = SettingKey(
-        "listen.max_clients", .integer(1...SettingBounds.countMax), default: "10000", "Most Redis clients at a time")
+        "listen.max_clients", .integer(1...SettingBounds.countMax), default: "10000", "Maximum number of Redis clients at a time")
     package static let listenIdleTimeout = SettingKey(
         "listen.idle_timeout", .duration(SettingBounds.optionalWait), default: "0",
-        "How long a Redis client may be silent before it is disconnected; 0 for any time")
+        "How long a Redis client may be silent before it is disconnected; 0 for no timeout")
     package static let listenMaxBulk = SettingKey(
         "listen.max_bulk", .size(1024...SettingBounds.sizeMax), default: "512mb", "The longest argument of a command")
     package static let listenMaxArguments = SettingKey(
@@ -23,7 +23,7 @@ extension SettingKey {
 
     package static let listenMaxPipeline = SettingKey(
         "listen.max_pipeline", .integer(1...1_000_000), default: "1024",
-        "Most commands of one client that Redis has yet to answer on a shared connection; more wait")
+        "Maximum number of commands of one client that Redis has yet to answer on a shared connection; more wait")
 
     package static let listenProxyProtocol = proxyProtocol("listen.proxy_protocol")
     package static let listenProxyProtocolFrom = proxyProtocolFrom("listen.proxy_protocol_from")
@@ -41,7 +41,7 @@ extension SettingKey {
         "listen.sentinel_password", .secret, default: "", "The password for the Sentinel port")
 
     package static let listenSentinelMaxClients = SettingKey(
-        "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096", "Most of these clients at a time")
+        "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096", "Maximum number of these clients at a time")
 
     static let listenKeys: [SettingKey] =
         [
@@ -94,7 +94,7 @@ extension SettingKey {
 
     package static let clientRatePerAddress = SettingKey(
         "client.rate_per_address", .integer(0...1_000_000), default: "0",
-        "Most commands a second from one address; more are refused (429 over HTTP); 0 for any number")
+        "Maximum number of commands a second from one address; more are refused (429 over HTTP); 0 for any number")
     package static let clientRatePerUser = SettingKey(
         "client.rate_per_user", .integer(0...1_000_000), default: "0", "The same for one user or token")
     package static let clientRateBurst = SettingKey(

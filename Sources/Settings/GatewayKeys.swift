@@ -12,7 +12,7 @@ extension SettingKey {
         "http.websocket_max_message", .size(128...SettingBounds.sizeMax), default: "16mb", "The longest message of a WebSocket client")
     package static let httpMaxBatch = SettingKey(
         "http.max_batch", .integer(1...SettingBounds.countMax), default: "10000",
-        "Most commands in one request for /pipeline or /multi-exec, and in one WebSocket message")
+        "Maximum number of commands in one request for /pipeline or /multi-exec, and in one WebSocket message")
     package static let httpCORSOrigins = SettingKey(
         "http.cors_origins", .origins, default: "",
         "The origins, such as https://example.org, whose web pages may use the gateway; * for all, empty for its own origin only")
@@ -55,7 +55,7 @@ extension SettingKey {
         "How long messages of a channel are still collected after its last client has left")
     package static let httpChannelHistoryMemory = SettingKey(
         "http.channel_history_memory", .size(1024...SettingBounds.sizeMax), default: "16mb",
-        "Most memory for the kept messages of all channels, for each master and user")
+        "Maximum memory for the kept messages of all channels, for each master and user")
     package static let httpACL = SettingKey(
         "http.acl", .rules, default: "",
         "Who may run what, as rules of the words ip=RANGE auth=USER:PASSWORD +command -command|subcommand ~keypattern &channelpattern db=N user=REDISUSER; later rules win"
@@ -68,7 +68,7 @@ extension SettingKey {
         "http.read_only_token", .secret, default: "", "Another such token, for clients that may only read")
     package static let httpHeartbeat = SettingKey(
         "http.heartbeat", .duration(SettingBounds.optionalWait), default: "15s",
-        "How long an event stream may be silent before a sign of life is sent; 0 for none")
+        "How long an event stream may be silent before a heartbeat is sent; 0 for none")
     package static let httpTrustedProxies = SettingKey(
         "http.trusted_proxies", .ranges, default: "", "The networks of HTTP proxies whose Forwarded and X-Forwarded-For headers are trusted")
     package static let httpForwardedHeader = SettingKey(

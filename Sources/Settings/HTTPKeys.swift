@@ -18,24 +18,24 @@ extension SettingKey {
         "http.passwords", .secrets, default: "",
         "Further valid passwords of HTTP clients; overrides client.password and client.passwords")
     package static let httpMaxClients = SettingKey(
-        "http.max_clients", .integer(1...SettingBounds.countMax), default: "10000", "Most HTTP connections at a time")
+        "http.max_clients", .integer(1...SettingBounds.countMax), default: "10000", "Maximum number of HTTP connections at a time")
     package static let httpMaxHead = SettingKey(
-        "http.max_head", .size(512...1 << 20), default: "80kb", "The longest head of a request: request line and header fields")
+        "http.max_head", .size(512...1 << 20), default: "80kb", "Maximum size of a request's headers: request line and header fields")
     package static let httpMaxRequestLine = SettingKey(
         "http.max_request_line", .size(64...1 << 20), default: "64kb", "The longest request line")
     package static let httpMaxHeaders = SettingKey(
-        "http.max_headers", .integer(1...10_000), default: "100", "Most header fields of a request")
+        "http.max_headers", .integer(1...10_000), default: "100", "Maximum number of header fields of a request")
     package static let httpMaxBody = SettingKey(
         "http.max_body", .size(0...SettingBounds.sizeMax), default: "128mb", "The longest body of a request")
     package static let httpMaxReply = SettingKey(
         "http.max_reply", .size(1024...SettingBounds.sizeMax), default: "512mb", "The longest reply of Redis that is sent as an HTTP response")
     package static let httpHeaderTimeout = SettingKey(
-        "http.header_timeout", .duration(SettingBounds.wait), default: "10s", "How long a request's head may take to arrive")
+        "http.header_timeout", .duration(SettingBounds.wait), default: "10s", "How long a request's headers may take to arrive")
     package static let httpIdleTimeout = SettingKey(
         "http.idle_timeout", .duration(SettingBounds.optionalWait), default: "75s",
-        "How long an HTTP connection may be idle before it is closed; 0 for any time")
+        "How long an HTTP connection may be idle before it is closed; 0 for no timeout")
     package static let httpMaxPipeline = SettingKey(
-        "http.max_pipeline", .integer(1...10_000), default: "64", "Most unanswered requests of one HTTP/1.1 connection; more wait")
+        "http.max_pipeline", .integer(1...10_000), default: "64", "Maximum number of unanswered requests of one HTTP/1.1 connection; more wait")
 
     package static let httpHTTP2 = SettingKey(
         "http.http2", .boolean, default: "true",
@@ -43,7 +43,7 @@ extension SettingKey {
     )
     package static let httpHTTP2Streams = SettingKey(
         "http.http2_streams", .integer(1...SettingBounds.countMax), default: "100",
-        "Most unanswered requests of one HTTP/2 connection, including event streams")
+        "Maximum number of unanswered requests of one HTTP/2 connection, including event streams")
 
     static let httpKeys: [SettingKey] =
         [

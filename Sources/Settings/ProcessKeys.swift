@@ -6,7 +6,7 @@ extension SettingKey {
         "threads", .integer(0...256), default: "0", "Worker threads; 0 for one per core")
     package static let threadFill = SettingKey(
         "thread_fill", .integer(0...100), default: "50",
-        "The load of a busy thread, in percent, up to which it gets the new clients, which saves CPU; 0 deals them evenly")
+        "The load of a busy thread, in percent, up to which it gets the new clients, which saves CPU; 0 distributes them evenly")
     package static let batchPause = SettingKey(
         "batch_pause_us", .integer(0...1000), default: "100",
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
@@ -18,7 +18,7 @@ extension SettingKey {
         "drain_timeout", .duration(SettingBounds.optionalWait), default: "10s", "How long unanswered requests may still take after SIGTERM")
     package static let upgradeTimeout = SettingKey(
         "upgrade_timeout", .duration(SettingBounds.optionalWait), default: "1h",
-        "How long clients may stay with the old process after an upgrade; 0 for any time")
+        "How long clients may stay with the old process after an upgrade; 0 for no timeout")
 
     package static let logFile = SettingKey(
         "log.file", .path, default: "", "The file to which log lines are appended; empty for standard error. SIGHUP opens it again")
@@ -26,10 +26,10 @@ extension SettingKey {
         "log.fsync", .choice(["auto", "all"]), default: "auto",
         "Whether every log line is flushed to the disk at once (all), or when the system likes (auto)")
     package static let logQueue = SettingKey(
-        "log.queue", .size(4096...64 << 20), default: "1mb", "Most memory for log lines that wait to be written; more are dropped and counted")
+        "log.queue", .size(4096...64 << 20), default: "1mb", "Maximum memory for log lines that wait to be written; more are dropped and counted")
     package static let logAccess = SettingKey(
         "log.access", .integer(0...100_000), default: "0",
-        "Most requests a second that each thread logs, with client, command, duration and status; 0 for none; of Redis clients a sample")
+        "Maximum number of requests a second that each thread logs, with client, command, duration and status; 0 for none; of Redis clients a sample")
     package static let daemonize = SettingKey(
         "daemonize", .boolean, default: "false", "Whether the process goes to the background once its ports are open")
     package static let pidFile = SettingKey("pidfile", .path, default: "", "The file to which the process ID is written; empty for none")

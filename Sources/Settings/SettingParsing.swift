@@ -129,7 +129,9 @@ extension SettingType {
     }
 
     private func expected(_ text: String) -> SettingFault {
-        let hint = isList && self != .rules && text.contains(" ") ? "; separate the items by commas, not by spaces" : ""
+        let hint =
+            isList && self != .rules && text.contains(" ") && !text.contains(" =") && !text.contains("= ")
+            ? "; separate the items by commas, not by spaces" : ""
         return SettingFault("expected \(expectation), found \(QuotedText.message(text))\(hint)")
     }
 }

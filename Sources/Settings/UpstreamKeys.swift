@@ -105,7 +105,8 @@ extension SettingKey {
         "redis.tcp_user_timeout", .duration(SettingBounds.optionalWait), default: "1500ms",
         "How long Redis's machine may leave sent bytes unacknowledged before the connection is given up; 0 leaves it to the system")
     package static let redisDedicatedLinksMax = SettingKey(
-        "redis.dedicated_links_max", .integer(1...SettingBounds.countMax), default: "10000", "Most connections to Redis, per worker thread and master"
+        "redis.dedicated_links_max", .integer(1...SettingBounds.countMax), default: "10000",
+        "Maximum number of connections to Redis, per worker thread and master"
     )
     package static let redisClientName = SettingKey(
         "redis.client_name", .text, default: "", "The name of shared connections in CLIENT LIST; empty for none")

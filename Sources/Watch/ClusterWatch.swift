@@ -219,10 +219,10 @@ final class ClusterWatch: PoolWatch {
         guard node.trouble != reason else { return }
         node.trouble = reason
         if node.toldTroubles.insert(reason).inserted {
-            context.log.warning("a node of the cluster cannot be used", metadata: ["node": "\(node.endpoint)", "error": "\(reason)"])
+            context.log.warning("a node of the cluster cannot be used", metadata: ["node": "\(context.tried(node.endpoint))", "error": "\(reason)"])
         }
         guard topology.master == nil else { return }
-        topology.availability = .unavailable("\(node.endpoint): \(reason)")
+        topology.availability = .unavailable("\(context.tried(node.endpoint)): \(reason)")
         context.publish(topology)
     }
 

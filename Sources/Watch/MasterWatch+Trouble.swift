@@ -30,9 +30,13 @@ extension MasterWatch {
         }
         guard let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(topology.generation == 0, isAnnounced: true))
         else {
+            if topology.generation == 0, context.settings.redis.addressMap[claim.endpoint] != claim.endpoint {
+                candidateTrouble = "\(context.tried(claim.endpoint)): \(text)"
+                troubleChanged()
+            }
             return context.log.info("candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "answer": "\(text)"])
         }
-        candidateTrouble = "\(claim.endpoint): \(cause)"
+        candidateTrouble = "\(context.tried(claim.endpoint)): \(cause)"
         context.log.warning(
             "candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "error": "\(cause)", "words": "\(text)"])
         troubleChanged()

@@ -101,6 +101,12 @@ package final class WatchContext {
             settings.redis.addressMap[endpoint], isUrgent: isUrgent, timeoutMilliseconds: settings.sentinel.resolveTimeoutMilliseconds, done)
     }
 
+    /// Returns `endpoint` for a message about a failed connection, with the address that was tried in its place.
+    func tried(_ endpoint: Endpoint) -> String {
+        let place = settings.redis.addressMap[endpoint]
+        return place == endpoint ? "\(endpoint)" : "\(endpoint) (by redis.address_map at \(place))"
+    }
+
     func random() -> UInt64 { generator.next() }
 
     // MARK: Settings

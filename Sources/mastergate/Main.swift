@@ -35,13 +35,14 @@ struct Mastergate: ParsableCommand {
             `mastergate --help-all` lists the rest.
 
               --sentinel HOST:PORT,...     the sentinels that know the master, or
-              --upstream HOST:PORT         one Redis server without sentinels
+              --upstream HOST:PORT         one Redis server without sentinels, or
+              --cluster HOST:PORT,...      some nodes of a Redis Cluster
               --master-name NAME           the master, by the sentinels' name: mymaster
-              --redis-password SECRET      what is shown to Redis
-              --sentinel-password SECRET   what is shown to the sentinels
+              --redis-password SECRET      password for Redis
+              --sentinel-password SECRET   password for the sentinels
               --listen ADDR:PORT           where Redis clients connect: :6379, or off
               --http ADDR:PORT             where HTTP clients connect: :7379, or off
-              --client-password SECRET     what clients must show
+              --client-password SECRET     password for clients
               --allow CIDR,...             who may connect
               --admin ADDR:PORT            metrics, health, status: 127.0.0.1:9379
               --config FILE                a YAML file with all this

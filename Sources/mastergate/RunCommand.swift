@@ -5,9 +5,9 @@ import Settings
 
 /// `mastergate run`: serves until stopped.
 struct RunCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "run", abstract: "Serve. This is what happens without a command.")
+    static let configuration = CommandConfiguration(commandName: "run", abstract: "Run the proxy. This is the default command.")
 
-    @Flag(help: "Print the effective configuration as YAML, secrets masked, and end")
+    @Flag(help: "Print the effective configuration as YAML, secrets masked, and exit")
     var printConfig = false
     @Argument(help: ArgumentHelp("A webdis.json, as Webdis takes it", valueName: "file.json"))
     var file: String?
@@ -15,6 +15,9 @@ struct RunCommand: ParsableCommand {
 
     func validate() throws {
         if let file, !SettingsSource.isOfWebdis(file) {
+            if file.split(separator: ":").dropFirst().last.flatMap({ UInt16($0) }) != nil || file.allSatisfy({ $0.isNumber || $0 == "." }) {
+                throw ValidationError("\(file) looks like one more address: separate the items by commas, not by spaces, as in a:26379,b:26379")
+            }
             throw ValidationError(
                 "\(file) is neither a command nor a webdis.json; a YAML file is given by --config \(file), and any file of Webdis by --webdis-config")
         }

@@ -47,7 +47,7 @@ extension ClusterLinks {
     func sharesTrials(at node: ClusterMap.Node) -> Bool { false }
     func missedScript(_ node: ClusterMap.Node) {}
     func count(_ verdict: ReturnedRequest) {}
-    func foundNoMaster(for request: [UInt8]) {}
+    func foundNoMaster(for request: [UInt8], isPart: Bool) {}
     func transactionRan(at node: ClusterMap.Node) {}
     func refusal(by node: ClusterMap.Node) -> [UInt8]? { nil }
     func hasWritten(to node: ClusterMap.Node) -> Bool { false }

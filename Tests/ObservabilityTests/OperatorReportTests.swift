@@ -19,6 +19,8 @@ struct OperatorReportTests {
         let logged = try [slow(["KEYS", "*"], by: "link", at: 10_000)]
         #expect(try named(SlowCommands.causes(late: late + [slow(["EXEC"], by: "culprit")], logged: logged)) == ["KEYS culprit"])
         #expect(named(SlowCommands.causes(late: late, logged: logged)) == ["KEYS link"])
+        let foreign = try [slow(["EVAL", "", "1", "theirs"], by: "link", at: 10_000)]
+        #expect(try named(SlowCommands.causes(late: [slow(["EVAL", "", "1", "mine"], by: "innocent")], logged: foreign)) == ["EVAL link"])
         let twice = try [slow(["KEYS", "*"], by: "culprit")]
         #expect(named(SlowCommands.causes(late: twice, logged: logged + logged)) == ["KEYS culprit", "KEYS link"])
     }

@@ -76,6 +76,15 @@ def test_largest_reply_is_named_as_text(cell):
     expect("<b>" not in gate.admin("GET", "/") and "\x1b" not in gate.admin("GET", "/status?format=text"), "the key is not escaped")
 
 
+@promise(CALM, [RESP2])
+def test_password_in_place_of_a_command_is_not_shown(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    for _ in range(5):
+        client.call("hunter2")
+    expect("hunter2" not in gate.admin("GET", "/?format=json").lower(), "it is shown")
+
+
 @promise(CALM, RESP)
 def test_commands_after_a_pause_count_no_more_than_others(cell):
     gate, keys = cell.own_gate(), [cell.key("first"), cell.key("second")]

@@ -67,6 +67,7 @@ def make_debian():
     release = next(line.split('=')[1].strip() for line in open('/etc/os-release') if line.startswith('VERSION_CODENAME='))
     archive = os.path.join(PLACE, release + '.tar')
     if not os.path.exists(archive):
+        os.makedirs(PLACE, exist_ok=True)
         run('mmdebstrap', '--variant=apt', release, archive + '.part.tar')
         os.rename(archive + '.part.tar', archive)
     # Never into a file system that is mounted below it.

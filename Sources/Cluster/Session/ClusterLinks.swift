@@ -31,7 +31,7 @@ public protocol ClusterLinks: AnyObject {
     /// Counts what has become of a request, or of a part of one, that its node has not answered.
     func count(_ verdict: ReturnedRequest)
     /// A request, or a part of one, is given up because its master is gone.
-    func foundNoMaster(for request: [UInt8])
+    func foundNoMaster(for request: [UInt8], isPart: Bool)
     /// `node` has answered an EXEC with a result.
     func transactionRan(at node: ClusterMap.Node)
     /// The next requests, and all until the session is idle, need links that nobody else uses.

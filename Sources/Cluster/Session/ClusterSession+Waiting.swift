@@ -207,7 +207,7 @@ extension ClusterSession {
         }
         guard !awaitsReplies(request) else { return false }
         if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
-            if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request) }
+            if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
             failed(request.place, request.part, noMaster)
             return true
         }

@@ -80,7 +80,19 @@ extension LoopContext {
     /// Counts and logs a failed TLS handshake.
     package func handshakeFailed(_ front: Front, _ error: IOError) {
         counters.handshakesFailed[front] += 1
+        if let cause = Self.cause(ofHandshake: "\(error)") {
+            notice("a client's TLS handshake failed", ["front": "\(front.name)", "error": "\(cause)"])
+        }
         log.debug("handshake failed", metadata: ["front": "\(front.name)", "error": "\(error)"])
+    }
+
+    /// Returns nil for what health checks and port scans cause.
+    private static func cause(ofHandshake error: String) -> String? {
+        if error.contains("wrong version number") || error.contains("http request") {
+            return "it sends plain text to a TLS port: turn TLS on in the client, or use the port without TLS"
+        }
+        if error.contains("did not return a certificate") { return "it has no client certificate, which tls_client_ca demands" }
+        return error.contains("certificate verify failed") ? "its certificate is not signed by tls_client_ca, or has expired" : nil
     }
 
     /// Logs that a client spoke HTTP on the port for Redis clients: possibly a browser, because of a web page.

@@ -238,7 +238,11 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func count(_ verdict: ReturnedRequest) { pool.count(verdict) }
-    func foundNoMaster(for request: [UInt8]) { context.traffic.failed(request.span, .noMaster, of: router.client) }
+
+    /// The other parts of a write may have run.
+    func foundNoMaster(for request: [UInt8], isPart: Bool) {
+        context.traffic.failed(request.span, isPart && context.kinds.mayWrite(request.span) ? .unknown : .noMaster, of: router.client)
+    }
     var restartsScans: Bool { context.settings.failover.restartsScans }
     var splitsTransactions: Bool { pool.settings.redis.splitsTransactions }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }

@@ -42,6 +42,12 @@ package final class TrafficMeter: ReplyObserver {
 
     private func name(_ owner: RequestLedger.Owner) -> ClientName? { client(owner).map { context.accounts.name(of: $0.connection, slot: $0.slot) } }
 
+    /// What no server knows as a command may be a password that was typed in the wrong place.
+    private func shown(_ request: Span<UInt8>) -> ShownCommand? {
+        guard let command = ShownCommand(request) else { return nil }
+        return command.isInTable || KeptRequest.kind(of: request, context.kinds) != .unknown ? command : ShownCommand("(unknown)")
+    }
+
     // MARK: Samples
 
     @inline(never) fileprivate func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
@@ -49,7 +55,7 @@ package final class TrafficMeter: ReplyObserver {
         guard let end = due.last?.index, client(owner) != nil else { return nil }
         KeptRequest.forEach(in: requests, countMax: end + 1) { request in
             index += 1
-            guard due.first?.index == index, let weight = due.popFirst()?.weight, let command = ShownCommand(request) else { return }
+            guard due.first?.index == index, let weight = due.popFirst()?.weight, let command = shown(request) else { return }
             found.samples.note(command.name, readKey: command.readsOneKey ? command.key : nil, weight: weight)
             last = command.name
         }
@@ -70,7 +76,7 @@ package final class TrafficMeter: ReplyObserver {
         var counts = [0, 0, 0, 0]
         forEach { owner, request in
             let cost = ShownCommand.cost(of: request) ?? .high
-            guard counts[cost.rawValue] < Self.suspectsMax, let command = ShownCommand(request) else { return }
+            guard counts[cost.rawValue] < Self.suspectsMax, let command = shown(request) else { return }
             // Reads such as HGETALL are many, and any of them may be the one.
             if cost != .high { counts[cost.rawValue] += 1 }
             let place = suspects.firstIndex { $0.command.cost.rawValue < command.cost.rawValue } ?? suspects.count
@@ -89,8 +95,8 @@ package final class TrafficMeter: ReplyObserver {
     package func failed(_ requests: Span<UInt8>, _ outcome: Incident.Outcome, of owner: RequestLedger.Owner?) {
         guard failureCount < TrafficFindings.failuresMax, let client = owner.flatMap(name) else { return }
         var commands: [ShownCommand] = []
-        KeptRequest.forEach(in: requests, countMax: Self.suspectsMax) { if let command = ShownCommand($0) { commands.append(command) } }
-        if commands.isEmpty { commands = [ShownCommand(requests) ?? ShownCommand("(large)")] }
+        KeptRequest.forEach(in: requests, countMax: Self.suspectsMax) { if let command = shown($0) { commands.append(command) } }
+        if commands.isEmpty { commands = [shown(requests) ?? ShownCommand("(large)")] }
         for command in commands { found.note(Incident(outcome, command, client: client, atMilliseconds: MonotonicClock.wallMilliseconds())) }
         failureCount += commands.count
     }
@@ -102,7 +108,7 @@ package final class TrafficMeter: ReplyObserver {
     // MARK: Replies
 
     package func sawLargeReply(_ byteCount: Int, to request: Span<UInt8>, for owner: RequestLedger.Owner) {
-        guard largePace.takes(byteCount), let command = ShownCommand(request), let client = name(owner) else { return }
+        guard largePace.takes(byteCount), let command = shown(request), let client = name(owner) else { return }
         found.note(TrafficFindings.LargeReply(command, client: client, bytes: byteCount, atMilliseconds: MonotonicClock.wallMilliseconds()))
     }
 
