@@ -71,6 +71,8 @@ public struct LinkJournal: ~Copyable {
     private var waitingSince: Int?
     /// Whether the next request waits for anything but its own bytes.
     public private(set) var isBlocked = false
+    /// Whether a request in flight may take long.
+    private var mayBeSlow = false
     /// Why the link must be given up; nil while it need not.
     public private(set) var failure: String?
     /// The error for the last marker that could not be made, until somebody takes it.
@@ -87,6 +89,9 @@ public struct LinkJournal: ~Copyable {
     public var heldSince: Int? { held.since }
     /// Whether a round, or a replica, is waited for.
     public var isWaiting: Bool { isBlocked || held.since != nil }
+
+    /// Whether more replies will come in a moment.
+    public var expectsReplies: Bool { !mayBeSlow && !isBlocked && (entries.count > answeredCount || !pending.isEmpty) }
 
     // MARK: Requests
 
@@ -188,6 +193,7 @@ public struct LinkJournal: ~Copyable {
     private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool) {
         let role: Entry.Role = sorter.isUncountable || piece.kind.hidesReplies ? .uncounted : .requests
         let last = entries.count > answeredCount ? entries.last : nil
+        mayBeSlow = mayBeSlow && !entries.isEmpty || !(piece.kind == .plain || piece.kind == .read || piece.kind == .multi || piece.kind == .exec)
         if last?.role != role || role == .requests && (last?.isHeld != isHeld || last?.mark != openMark) {
             entries.append(Entry(role: role, mark: role == .requests ? openMark : nil))
         }

@@ -162,7 +162,7 @@ public struct SharedLinkSession: ~Copyable {
                 if marker == UInt8(ascii: "-") {
                     let kind = nextKind
                     // Everything that other clients have sent since would belong to it.
-                    if kind == .discard, trust().isShared {
+                    if kind == .discard, trust().isShared, !Self.isOutsideTransaction(bytes.extracting(start..<end)) {
                         return count > 0 ? .replies(count: count, end: start, next: start) : .failed("a transaction that DISCARD did not end")
                     }
                     tally.countError(kind)
@@ -187,6 +187,11 @@ public struct SharedLinkSession: ~Copyable {
                 }
             }
         }
+    }
+
+    /// Returns whether `error` answers a client's own DISCARD, which had no transaction to end.
+    private static func isOutsideTransaction(_ error: Span<UInt8>) -> Bool {
+        error.begins(with: "-ERR DISCARD without MULTI") || error.begins(with: "-ERR wrong number")
     }
 
     @inline(never) private func reportLarge(_ byteCount: Int) {

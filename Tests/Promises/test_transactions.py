@@ -101,3 +101,8 @@ def test_exec_with_an_argument_ends_the_transaction(cell):
     client = cell.connect()
     replies = [client.call(*command) for command in (["MULTI"], ["INCR", cell.key()], ["EXEC", "x"], ["GET", cell.key()])]
     expect(is_error(replies[2], "EXECABORT") and replies[3] is None, f"the replies: {replies}")
+
+
+@promise(CALM, RESP, command=["DISCARD", "EXEC"])
+def test_end_without_a_transaction_gets_the_error_of_the_server(cell, command):
+    expect_equal(cell.connect().call(command).text, f"ERR {command} without MULTI", command)

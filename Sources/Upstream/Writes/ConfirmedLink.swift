@@ -38,6 +38,7 @@ final class ConfirmedLink: TurnEndWorker {
     var isBypassed: Bool { bypassedCount > 0 }
     var isSettling: Bool { ending != nil }
     var isWaiting: Bool { journal.isWaiting }
+    var expectsReplies: Bool { journal.expectsReplies }
 
     func unsentBytes(socketBytes: Int) -> Int { settledUnsentBytes ?? journal.unsentBytes(socketBytes: socketBytes) }
 
@@ -90,6 +91,7 @@ final class ConfirmedLink: TurnEndWorker {
         journal.received(bytes, now: now) { [confirmation] in confirmation.ticket() }
         if let refusal = journal.markerRefusal.take() { confirmation.ask(.markerRefused(refusal)) }
         passOn()
+        if isListed { confirmation.reconsider() }
         if let failure = journal.failure { link?.abandon(failure) }
     }
 

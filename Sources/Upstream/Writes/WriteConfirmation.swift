@@ -7,7 +7,11 @@ import Forwarding
 ///
 /// One round is asked for at a time, so the next one confirms all replies that have come meanwhile.
 public final class WriteConfirmation: TurnEndWorker {
+    /// A round costs far more than a batch, so it waits for up to this many more that are on their way.
+    private static let postponementsMax = 3
+
     private unowned let pool: UpstreamPool
+    private var postponements = 0
     private(set) var protection = Protection()
     /// The number of the next round, and whether anybody waits for it.
     private var (nextTicket, isWanted) = (1, false)
@@ -40,16 +44,22 @@ public final class WriteConfirmation: TurnEndWorker {
     /// Returns the number of a round that begins after this call.
     func ticket() -> Int {
         isWanted = true
-        if !isAsking, !isDue {
-            isDue = true
-            pool.loop.atTurnEnd(self)
-        }
+        reconsider()
         return nextTicket
     }
 
+    /// Asks for the round that is wanted at the end of this turn, unless it is postponed.
+    func reconsider() { if isWanted, !isAsking, !exchange(&isDue, with: true) { pool.loop.atTurnEnd(self) } }
+
     public func turnEnds() {
         isDue = false
+        guard isWanted, !isAsking else { return }
+        if postponements < Self.postponementsMax, waiting.values.contains(where: \.expectsReplies) { postponements += 1 } else { askForRound() }
+    }
+
+    private func askForRound() {
         guard isWanted, !isAsking, let generation = pool.generation else { return }
+        postponements = 0
         ask(.round(ticket: nextTicket, generation: generation))
         (nextTicket, isWanted, isAsking) = (nextTicket + 1, false, true)
     }
@@ -86,6 +96,7 @@ public final class WriteConfirmation: TurnEndWorker {
     }
 
     func sweep(now: Int) {
+        askForRound()
         for link in Array(waiting.values) { link.sweep(now: now) }
         for (ticket, link) in settling where link.isOverdue(now: now) { settling.removeValue(forKey: ticket)?.settled(time: nil) }
     }
