@@ -49,13 +49,13 @@ import Testing
         if let named { #expect(problem?.contains("unknown flag " + named) == true) }
     }
 
-    @Test("the short help shows twelve settings, all of which exist")
+    @Test("the short help shows thirteen settings, all of which exist")
     func shortHelp() {
         let shown = Mastergate.helpMessage(columns: 120).split(separator: "\n").compactMap { line in
             line.hasPrefix("  --") ? line.dropFirst(4).prefix { $0 != " " } : nil
         }.map(String.init)
         let known = SettingKey.all.flatMap(\.flags) + ["config"]
-        #expect(shown.filter { $0 != "version" }.count == 12 && shown.filter { $0 != "version" }.allSatisfy { known.contains($0) }, "\(shown)")
+        #expect(shown.filter { $0 != "version" }.count == 13 && shown.filter { $0 != "version" }.allSatisfy { known.contains($0) }, "\(shown)")
     }
 
     @Test("the help lists every setting") func helpNamesEverySetting() {

@@ -184,6 +184,9 @@ class Scene:
             gate = self.gates.pop(identity)
             gate.process.assert_alive()
             gate.process.kill()
+            for port in (gate.resp_port, gate.http_port, gate.admin_port):
+                self.workspace.taken.remove(port)
+                self.workspace.ports.free.append(port)
 
     def judge(self, case):
         try:

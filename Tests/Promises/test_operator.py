@@ -12,7 +12,7 @@ from processes import HOST, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
 from topologies import Routed
 
-BUSY = "local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end local e = now() + 60000 while now() < e do end"
+BUSY = "for i = 1, 1.5e7 do end"
 
 
 def report(gate, table):
