@@ -54,7 +54,9 @@ final class WritePause {
                 if case .found(let report, _, _) = answer, report.isMaster { self?.end(successor: replica) }
             }
         }
-        timer = LoopTimer(context.loop, milliseconds: Self.pollMilliseconds, repeating: true) { [weak self] in self?.candidates.forEach { $0.ask() } }
+        timer = LoopTimer(context.loop, milliseconds: Self.pollMilliseconds, repeating: true) { [weak self] in
+            for candidate in self?.candidates ?? [] { candidate.ask() }
+        }
     }
 
     /// - Parameter successor: nil if the master stays.
