@@ -40,8 +40,12 @@ class Shard:
         """Waits until the master takes writes and every replica has acknowledged all of them."""
         wait_until(lambda: all(replica.follows(self.master) for replica in self.replicas), "the replicas follow their master")
         wait_until(lambda: isinstance(self.master.direct.call("INCR", self.prefix + "settled"), int), "the master takes writes")
-        count = len(self.replicas)
-        wait_until(lambda: self.master.direct.must("WAIT", count, 100) == count, "the replicas have caught up")
+        wait_until(self.has_replicated, "the replicas have caught up")
+
+    def has_replicated(self):
+        # A former master that follows the new one counts too: a smaller number could leave out the wrong replica.
+        count = max(len(self.replicas), int(self.master.info("replication")["connected_slaves"]))
+        return self.master.direct.must("WAIT", count, 100) >= count
 
     def stop_replication(self):
         """Writes from now on are lost with the master."""
