@@ -12,10 +12,10 @@ package struct AddressMap: Sendable, Equatable {
     static func entry(_ text: String) -> (announced: Endpoint, reachable: Endpoint)? {
         let sides = text.split(separator: "=", omittingEmptySubsequences: false).map { side -> Endpoint? in
             // An IPv6 address without a port needs no brackets.
-            IPAddress(String(side)) != nil ? Endpoint(host: String(side), port: 0) : Endpoint(String(side), defaultPort: 0)
+            if IPAddress(String(side)) != nil { return Endpoint(host: String(side), port: 0) }
+            return WebName.isHost(String(side)) ? Endpoint(String(side), defaultPort: 0) : nil
         }
-        guard sides.count == 2, let announced = sides[0], let place = sides[1], !announced.host.isEmpty, !place.host.isEmpty,
-            announced.port != 0 || place.port == 0
+        guard sides.count == 2, let announced = sides[0], let place = sides[1], announced.port != 0 || place.port == 0
         else { return nil }
         return (canonical(announced), place)
     }

@@ -31,6 +31,7 @@ extension Settings {
             let writes = pool.redis.writes
             let faults = [
                 (writes.holdsReads && !writes.areConfirmed, "writes.hold_reads has no effect without writes.confirm: replicas"),
+                (!writes.refusesWithoutReplica && !writes.areConfirmed, "writes.without_replica has no effect without writes.confirm: replicas"),
                 (
                     writes.holdsReads && pool.redis.reading.policy != .master,
                     "writes.hold_reads does not hold what replicas answer (redis.read_policy)"

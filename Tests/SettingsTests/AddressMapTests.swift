@@ -16,7 +16,9 @@ struct AddressMapTests {
         #expect(map[try #require(Endpoint(announced, defaultPort: nil))].description == reachable)
     }
 
-    @Test("an entry needs two sides, and no host is led to one port", arguments: ["a:1", "a:1=", "=b", "a=b=c", "a=b:1", "a:70000=b"])
+    @Test(
+        "an entry needs two hosts, and no host is led to one port",
+        arguments: ["a:1", "a:1=", "=b", "a=b=c", "a=b:1", "a:70000=b", "*=b", "10.0.*=b"])
     func refused(entry: String) { #expect(throws: SettingFault.self) { try SettingType.addressMap.parse(entry) } }
 
     @Test("items that are separated by a space are told to use commas")
