@@ -151,24 +151,7 @@ public struct SharedLinkSession: ~Copyable {
                 framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
                 return .replies(count: count, end: start, next: start)
             case .reply(let marker, let end):
-                if marker == UInt8(ascii: "-") { hasError = true }
-                if marker == UInt8(ascii: "-"), partialBytes == 0 {
-                    let verdict = verdict(on: bytes.extracting(start..<end), trust)
-                    if verdict != .passes {
-                        return count > 0
-                            ? .replies(count: count, end: start, next: start) : refused(bytes.extracting(start..<end), verdict, trust, next: end)
-                    }
-                }
-                if marker == UInt8(ascii: "-") {
-                    let kind = nextKind
-                    // Everything that other clients have sent since would belong to it.
-                    if kind == .discard, trust().isShared, !Self.isOutsideTransaction(bytes.extracting(start..<end)) {
-                        return count > 0 ? .replies(count: count, end: start, next: start) : .failed("a transaction that DISCARD did not end")
-                    }
-                    tally.countError(kind)
-                    trust().clientTally?.countError(kind)
-                    if let owner = ledger.next { observer?.sawError(bytes.extracting((partialBytes == 0 ? start : end)..<end), for: owner) }
-                }
+                if marker == UInt8(ascii: "-"), let event = readError(bytes, start..<end, after: count, trust()) { return event }
                 if partialBytes &+ end &- start >= notableReplyBytes, marker != UInt8(ascii: ">") { reportLarge(partialBytes + end - start) }
                 if marker == UInt8(ascii: ">"), reportsPushes, partialBytes == 0 {
                     return count > 0 ? .replies(count: count, end: start, next: start) : .push(start..<end)
@@ -187,6 +170,22 @@ public struct SharedLinkSession: ~Copyable {
                 }
             }
         }
+    }
+
+    /// Judges the error that ends with `range`, behind `count` replies. Returns nil if its owner gets it like any reply.
+    @inline(never) private mutating func readError(_ bytes: Span<UInt8>, _ range: Range<Int>, after count: Int, _ trust: Trust) -> Event? {
+        hasError = true
+        let (error, kind) = (bytes.extracting(range), nextKind)
+        let before: Event? = count > 0 ? .replies(count: count, end: range.lowerBound, next: range.lowerBound) : nil
+        if partialBytes == 0, case let verdict = verdict(on: error, trust), verdict != .passes {
+            return before ?? refused(error, verdict, trust, next: range.upperBound)
+        }
+        // Everything that other clients have sent since would belong to it.
+        if kind == .discard, trust.isShared, !Self.isOutsideTransaction(error) { return before ?? .failed("a transaction that DISCARD did not end") }
+        tally.countError(kind)
+        trust.clientTally?.countError(kind)
+        if let owner = ledger.next { observer?.sawError(partialBytes == 0 ? error : error.extracting(0..<0), for: owner) }
+        return nil
     }
 
     /// Returns whether `error` answers a client's own DISCARD, which had no transaction to end.
@@ -301,8 +300,7 @@ public struct SharedLinkSession: ~Copyable {
     private enum Verdict { case passes, lacksReplicas, denies, refuses }
 
     /// Judges whether `error`, the next reply, says that the server ran nothing because it is no usable master.
-    private func verdict(on error: Span<UInt8>, _ trust: () -> Trust) -> Verdict {
-        let trust = trust()
+    private func verdict(on error: Span<UInt8>, _ trust: Trust) -> Verdict {
         if trust.isClusterNode {
             if nextKind.callsScript { return NotMasterReply.isOfClusterNode(toScript: error, isReplica: trust.isReplica) ? .refuses : .passes }
             return NotMasterReply.isOfClusterNode(error) || (trust.endsWaits && NotMasterReply.isUnblocking(error)) ? .refuses : .passes
@@ -313,7 +311,7 @@ public struct SharedLinkSession: ~Copyable {
         return trust.believesDenials && (NotMasterReply.matches(error) || NotMasterReply.isForcedUnblocking(error)) ? .denies : .passes
     }
 
-    private mutating func refused(_ error: Span<UInt8>, _ verdict: Verdict, _ trust: () -> Trust, next: Int) -> Event {
+    private mutating func refused(_ error: Span<UInt8>, _ verdict: Verdict, _ trust: Trust, next: Int) -> Event {
         guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
         if verdict == .refuses {
             hasSurplus = ledger.isEmpty
@@ -324,7 +322,7 @@ public struct SharedLinkSession: ~Copyable {
             return .lacksReplicas(owner, request: request, next: next)
         }
         tally.countError(KeptRequest.kind(of: request.span, kinds))
-        var disowned = DisownedRequests(endsWaits: trust().endsWaits)
+        var disowned = DisownedRequests(endsWaits: trust.endsWaits)
         disowned.answered(owner, request, error, kinds: kinds)
         self.disowned = disowned
         return .denied(isReadOnly: NotMasterReply.isReadOnly(error), next: next)

@@ -521,11 +521,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var inFlightWhileHeld: Int { dispatcher.link == nil || isBlocked && unfinished?.blocked != nil ? 0 : inFlight.count }
     func gatewayRulesChanged() { LastingRights(client: self).check() }
 
-    func facts(now: Int) -> ClientFacts? {
-        guard let socket else { return nil }
-        let address = socket.peer.map { "\($0)" } ?? ""
-        return ClientFacts(front: "HTTP", address: address, idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
-    }
+    var origin: ClientOrigin? { socket.map { ClientOrigin(front: "HTTP", peer: $0.peer) } }
+
+    func facts(now: Int) -> ClientFacts? { origin?.facts(idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes) }
 
     // MARK: The end
 

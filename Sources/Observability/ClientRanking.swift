@@ -6,8 +6,10 @@ package struct ClientName: Sendable, Hashable {
     package var user = ""
 
     package init(front: String = "", address: String = "", name: String = "", user: String = "") {
-        (self.front, self.address, self.name, self.user) = (front, address, String(name.prefix(64)), String(user.prefix(64)))
+        (self.front, self.address, self.name, self.user) = (front, address, Self.shortened(name), Self.shortened(user))
     }
+
+    package static func shortened(_ text: String) -> String { text.utf8.count <= 64 ? text : String(decoding: text.utf8.prefix(64), as: UTF8.self) }
 }
 
 package struct ClientUse: Sendable, Equatable {

@@ -2,7 +2,7 @@
 /// after a pause. The gaps grow with the traffic, which bounds the cost. Pure.
 package struct SampleClock: Sendable {
     /// The aim for the time between two samples, in milliseconds.
-    private static let paceMilliseconds = 4
+    private static let paceMilliseconds = 10
     /// The gaps are adapted after this many samples, or after ``roundMilliseconds``.
     private static let roundSamples = 64
     private static let roundMilliseconds = 500

@@ -511,11 +511,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(session.inFlight, of: pool) }
     func disclosedLinkID() -> Int? { session.isPinned ? own?.discloseID() : nil }
 
+    var origin: ClientOrigin? {
+        socket.map { ClientOrigin(front: "RESP", peer: $0.peer, name: String(decoding: session.state.name, as: UTF8.self), user: userName) }
+    }
+
     func facts(now: Int) -> ClientFacts? {
-        guard let socket else { return nil }
-        var facts = ClientFacts(
-            front: "RESP", address: socket.peer.map { "\($0)" } ?? "", idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes)
-        (facts.name, facts.user) = (String(decoding: session.state.name, as: UTF8.self), userName)
+        guard var facts = origin?.facts(idleMilliseconds: lastActivity.milliseconds(until: now), heldBytes: heldBytes) else { return nil }
         (facts.database, facts.isWaiting) = (session.state.database, isWaiting)
         return facts
     }

@@ -37,6 +37,6 @@ struct KeySamplesTests {
         for _ in 0..<1000 { send("fast", count: 100, milliseconds: 1) }
         for _ in 0..<10_000 { send("slow", count: 10, milliseconds: 2) }
         #expect(samples.keys.frequent.count == 2 && samples.keys.frequent.allSatisfy { (42...58).contains($0.percent) })
-        #expect(sampleCount < 300 * now / 1000)
+        #expect(sampleCount < 150 * now / 1000)
     }
 }

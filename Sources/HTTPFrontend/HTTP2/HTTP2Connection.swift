@@ -148,9 +148,9 @@ final class HTTP2Connection: StreamSocketDelegate {
         context.remove(self, owner)
     }
 
-    func facts(now: Int) -> ClientFacts? {
-        ClientFacts(front: "HTTP/2", address: peer.map { "\($0)" } ?? "", idleMilliseconds: 0, heldBytes: heldBytes)
-    }
+    var origin: ClientOrigin? { ClientOrigin(front: "HTTP/2", peer: peer) }
+
+    func facts(now: Int) -> ClientFacts? { origin?.facts(idleMilliseconds: 0, heldBytes: heldBytes) }
 
     private func closeStreams() {
         let all = streams

@@ -65,7 +65,11 @@ public final class HotKeys {
         case .ask: return .ask
         case .wait: return .wait
         case .fetch(let number):
-            if source(of: request.extracting(key), state.shared, at: pool).flatMap(fetcher)?.fetch(number, request, key: key) == true { return .wait }
+            if source(of: request.extracting(key), state.shared, at: pool).flatMap(fetcher)?.fetch(number, request, key: key) == true {
+                // It reaches Redis, though on a link that no client owns.
+                request.withUnsafeBytes { _ = context.offer($0, count: 1, of: client) }
+                return .wait
+            }
             _ = cache.fetched(number, nil, expiresIn: nil, now: 0)
             return .ask
         }

@@ -25,6 +25,8 @@ package protocol FrontConnection: SharedLinkUser {
     func evict()
     /// The gateway's rules have changed.
     func gatewayRulesChanged()
+    /// Nil for a part of the proxy, and once the connection has ended.
+    var origin: ClientOrigin? { get }
     /// Returns what the status page shows of the client; nil for nothing.
     func facts(now: Int) -> ClientFacts?
     /// The user as which it has logged in with Redis; empty if it has not.
@@ -51,6 +53,7 @@ extension FrontConnection {
     public var userName: String { "" }
     public func drain() {}
     public func gatewayRulesChanged() {}
+    package var origin: ClientOrigin? { nil }
     package func facts(now: Int) -> ClientFacts? { nil }
     public func listing(now: Int) -> ListedClient? { nil }
     public func disclosedLinkID() -> Int? { nil }

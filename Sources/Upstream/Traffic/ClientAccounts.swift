@@ -14,11 +14,14 @@ package struct ClientAccounts {
 
     private static let periodMilliseconds = 300_000
     private static let gatewayUsersMax = 1024
+    private static let departedMax = 256
 
     private var accounts: [Account] = []
     /// The users of HTTP clients, which show them with each request: by slot, an index into ``gatewayUsers`` plus one.
     private var userNumbers: [UInt16] = []
     private var gatewayUsers: [String] = []
+    /// The clients that have left lately. They are added to ``closed`` together.
+    private var departed: [ClientOrigin: ClientUse] = [:]
     /// The clients that have left in this period, and all of the period before.
     private var closed = ClientRanking()
     private var former = ClientRanking()
@@ -50,10 +53,13 @@ package struct ClientAccounts {
         slot < userNumbers.count && userNumbers[slot] != 0 ? gatewayUsers[Int(userNumbers[slot]) - 1] : nil
     }
 
-    func name(of client: any FrontConnection, slot: Int) -> ClientName {
-        guard let facts = client.facts(now: 0) else { return ClientName() }
-        return ClientName(front: facts.front, address: facts.address, name: facts.name, user: gatewayUser(slot) ?? facts.user)
+    private func origin(of client: any FrontConnection, slot: Int) -> ClientOrigin? {
+        var origin = client.origin
+        if let user = gatewayUser(slot) { origin?.user = user }
+        return origin
     }
+
+    func name(of client: any FrontConnection, slot: Int) -> ClientName { origin(of: client, slot: slot)?.shown ?? ClientName() }
 
     /// Empties a slot for its next client. Returns what it held.
     private mutating func empty(_ slot: Int) -> ClientUse {
@@ -66,12 +72,18 @@ package struct ClientAccounts {
     /// Closes the account of a client that is about to leave. Its address counts without the port from now on.
     package mutating func close(_ client: any FrontConnection, _ owner: RequestLedger.Owner) {
         guard Int(owner.slot) < accounts.count, accounts[Int(owner.slot)].commands | accounts[Int(owner.slot)].errors != 0 else { return }
-        var name = name(of: client, slot: Int(owner.slot))
-        if let colon = name.address.utf8.lastIndex(of: UInt8(ascii: ":")), !name.address.hasPrefix("unix") { name.address.removeSubrange(colon...) }
+        let origin = origin(of: client, slot: Int(owner.slot))
         var use = empty(Int(owner.slot))
         use.closedConnections = 1
-        closed.add(use, of: name)
-        closed.add(use, ofUser: name.user)
+        if let origin { departed[origin.group, default: ClientUse()].add(use) }
+        if departed.count >= Self.departedMax { (closed, departed) = (allClosed, [:]) }
+    }
+
+    private var allClosed: ClientRanking {
+        departed.reduce(into: closed) { all, client in
+            all.add(client.value, of: client.key.shown)
+            all.add(client.value, ofUser: client.key.shown.user)
+        }
     }
 
     /// Gives what a stream of HTTP/2 has used to its connection.
@@ -84,7 +96,7 @@ package struct ClientAccounts {
 
     /// Returns the present period. Of the clients that are still there, only the leading ones are asked for their names.
     private func present(_ clients: ConnectionTable) -> ClientRanking {
-        var (ranking, active) = (closed, [(Int, ClientUse)]())
+        var (ranking, active) = (allClosed, [(Int, ClientUse)]())
         for slot in 0..<min(accounts.count, clients.slotCount) where accounts[slot].commands | accounts[slot].errors != 0 {
             guard let client = clients[slot: slot] else { continue }
             active.append((slot, accounts[slot].use))
@@ -105,7 +117,7 @@ package struct ClientAccounts {
     mutating func timePassed(now: Int, _ clients: ConnectionTable) {
         periodBegan = periodBegan ?? now
         guard let began = periodBegan, now - began >= Self.periodMilliseconds else { return }
-        (former, closed, periodBegan) = (present(clients), ClientRanking(), now)
+        (former, closed, departed, periodBegan) = (present(clients), ClientRanking(), [:], now)
         for slot in accounts.indices { accounts[slot] = Account() }
     }
 }
