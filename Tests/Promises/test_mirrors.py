@@ -50,5 +50,20 @@ def test_mirror_gets_what_ran_however_large_the_reply(cell):
     expect_equal([cell.stored(cell.key(name), mirror) for name in ("key", "word", "count")], [None, None, "1"], "the keys at the mirror")
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout.has_mirror, database=["refused", "accepted"])
+def test_mirror_runs_nothing_in_another_database(cell, database):
+    mirror, key, is_refused = cell.layout.mirror, cell.key(), database == "refused"
+    client = cell.connect(cell.own_gate())
+    mirror.master.direct.must("ACL", "SETUSER", "default", "-select" if is_refused else "+select")
+    try:
+        client.pipeline(["SET", key, 0], ["SELECT", 1], ["SET", key, 1], ["SELECT", 0], ["APPEND", key, "x"], ["SET", cell.key("done"), 1])
+        expect(eventually(lambda: cell.stored(cell.key("done"), mirror)), "the mirror does not get the last write")
+    finally:
+        mirror.master.direct.must("ACL", "SETUSER", "default", "+select")
+    values = mirror.master.direct.pipeline(["GET", key], ["SELECT", 1], ["GETDEL", key], ["SELECT", 0])[::2]
+    expect_equal(values, ["0x", None if is_refused else "1"], "the values in databases 0 and 1")
+    cell.home.master.direct.pipeline(["SELECT", 1], ["DEL", key], ["SELECT", 0])
+
+
 def blocked_count(information):
     return int(information.partition("blocked_clients:")[2].split()[0])

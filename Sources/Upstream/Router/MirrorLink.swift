@@ -10,14 +10,17 @@ import RESP
 /// It logs in as the client has, because a script can try more than its user may, and hide the refusal. If the mirror does not know that
 /// user, the link has the proxy's own, and carries no scripts.
 final class MirrorLink {
+    private typealias Copy = (requests: [UInt8], count: Int, database: Int, comparison: ReplyComparison?)
+
     private let pool: UpstreamPool
     private let context: LoopContext
     private let link: PersistentLink
     /// Commands for the next link.
     private var queue: [UInt8] = []
     private var queuedCount = 0
-    /// The database of the last command.
-    private var database = 0
+    /// The database of the last command; nil if that is in doubt.
+    private var database: Int? = 0
+    private var databases = MirrorDatabases<Copy>()
     private var isWanted = false
     /// Whether the mirror has refused the client's user.
     private var dropsScripts = false
@@ -53,14 +56,20 @@ final class MirrorLink {
             if reply.count > 0, reply[0] == UInt8(ascii: "-") { pool.counters.mirrorErrors += 1 }
             awaitedCount -= 1
             if comparisonCount > 0 { compare(reply) }
+            guard databases.isAsking, awaitedCount == 0 else { return }
+            databases.answered(isAccepted: !reply.begins(with: "-"), now: context.loop.nowMilliseconds)
+            proceed()
         }
         // What was sent and not answered may be lost. The next link begins in database 0.
         link.lost = { [unowned self] in
-            if queue.isEmpty { database = 0 }
             (comparisons, comparisonCount, awaitedCount) = (FirstInFirstOut(), 0, 0)
+            guard queue.isEmpty else { return }
+            database = 0
+            databases.linkWasLost()
+            proceed()
         }
         link.gaveUp = { [unowned self] in
-            pool.counters.mirrorDropped += queuedCount
+            pool.counters.mirrorDropped += queuedCount + databases.removeAll().reduce(0) { $0 + $1.count }
             (queue, queuedCount, queuedReplyCount, database, isWanted) = ([], 0, 0, 0, false)
         }
     }
@@ -69,8 +78,27 @@ final class MirrorLink {
     ///
     /// - Parameter comparison: gets the reply to the only request.
     func send(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
-        let (kept, droppedCount) = dropsScripts ? withoutScripts(requests) : (requests, 0)
-        if droppedCount < count { sendAll(kept, count: count - droppedCount, database: database, comparison) }
+        guard link.unsentBytes + queue.count + databases.waitingBytes + requests.count <= context.settings.mirrorBufferBytes else {
+            pool.counters.mirrorDropped += count
+            return
+        }
+        databases.add((requests, count, database, comparison), database: database, byteCount: requests.count)
+        proceed()
+    }
+
+    private func proceed() {
+        while let step = databases.next(now: context.loop.nowMilliseconds) {
+            switch step {
+            case .send(let copy):
+                let (kept, droppedCount) = dropsScripts ? withoutScripts(copy.requests) : (copy.requests, 0)
+                if droppedCount < copy.count { sendAll(kept, count: copy.count - droppedCount, database: copy.database, copy.comparison) }
+            case .drop(let copy): pool.counters.mirrorDropped += copy.count
+            case .ask(let asked):
+                database = nil
+                sendAll([], count: 0, database: asked, nil)
+                database = nil
+            }
+        }
     }
 
     private func withoutScripts(_ requests: [UInt8]) -> (requests: [UInt8], droppedCount: Int) {
@@ -81,10 +109,6 @@ final class MirrorLink {
     }
 
     private func sendAll(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
-        guard link.unsentBytes + queue.count + requests.count <= context.settings.mirrorBufferBytes else {
-            pool.counters.mirrorDropped += count
-            return
-        }
         if count == 1 { noteScript(requests.span) }
         let select = database == self.database ? [] : CommandWriter.encode("SELECT", String(database))
         let replyCount = count + (select.isEmpty ? 0 : 1)
@@ -93,7 +117,7 @@ final class MirrorLink {
             pool.counters.mirrored += count
             expect(replyCount, comparison)
             if !select.isEmpty { link.send(select) }
-            return link.send(requests)
+            return requests.isEmpty ? () : link.send(requests)
         }
         queue += select
         queue += requests
