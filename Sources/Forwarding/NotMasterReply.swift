@@ -31,7 +31,7 @@ public enum NotMasterReply {
     /// Only the server's own words count, and of these only the ones that a node sends on a settled link: a former master says MOVED.
     ///
     /// - Parameter isReplica: whether the link is for reads at a replica. Its scripts cannot have written.
-    static func isOfClusterNode(toScript reply: Span<UInt8>, isReplica: Bool) -> Bool {
+    public static func isOfClusterNode(toScript reply: Span<UInt8>, isReplica: Bool) -> Bool {
         if isReplica, matches(reply) { return true }
         guard reply.begins(with: "-MOVED ") || reply.begins(with: "-ASK ") else { return wordsOfNodes.contains { reply.spells($0) } }
         let words = [UInt8](reply).split(separator: UInt8(ascii: " "))

@@ -2,9 +2,10 @@ import Bytes
 import Forwarding
 import RESP
 
-/// Finds the keys of whole requests without allocating, where the table alone tells their positions.
-enum RequestKeys {
+/// Finds the keys of requests where the table alone tells their positions.
+public enum RequestKeys {
     /// Calls `body` with each key and the row of its command. Returns false as soon as `body` does, or a command has no such keys.
+    /// It allocates nothing.
     @inline(__always) static func forEach(
         in bytes: Span<UInt8>, _ run: RequestRun, _ unit: Plan.Unit, _ commands: CommandRoutes, _ body: (Span<UInt8>, Int) -> Bool
     ) -> Bool {
@@ -24,6 +25,23 @@ enum RequestKeys {
         }
         return true
     }
+
+    /// Returns the places of all keys of a request that may be incomplete; nil unless all of them are in `bytes`.
+    public static func leading(in bytes: Span<UInt8>, _ request: Request, _ commands: CommandRoutes) -> [Range<Int>]? {
+        guard let row = request.row, !request.frame.second.isEmpty else { return nil }
+        if commands.hasOneKey(at: row, argumentCount: request.frame.argumentCount) { return [request.frame.second] }
+        if ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "PUBLISH") { return [] }
+        var (reader, arguments) = (ReplyReader(), [Range<Int>]())
+        _ = reader.next(in: bytes)
+        while arguments.count < leadingMax, let argument = reader.nextBulkString(in: bytes) { arguments.append(argument) }
+        if request.kind.callsScript, arguments.count > 2, bytes.extracting(arguments[2]).spells("0") { return [] }
+        let found = request.kind.callsScript ? declaredPositions(bytes, request.frame) : fixedPositions(commands.route(at: row), request.frame)
+        guard let found else { return nil }
+        let positions = stride(from: found.first, through: found.last, by: found.step)
+        return positions.allSatisfy(arguments.indices.contains) ? positions.map { arguments[$0] } : nil
+    }
+
+    private static let leadingMax = 1024
 
     private typealias Positions = (first: Int, last: Int, step: Int)
 

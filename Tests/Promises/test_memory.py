@@ -1,8 +1,11 @@
 """A large request passes in pieces. Not so over HTTP, where a body is read whole, within http.max_body and memory.unfinished."""
 
+import hashlib
+
 from clients import CLOSED, HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
 from stages import CALM, CRASH, SMALL_VALUES, Moment
+from topologies import Routed
 
 MEGABYTE = 1 << 20
 SIZE = 24 * MEGABYTE
@@ -21,6 +24,36 @@ def test_large_request_needs_little_memory(cell):
     cell.home.master.direct.must("DEL", cell.key())
     expect_equal(length, SIZE, "the length of the value")
     expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
+
+
+@promise(CALM, [RESP2], command=["EVAL", "EVALSHA", "keyless", "MSET", "PUBLISH"])
+def test_any_large_request_needs_little_memory(cell, command):
+    gate, keys, value = cell.own_gate(), [cell.key("one"), cell.key("two")], b"x" * SIZE
+    client, script = cell.connect(gate), f"return {{#ARGV[1], unpack(KEYS)}} -- {cell.name}"
+    # One master gets to know it, and not the one with the keys.
+    client.must("EVAL", script, 1, cell.key(shard=cell.layout.shards[-1]), "")
+    request, expected = {
+        "EVAL": (["EVAL", script, 2, *keys, value], [SIZE, *keys]),
+        "EVALSHA": (["EVALSHA", hashlib.sha1(script.encode()).hexdigest(), 2, *keys, value], [SIZE, *keys]),
+        "keyless": (["EVAL", script, 0, value], [SIZE]),
+        "MSET": (["MSET", keys[0], 1, keys[1], value], "OK"),
+        "PUBLISH": (["PUBLISH", keys[0], value], 0),
+    }[command]
+    before = gate.peak_memory()
+    reply = client.call(*request)
+    growth = gate.peak_memory() - before
+    length = cell.home.master.direct.must("STRLEN", keys[1])
+    cell.home.master.direct.must("DEL", *keys)
+    expect_equal([reply, length], [expected, SIZE * (command == "MSET")], "the reply, and the length of the value")
+    expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Routed)
+def test_keys_of_a_large_request_are_renamed(cell):
+    routes = [{"prefix": "home:", "pool": "home", "remove_prefix": True, "hash_tag": "t"}, {"pool": "other"}]
+    client, keys = cell.connect(cell.own_gate({"routes": routes})), [cell.key("one"), cell.key("two")]
+    reply = client.call("EVAL", "return {#ARGV[2], ARGV[1], unpack(KEYS)}", 2, *keys, keys[0], b"x" * SIZE)
+    expect_equal(reply, [SIZE, keys[0], *(key.replace("home:", "{t}") for key in keys)], "what the script sees")
 
 
 @promise(CALM, RESP, command=["GET", "GETDEL"])

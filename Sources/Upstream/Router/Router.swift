@@ -219,12 +219,16 @@ public final class Router: MasterWaiter {
     }
 
     @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request) {
-        if request.kind != .read, request.kind != .eval, !group.evaluatedScripts.isEmpty {
-            for load in group.scriptLoads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
-        }
+        if request.kind != .read, !group.evaluatedScripts.isEmpty { loadScripts(for: bytes, request) }
         connection?.activeTracking?.noteKeys(of: bytes)
         links.choose(for: bytes, request, isQueued: session.isInTransaction)
         session.submit(bytes, request, now: context.loop.nowMilliseconds)
+    }
+
+    /// Gives all masters the scripts that the request names, if only one of them has seen these.
+    func loadScripts(for bytes: Span<UInt8>, _ request: Request) {
+        guard request.kind != .eval else { return }
+        for load in group.scriptLoads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
     }
 
     /// Lets a fault hit the request, if one is due. Returns whether the request must not run.

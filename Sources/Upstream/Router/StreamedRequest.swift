@@ -5,13 +5,13 @@ import Forwarding
 import RESP
 import Routing
 
-/// A request with one key that is too large to hold. It passes in pieces to the master of its key, over a link for itself.
+/// A request that is too large to hold. It passes in pieces to the master of its keys, over a link for itself.
 ///
 ///     connecting ──▶ locating, at a node of a Redis Cluster ──▶ sending ──▶ over: the rest of the request is skipped
 ///         ▲                  │ redirected
 ///         └──────────────────┘
 ///
-/// It cannot be sent twice. So a node is first asked for the key, and a refusal after that is final.
+/// It cannot be sent twice. So a node is first asked for the keys, and a refusal after that is final.
 final class StreamedRequest: UpstreamLinkOwner {
     /// Bytes of a whole request that are sent at a time.
     private static let sliceBytes = 512 << 10
@@ -29,9 +29,9 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// The place of its answer in the session.
     private let place: Int
     private unowned let router: Router
-    /// As the client knows it, and as the server does.
-    private let key: (full: [UInt8], short: [UInt8])
-    /// The request up to the end of its key as the server gets it, and how many of the client's bytes that replaces.
+    private let beginning: RequestBeginning
+    private let callsScript: Bool
+    /// See ``RequestBeginning/head``; nil once it is sent.
     private var head: (bytes: [UInt8], replacedCount: Int)?
     private var phase = Phase.connecting
     private var link: UpstreamLink?
@@ -48,24 +48,21 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// Returns nil if the incomplete request that begins with `bytes` is to be read whole.
     init?(_ bytes: Span<UInt8>, _ request: Request, byteCount: Int, _ router: Router) {
         let (map, context, frame) = (router.group.map, router.context, request.frame)
-        guard byteCount >= ClientSession.routedInPiecesBytes, !map.hasFaults, !frame.second.isEmpty, request.kind == .plain, let row = request.row,
-            map.commands.hasOneKey(at: row, argumentCount: frame.argumentCount)
+        guard byteCount >= ClientSession.routedInPiecesBytes, !map.hasFaults, let row = request.row,
+            let beginning = RequestBeginning(bytes, request, map)
         else { return nil }
-        let key = bytes.extracting(frame.second)
-        let route = Plan(key: key, row: row, map)?.route(in: map)
+        let route = beginning.route
+        let isInCluster = route.map { context.pools.indices.contains($0.pool) && context.pools[$0.pool].cluster != nil } ?? false
+        guard beginning.hasOneSlot || !isInCluster else { return nil }
         // A mirror needs the whole request, unless that is more than it would take anyway.
         guard route?.mirrors.isEmpty != false || byteCount > context.settings.mirrorBufferBytes else { return nil }
         for mirror in route?.mirrors ?? [] where context.pools.indices.contains(mirror.pool) {
             context.pools[mirror.pool].counters.mirrorDropped += 1
         }
         router.group.routeTally.count(bytes, frame, at: row, map.commands)
-
-        let full = [UInt8](key)
-        self.key = (full, route?.serverName(of: key) ?? full)
-        var rewritten = [UInt8](bytes.extracting(0..<(frame.name.upperBound + 2)))
-        self.key.short.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &rewritten) }
-        head = (rewritten, frame.second.upperBound + 2)
-        self.router = router
+        if request.kind == .eval { router.group.evaluates([UInt8](bytes.extracting(frame.second))) }
+        if request.kind.callsScript { router.loadScripts(for: bytes, request) }
+        (self.router, self.beginning, head, callsScript) = (router, beginning, beginning.head, request.kind.callsScript)
         place = router.session.expect()
     }
 
@@ -90,12 +87,12 @@ final class StreamedRequest: UpstreamLinkOwner {
         }
     }
 
-    /// Sends or skips the next bytes of the request. The first ones must reach beyond its key.
+    /// Sends or skips the next bytes of the request. The first ones must reach beyond its keys.
     func take(_ bytes: UnsafeRawBufferPointer, isLast: Bool) {
         isReadWhole = isLast
         guard case .sending = phase, let link else { return }
         let head = head.take()
-        if let head { link.send(head.bytes) }
+        if let head, !head.bytes.isEmpty { link.send(head.bytes) }
         link.sendSlice(UnsafeRawBufferPointer(rebasing: bytes[(head?.replacedCount ?? 0)...]))
     }
 
@@ -115,27 +112,28 @@ final class StreamedRequest: UpstreamLinkOwner {
         }
     }
 
-    /// The group with the master of the key, and the key there. A pool behind routes may be a Redis Cluster.
-    private var home: (group: ServerGroup, key: [UInt8]) {
-        let full = key.full
-        let inner = router.group.map.master(of: full.span).flatMap {
-            router.context.pools.indices.contains($0) ? router.context.pools[$0].cluster : nil
+    /// The group with its master, and that master if there is one now. A pool behind routes may be a Redis Cluster.
+    private var home: (group: ServerGroup, master: ClusterMap.Node?) {
+        func master(of key: [UInt8]?, in group: ServerGroup) -> ClusterMap.Node? {
+            guard let key else { return group.map.channelMaster }
+            return group.map.master(of: key.span)
         }
-        return inner.map { ($0, key.short) } ?? (router.group, full)
+        let outer = master(of: beginning.clientKey, in: router.group)
+        let inner = outer.flatMap { router.context.pools.indices.contains($0) ? router.context.pools[$0].cluster : nil }
+        return inner.map { ($0, master(of: beginning.keys.first, in: $0)) } ?? (router.group, outer)
     }
 
     private func connect() {
-        let (context, (group, name)) = (router.context, home)
+        let (context, (group, master)) = (router.context, home)
         let since = waitingSince ?? context.loop.nowMilliseconds
         waitingSince = since
         guard context.loop.nowMilliseconds - since <= group.map.holdMilliseconds ?? group.pool.holdMilliseconds else {
             return end(.failed(router.session.noMaster))
         }
-        let master = group.map.master(of: name.span)
         guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
         guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
         guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
-        link = context.pools[node].links.link(carrying: state, mayCallScripts: false, for: self)
+        link = context.pools[node].links.link(carrying: state, mayCallScripts: callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
         link?.isSpent = true
         if let link, link.isReady { begin(on: link) }
@@ -145,10 +143,10 @@ final class StreamedRequest: UpstreamLinkOwner {
     func stop() { if isReadWhole { link.take()?.release() } else { link.take()?.discard() } }
 
     private func begin(on link: UpstreamLink) {
-        guard link.pool.settings.isClusterNode else { return beginSending(on: link) }
+        guard link.pool.settings.isClusterNode, !beginning.keys.isEmpty else { return beginSending(on: link) }
         phase = .locating
         sendAsking(on: link)
-        link.send(OwnCommand.encode("EXISTS", [key.short]))
+        link.send(OwnCommand.encode("EXISTS", beginning.keys))
     }
 
     private func beginSending(on link: UpstreamLink) {
@@ -171,6 +169,8 @@ final class StreamedRequest: UpstreamLinkOwner {
         let isRefusal = link.pool.settings.isClusterNode ? NotMasterReply.isOfClusterNode(reply.span) : NotMasterReply.matches(reply.span)
         if isRefusal { home.group.mapIsDoubted() }
         guard case .locating = phase else {
+            // A script may have run, and returned these words itself.
+            if callsScript { return end(NotMasterReply.isOfClusterNode(toScript: reply.span, isReplica: false) ? .failed(.unknown) : .reply(reply)) }
             if isRefusal, !link.pool.settings.isClusterNode {
                 router.context.masterDenied(link.pool, isReadOnly: NotMasterReply.isReadOnly(reply.span))
             }
