@@ -65,6 +65,7 @@ def test_moving_slot_is_read_at_its_master(cell, policy):
         wait_until(lambda: client.must("SCAN", 0, "COUNT", 10_000)[0] != cursor, "Mastergate has noticed the move")
         expect_equal(client.call("GET", slot.tag + "gone"), "value", "GET")
         expect_equal(client.pipeline(["GET", slot.tag + "gone"], ["MGET", slot.tag + "gone", cell.key()]), ["value", ["value", None]], "the replies")
+        expect_equal(client.call("MGET", slot.tag + "gone", slot.tag + "absent"), ["value", None], "MGET of a moved and an absent key")
     finally:
         move.finish(slot.masters)
 
@@ -165,10 +166,26 @@ def test_shard_that_is_gone_delays_no_greeting(cell):
         expect("redis_version" in client.call("INFO", "server"), "INFO fails")
         expect_equal(client.call("CLIENT", "TRACKING", "ON"), "OK", "CLIENT TRACKING")
         digest = client.must("SCRIPT", "LOAD", f"return 1 -- {cell.name}")
+        expect_equal(cell.connect(gate).call("PSUBSCRIBE", "__key*"), ["psubscribe", "__key*", 1], "a subscription to events about keys")
     finally:
         bare.master.start()
         bare.settle()
     expect_equal(cell.connect(gate).call("EVALSHA", digest, 1, key), 1, "EVALSHA at the master that is back")
+
+
+@on_a_cluster()
+def test_subscription_without_a_master_ends_with_the_hold(cell):
+    needs_version(7, 0, feature="shard channels")
+    gate, bare = cell.own_gate({"failover.hold": "1s"}), cell.layout.bare
+    channel = Slot(cell, bare).tag
+    bare.master.kill()
+    try:
+        gate.catch_up()
+        replies = cell.connect(gate).pipeline(["SSUBSCRIBE", channel], ["GET", Slot(cell, cell.home).tag])
+    finally:
+        bare.master.start()
+        bare.settle()
+    expect(is_error(replies[0], "NOMASTER") and replies[1] is None, f"the replies: {replies}")
 
 
 @on_a_cluster()

@@ -81,7 +81,7 @@ extension ClusterSession {
 
     /// Returns whether the awaited reply is one of a replica.
     func isOfReplica(_ awaited: ReplyLane.Awaited, from node: ClusterMap.Node) -> Bool {
-        awaited.isRead && awaited.slot >= 0 && map.owner(of: Int(awaited.slot)) != node
+        awaited.isRead && awaited.slot >= 0 && !awaited.isAsking && !map.masters.contains(node)
     }
 
     /// Runs a read elsewhere that a replica has refused.

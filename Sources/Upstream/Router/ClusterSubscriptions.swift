@@ -41,7 +41,7 @@ final class ClusterSubscriptions {
         var leaving: Set<ClusterMap.Node> = []
     }
 
-    /// How long a request waits for the pools behind routes that it needs only for messages of transactions and scripts.
+    /// How long a request waits for masters that it can do without.
     private static let patienceMilliseconds = 500
 
     private unowned let router: Router
@@ -323,7 +323,9 @@ final class ClusterSubscriptions {
             } else {
                 topics[index].confirmed.remove(node)
                 // A shard channel also leaves with its slot, unasked.
-                if topics[index].leaving.remove(node) == nil { context.loop.atTurnEnd { [weak self] in self?.mapChanged() } }
+                guard topics[index].leaving.remove(node) == nil else { continue }
+                router.group.mapIsDoubted()
+                context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
             }
         }
         if let nextHome, topics.allSatisfy({ !nodes(for: $0.topic).contains(nextHome) || $0.confirmed.contains(nextHome) }) {
@@ -333,10 +335,16 @@ final class ClusterSubscriptions {
         answerConfirmed()
     }
 
-    /// Moves to the master through which messages are published, if that is another one by now.
+    /// Moves to the master through which messages are published, if that is another one by now, and ends a wait that is too long.
     func follow() {
         if isActive, !isMonitoring, nextHome == nil, home != router.session.channelMaster { mapChanged() }
         answerConfirmed()
+        guard let request = requests.first, request.isNew,
+            context.loop.nowMilliseconds - request.since > map.holdMilliseconds ?? router.pool.holdMilliseconds
+        else { return }
+        requests.removeFirst()
+        abandon(request.added, refusedBy: nil)
+        router.session.fail(request.place, router.session.noMaster)
     }
 
     private func answerConfirmed() {
@@ -368,7 +376,9 @@ final class ClusterSubscriptions {
     private func isConfirmed(_ topic: Topic, for request: Request) -> Bool {
         guard let known = topics.first(where: { $0.topic == topic }) else { return true }
         let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
-        let needed = neededNodes(for: topic)
+        var needed = neededNodes(for: topic)
+        // A master that is gone has no events to tell, and the next one is asked as soon as it is there.
+        if needed.count > 1, !isPatient { needed = needed.filter { router.links.isServing($0) && context.pools[$0].isAnswering } }
         guard request.isNew else {
             return known.leaving.isEmpty || map.isAcrossPools && !isPatient && known.leaving.isDisjoint(with: needed)
         }
@@ -381,6 +391,7 @@ final class ClusterSubscriptions {
             _ = abandoned[node]?.removeFirst()
             return
         }
+        if Redirection(error) != nil { router.group.mapIsDoubted() }
         guard let request = requests.first else { return }
         if map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
         // A node that does not own the slot of a shard channel.
@@ -394,7 +405,7 @@ final class ClusterSubscriptions {
     }
 
     /// Ends what the masters have taken of a refused request, or are about to. Redis takes all of its topics, or none.
-    private func abandon(_ added: [Topic], refusedBy refuser: ClusterMap.Node) {
+    private func abandon(_ added: [Topic], refusedBy refuser: ClusterMap.Node?) {
         let gone = topics.filter { added.contains($0.topic) }
         topics.removeAll { added.contains($0.topic) }
         guard isActive else { return stop() }
@@ -405,6 +416,6 @@ final class ClusterSubscriptions {
                 listeners[node]?.send(request(known.topic, at: node, isNew: false))
             }
         }
-        if abandoned[refuser]?.isEmpty == false { abandoned[refuser]?.removeFirst() }
+        if let refuser, abandoned[refuser]?.isEmpty == false { abandoned[refuser]?.removeFirst() }
     }
 }
