@@ -284,6 +284,8 @@ public struct LinkJournal: ~Copyable {
         // Replies were not turned off, so the other two commands have theirs.
         case .marker(let mark, isSilent: true) where isError:
             (entry.role, entry.repliesLeft, marker.maySilence) = (.marker(mark, isSilent: false), 2, false)
+        // After a failover the next master's key tells the truth. If only its slot has left, asking for it is refused too.
+        case .marker where beginning.starts(with: "-MOVED ".utf8): marker.lost()
         // A replica runs no write after the marker either.
         case .marker(let mark, _) where isError && !NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: ":0".utf8):
             if isError { markerRefusal = errorText }

@@ -61,7 +61,7 @@ public struct ReplicationHistory: Sendable {
         }
         // A master takes another id when its first replica comes.
         guard let hasStartedEmpty = sample.hasStartedEmpty, let filledSince else { return .continues }
-        return hasStartedEmpty ? .lost(bytes: last.offset, since: filledSince) : .unknown
+        return hasStartedEmpty ? .lost(bytes: parts.reduce(last.offset) { max($0, $1.end) }, since: filledSince) : .unknown
     }
 
     /// Notes a sample of the master that is in use. Returns whether its data have changed since the last one.

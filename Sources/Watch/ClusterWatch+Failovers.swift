@@ -16,7 +16,8 @@ extension ClusterWatch {
     /// Notes that a node without slots has got some. That is a failover if their former owner has none left.
     func recordPromotion(of new: ClusterReport.Node, at endpoint: Endpoint, over losers: Set<String>) {
         guard let former = losers.first(where: { !isOwner($0) }) else { return }
-        nodes[endpoint]?.predecessor = node(former)?.links
+        // A master that has got the last slots by resharding continues no stream.
+        if nodes[endpoint]?.isEmptyMaster == false { nodes[endpoint]?.predecessor = node(former)?.links }
         for node in nodes.values where node.id == former || node.successorID == former { node.successorID = new.id }
         failovers.noteTrouble(
             "is the master, epoch \(new.epoch)", from: "node \(endpoint)", master: node(former)?.endpoint.description, shard: former

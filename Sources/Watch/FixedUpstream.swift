@@ -230,7 +230,8 @@ final class FixedUpstream: PoolWatch {
         wasMaster = role.isMaster
         current = index
         noteUnlikelyRole(server, role)
-        if case .master(_, let replicas) = role, !replicas.isEmpty { context.replication.expectsReplicas = true }
+        // What has no port only reads the stream, as `redis-cli --rdb` does.
+        if case .master(_, let replicas) = role, replicas.keys.contains(where: { $0.port != 0 }) { context.replication.expectsReplicas = true }
         let generation = context.routes.open(from, serverName: server.endpoint.host)
         context.routes.releaseAll()
         guard topology.generation != generation else { return }

@@ -40,5 +40,8 @@ import Testing
         #expect(history.verdict(on: sample("b", 0, isEmpty: true)) == .lost(bytes: 9500, since: 1))
         #expect(history.verdict(on: sample("b", 0, isEmpty: false)) == .unknown)
         #expect(history.verdict(on: sample("b", 0)) == .continues)
+        var later = history
+        later.acknowledged(upTo: 12000, wallMilliseconds: 5)
+        #expect(later.verdict(on: sample("b", 0, isEmpty: true)) == .lost(bytes: 12000, since: 1))
     }
 }

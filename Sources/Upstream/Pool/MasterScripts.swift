@@ -12,6 +12,8 @@ public final class MasterScripts {
     /// The generation of the master that has them; 0 before the first master.
     private var generation: UInt64 = 0
     private var loadingSince: Int?
+    /// Whether the server may lack more than is being loaded.
+    private var isLoadingOutdated = false
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
@@ -44,7 +46,7 @@ public final class MasterScripts {
         load()
     }
 
-    func serverMayBeEmpty() { generation = .max }
+    func serverMayBeEmpty() { (generation, isLoadingOutdated) = (.max, true) }
 
     /// Loads the scripts into the master, unless it has them. Links on which they may be called are opened only afterwards.
     func load() {
@@ -62,13 +64,13 @@ public final class MasterScripts {
         let loader = ServerQuestion(cache.requests, count: cache.scripts.count) { [unowned self] answered in
             loadingSince = nil
             if let link = answered?.link {
-                generation = current
                 link.mayOweReplies = true
                 pool.idle.takeBack(link)
+                if isLoadingOutdated { load() } else { generation = current }
             }
             pool.waiters.wake()
         }
-        if pool.links.open(carrying: SessionState(), for: loader) != nil { loadingSince = now }
+        if pool.links.open(carrying: SessionState(), for: loader) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
     }
 
     // MARK: Scripts on shared links
