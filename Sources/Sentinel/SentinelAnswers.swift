@@ -75,7 +75,8 @@ package struct SentinelAnswers {
             say(reply, &output)
         case "SELECT": say(.simpleString("OK"), &output)
         // redis-cli sends this before its first prompt.
-        case "COMMAND": say(.array([]), &output)
+        case "COMMAND": say(words.dropFirst().first?.uppercased() == "COUNT" ? .integer(0) : .array([]), &output)
+        case "ACL" where words.dropFirst().first?.uppercased() == "WHOAMI": say(Self.text("default"), &output)
         default: say(.error("ERR this port of Mastergate speaks Sentinel's protocol alone; Redis is at the address that it names"), &output)
         }
         return (output, false)
@@ -94,6 +95,7 @@ package struct SentinelAnswers {
         case ("SETNAME", 3): clientName = arguments[2]
         // Nothing is ever read here that could change.
         case ("SETINFO", 4), ("TRACKING", 3...), ("CAPA", 3...), ("CACHING", 3), ("NO-EVICT", 3), ("NO-TOUCH", 3): break
+        case ("REPLY", 3) where String(decoding: arguments[2], as: UTF8.self).uppercased() == "ON": break
         case ("GETREDIR", 2): return .integer(-1)
         case ("INFO", 2), ("LIST", 2...): return Self.text("id=1 name=\(String(decoding: clientName, as: UTF8.self)) resp=\(protocolVersion)\n")
         default: return .error("ERR unknown subcommand: this port knows only those of CLIENT that libraries send when they connect")
@@ -155,7 +157,10 @@ package struct SentinelAnswers {
     // MARK: Questions about masters
 
     private func sentinel(_ words: [String], _ masters: [Master]) -> ReplyValue {
-        guard let question = words.first?.uppercased() else { return .error("ERR wrong number of arguments for 'sentinel' command") }
+        // Valkey's sentinels know each question by two names.
+        guard let question = words.first?.uppercased().replacing("PRIMARIES", with: "MASTERS").replacing("PRIMARY", with: "MASTER") else {
+            return .error("ERR wrong number of arguments for 'sentinel' command")
+        }
         switch question {
         case "MYID": return Self.text(id)
         case "MASTERS": return .array(masters.map(fields(of:)))

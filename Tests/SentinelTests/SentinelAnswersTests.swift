@@ -25,6 +25,12 @@ import Testing
                 == ["*2 10.0.0.1 6380", "$-1", "-ERR No such master with that name"])
     }
 
+    @Test("Valkey's names for the questions are known") func primaries() throws {
+        #expect(
+            try replies("SENTINEL get-primary-addr-by-name cache", "SENTINEL PRIMARY cache", "SENTINEL PRIMARIES")
+                == replies("SENTINEL get-master-addr-by-name cache", "SENTINEL MASTER cache", "SENTINEL MASTERS"))
+    }
+
     @Test("clients find every master with a replica at the same address, and no other sentinels") func lists() throws {
         let found = try replies("SENTINEL MASTERS", "SENTINEL REPLICAS mymaster", "SENTINEL SENTINELS mymaster", "ROLE")
         #expect(found[0].hasPrefix("*2 *40 name mymaster ip 10.0.0.1 port 6379") && found[0].contains("flags master"))
