@@ -41,6 +41,8 @@ package struct ClusterState: Sendable, Equatable {
     package var unownedSlots: [ClosedRange<Int>]
     /// Whether every known node has answered or failed to.
     package var isComplete: Bool
+    /// Its `cluster-node-timeout`; nil if no node tells.
+    package var nodeTimeoutMilliseconds: Int?
 
     package init(shards: [Shard], unownedSlots: [ClosedRange<Int>] = [], isComplete: Bool = true) {
         self.shards = shards

@@ -38,6 +38,11 @@ package struct FailoverRecord: Sendable, Equatable {
         if entries.count < max { entries.append(entry) } else { droppedEntries += 1 }
     }
 
+    /// Says what has become of the old master, if there is no new one.
+    package static func fate(isUnderWay: Bool, isDown: Bool) -> String {
+        !isUnderWay ? "stayed" : isDown ? "is in trouble" : "was in trouble, and answers"
+    }
+
     /// All entries in one line: `0 ms sentinel 127.0.0.1:26379: +sdown …; …`.
     package var story: String {
         entries.map { "\($0.milliseconds) ms \($0.source): \($0.text)" }.joined(separator: "; ")

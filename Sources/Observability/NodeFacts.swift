@@ -4,7 +4,7 @@ package struct NodeFacts: Sendable, Equatable {
     package var address: String
     /// The address of its master; nil if it is one.
     package var master: String?
-    /// Why there are no figures; nil if there are.
+    /// What is wrong with it; nil if nothing is.
     package var problem: String?
     package var commandsPerSecond: Int?
     package var clients: Int?
@@ -16,6 +16,8 @@ package struct NodeFacts: Sendable, Equatable {
     /// Its SLOWLOG.
     package var slow: [Incident]?
     package var isAnswering = false
+    /// Whether it is a replica that gets nothing from its master.
+    package var isCutOff = false
 
     package init(pool: String, address: String, master: String?) { (self.pool, self.address, self.master) = (pool, address, master) }
 }

@@ -61,15 +61,20 @@ package struct PoolCounters: Sendable, Equatable {
     /// Links that belong to one client each.
     package var linksOwn: Int { max(0, links - linksShared - linksIdle - linksSettling) }
 
+    /// Adds what became of the commands of `other` while there was no master.
+    package mutating func addOutcomes(of other: PoolCounters) {
+        clientsHeld += other.clientsHeld
+        refusedNoMaster += other.refusedNoMaster
+        unknownOutcomes += other.unknownOutcomes
+        requestsRunAgain += other.requestsRunAgain
+    }
+
     /// Adds what another loop has counted, or what was counted of another pool.
     package mutating func add(_ other: PoolCounters) {
         clients += other.clients
         clientsWaiting += other.clientsWaiting
-        clientsHeld += other.clientsHeld
+        addOutcomes(of: other)
         inFlightWhileHeld += other.inFlightWhileHeld
-        refusedNoMaster += other.refusedNoMaster
-        unknownOutcomes += other.unknownOutcomes
-        requestsRunAgain += other.requestsRunAgain
         scansRestarted += other.scansRestarted
         readOnlyReplies += other.readOnlyReplies
         links += other.links

@@ -14,7 +14,7 @@ extension StatusDocument {
         .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
         th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
-        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
+        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
         .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.spark{width:100%;height:40px}.figure .scale{color:var(--soft);font-size:13px}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
         .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}

@@ -54,7 +54,8 @@ package enum StatusDocument {
         if let problem = master.problem { html += " <strong class=\"bad\">\(HTMLText.escaped(problem))</strong>" }
         html += "</p>" + (master.outlook.map { "<p>\(HTMLText.escaped($0))</p>" } ?? "")
         if let load = master.load {
-            html += "<p>\(count(load.clients, "client")), \(count(load.links, "link"))"
+            // Clients that come by routes count where they have connected.
+            html += "<p>\(load.clients > 0 ? count(load.clients, "client") + ", " : "")\(count(load.links, "link"))"
             html += load.clientsWaiting > 0 ? ", <strong class=\"bad\">\(load.clientsWaiting) wait for this master</strong></p>" : "</p>"
         }
         html += master.losses.reversed().map { "<p class=\"bad\">\(HTMLText.escaped($0.text))</p>" }.joined()
@@ -98,13 +99,13 @@ package enum StatusDocument {
                 : mark(false, sentinel.claim.map { "names \($0)" } ?? "names none")
         return [
             code(sentinel.address), says, sentinel.epoch.map(String.init) ?? "",
-            "<span class=\"event\">\(HTMLText.escaped(sentinel.lastEvent ?? ""))</span>",
+            sentinel.lastEvent.map { "<span class=\"event\">\(HTMLText.escaped($0))</span>" } ?? "",
         ]
     }
 
     private static func row(_ replica: StatusFacts.Replica) -> [String] {
         let state = replica.awaitsMaster ? "<span class=\"warn\">\(replica.state)</span>" : mark(replica.isOnline, replica.state)
-        return [code(replica.address), state, replica.lagBytes.map { "\($0) B" } ?? ""]
+        return ["<code class=\"whole\">\(HTMLText.escaped(replica.address))</code>", state, replica.lagBytes.map { "\($0) B" } ?? ""]
     }
 
     private static func row(_ writes: WriteFacts) -> [String] {
@@ -113,7 +114,7 @@ package enum StatusDocument {
     }
 
     private static func failover(_ record: FailoverRecord, isOpen: Bool, isUnderWay: Bool, now: Int, isDown: Bool) -> String {
-        let rest = isUnderWay ? "is in trouble" : "stayed"
+        let rest = FailoverRecord.fate(isUnderWay: isUnderWay, isDown: isDown)
         let change = record.newMaster.map { "\(record.oldMaster ?? "none") → \($0)" } ?? "\(record.oldMaster ?? "none") \(rest)"
         let time = record.switchedAfterMilliseconds.map { " in \($0) ms" } ?? ""
         var html = "<details class=\"card\"\(isOpen ? " open" : "")><summary>\(record.title): \(HTMLText.escaped(change))\(time)</summary>"

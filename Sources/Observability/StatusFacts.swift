@@ -13,7 +13,7 @@ package struct StatusFacts: Sendable {
         package var problem: String?
         package var isPaused = false
         var isDown: Bool { problem != nil || cluster?.problem != nil }
-        /// When the sentinels are due to act on a master that does not answer.
+        /// When a failover is due for a master that does not answer.
         package var outlook: String?
         package var sentinels: [Sentinel] = []
         package var replicas: [Replica] = []
@@ -62,7 +62,7 @@ package struct StatusFacts: Sendable {
         package var awaitsMaster: Bool
         package var lagBytes: Int?
 
-        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, waits for a master" : "offline" }
+        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, without a link to a master" : "offline" }
 
         package init(address: String, isOnline: Bool, awaitsMaster: Bool = false, lagBytes: Int?) {
             self.awaitsMaster = awaitsMaster && !isOnline

@@ -17,8 +17,8 @@ package enum TroubleCause {
         package var addresses = "upstream"
         /// The settings with the user and password, if not `redis.user` and `redis.password` or those of the sentinels.
         package var credentials: String?
-        /// Whether the sentinels named the server, not a setting.
-        package var isNamedBySentinels: Bool
+        /// Whether its address is no mistake in a setting: the sentinels named it, or it has answered there.
+        package var isAddressTrusted: Bool
         private(set) var isUnproven = false
         private(set) var isAnnounced = false
 
@@ -31,11 +31,11 @@ package enum TroubleCause {
             return manner
         }
 
-        package init(showsPassword: Bool, speaksTLS: Bool, credentials: String? = nil, isNamedBySentinels: Bool = false) {
+        package init(showsPassword: Bool, speaksTLS: Bool, credentials: String? = nil, isAddressTrusted: Bool = false) {
             self.showsPassword = showsPassword
             self.speaksTLS = speaksTLS
             self.credentials = credentials
-            self.isNamedBySentinels = isNamedBySentinels
+            self.isAddressTrusted = isAddressTrusted
         }
     }
 
@@ -100,7 +100,7 @@ package enum TroubleCause {
             return "\(who) does not speak TLS at this port: see \(group).tls"
         }
         if text.contains("connection refused") {
-            return manner.isNamedBySentinels ? "nobody listens there: does Redis run?" : "nobody listens there: see \(addresses)"
+            return manner.isAddressTrusted ? "nobody listens there: does Redis run?" : "nobody listens there: see \(addresses)"
         }
         if text.contains("name or service not known") || text.contains("no address associated")
             || text.contains("temporary failure in name resolution")

@@ -29,7 +29,9 @@ extension ClusterWatch {
                 address: master?.endpoint.description ?? id, slots: slots[id] ?? [], isAnswering: master?.isAnswering == true,
                 replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
         }
-        return ClusterState(
+        var state = ClusterState(
             shards: shards, unownedSlots: slots[nil] ?? [], isComplete: nodes.values.allSatisfy { $0.isAnswering || $0.trouble != nil })
+        state.nodeTimeoutMilliseconds = nodeTimeoutMilliseconds
+        return state
     }
 }

@@ -197,7 +197,8 @@ final class ClusterWatch: PoolWatch {
             node.isAnswering = false
             let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
             if exchange(&node.state.isAnswering, with: false), wasEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
-            let manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
+            var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
+            manner.isAddressTrusted = node.address != nil
             noteTrouble(node, TroubleCause.words(reason, of: .redis, manner) ?? reason)
             forgetIfGone(node)
         }
@@ -373,9 +374,11 @@ final class ClusterWatch: PoolWatch {
         }
     }
 
+    var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap { $0.connection?.questions.nodeTimeoutMilliseconds }.max() }
+
     /// Returns how long commands wait for the next master of some slots; nil if the configured time applies.
     private func adaptedHold() -> Int? {
-        let timeout = nodes.values.compactMap { $0.connection?.questions.nodeTimeoutMilliseconds }.max()
+        let timeout = nodeTimeoutMilliseconds
         // A master is suspected, declared failed and replaced after each other.
         return holdTime.adapted(to: timeout.map { 2 * $0 + 5000 }, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
     }

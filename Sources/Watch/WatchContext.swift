@@ -151,7 +151,7 @@ package final class WatchContext {
         var manner = TroubleCause.Manner(
             showsPassword: redisPassword != nil, speaksTLS: tls.redis != nil,
             credentials: watchCredentials,
-            isNamedBySentinels: hasSentinels)
+            isAddressTrusted: hasSentinels)
         if case .cluster = settings.source { manner.addresses = "cluster" }
         return manner
     }

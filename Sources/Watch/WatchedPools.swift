@@ -85,6 +85,15 @@ package final class WatchedPools {
     /// The pools in the current configuration.
     package var current: [WatchedPool] { all.filter { !$0.isGone && $0.cluster == nil } }
 
+    /// Returns the indices of the pools that count failures on behalf of `pool`, because their routes lead there. A cluster counts its own.
+    package func leading(to pool: Int) -> [Int] {
+        guard all.indices.contains(pool), !all[pool].settings.source.isCombined else { return [] }
+        return current.compactMap { other in
+            guard case .routes(let routes, _) = other.settings.source, routes.contains(where: { $0.pool == all[pool].name }) else { return nil }
+            return other.context.pool
+        }
+    }
+
     func index(of name: String) -> Int? { indices[name].flatMap { all[$0].isGone ? nil : $0 } }
 
     /// Applies new settings: watches new pools, restarts the watches of pools that have moved, and ends those of removed pools.

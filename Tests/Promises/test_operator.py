@@ -10,7 +10,6 @@ from clients import HTTP, RESP, RESP2, RESPClient, verdict
 from matrix import expect, expect_equal, promise
 from processes import HOST, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
-from topologies import Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
 
@@ -130,12 +129,31 @@ def test_outage_is_shown_as_it_is(cell):
     failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
     expect_equal(failed, [("SET", key, "NOMASTER", address_of(client))], "the log")
     expect(shown_everywhere(gate, "SLOWLOG", "NOMASTER"), "it is missing somewhere")
-    if isinstance(cell.layout, Routed):
-        expect(eventually(lambda: "they are due to act" in gate.admin("GET", "/")), "the page does not say when the sentinels act")
+    if cell.layout.has_shards:
+        expect(eventually(lambda: "they are due to act" in gate.admin("GET", "/")), "the page does not say when a failover is due")
+        expect("stayed" not in gate.admin("GET", "/status?format=text"), "a master that is dead has stayed")
         expect("offline" not in gate.admin("GET", "/status?format=text"), "a replica that answers is offline")
     yield Moment.REPLACED
     for pool in report(gate, "masters"):
         expect(pool["master"] not in [replica["address"] for replica in pool["replicas"]], "a master is its own replica")
+    if cell.layout.has_shards:
+        counts = lambda: [record["refused"] for pool in report(gate, "masters") for record in pool["failovers"]]  # noqa: E731
+        expect(eventually(lambda: 1 in counts()), "no failover counts the refused command")
+
+
+@promise(CRASH, [RESP2], where=lambda layout: layout.has_shards)
+def test_replicas_that_are_cut_off_are_missed(cell):
+    gate = cell.own_gate()
+    yield Moment.UNREPLICATED
+    expect(eventually(lambda: "has no replica left" in report(gate, "state_text")), "the page is green")
+    expect(shown_everywhere(gate, "NODES", "has no link to its master"), "the cause is missing somewhere")
+
+
+@promise(CALM, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror)
+def test_only_master_needs_no_name(cell):
+    gate = cell.own_gate()
+    answers = [gate.admin("PUT", path) for path in ("/pause", "/resume")]
+    expect("paused" in answers[0] and "resumed" in answers[1], f"the answers: {answers}")
 
 
 @contextlib.contextmanager

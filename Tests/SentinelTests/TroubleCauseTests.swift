@@ -38,7 +38,7 @@ import Testing
     @Test("the watch's own credentials are named if there are any, and no setting is named for a server found by sentinels")
     func watch() {
         let manner = TroubleCause.Manner(
-            showsPassword: true, speaksTLS: false, credentials: "sentinel.redis_user and sentinel.redis_password", isNamedBySentinels: true)
+            showsPassword: true, speaksTLS: false, credentials: "sentinel.redis_user and sentinel.redis_password", isAddressTrusted: true)
         #expect(
             TroubleCause.words("WRONGPASS no", of: .redis, manner)
                 == "Redis refuses the password: see sentinel.redis_user and sentinel.redis_password")

@@ -219,7 +219,8 @@ final class AdminEndpoint {
         case "/failover", "/pause", "/resume":
             let name = Self.value("master", in: query) ?? Self.value("pool", in: query)
             let pools = control.pools.current
-            guard let pool = name.map({ name in pools.first { $0.name == name } }) ?? (pools.count == 1 ? pools[0] : nil) else {
+            let masters = pools.filter { if case .routes = $0.settings.source { false } else { true } }
+            guard let pool = name.map({ name in pools.first { $0.name == name } }) ?? (masters.count == 1 ? masters[0] : nil) else {
                 return done(noSuchPool(name == nil ? "no master is named" : "no such master"))
             }
             command(path, for: pool, done)

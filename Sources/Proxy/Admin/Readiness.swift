@@ -39,15 +39,17 @@ enum Readiness {
         control.pools.current.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
     }
 
-    /// Names a master whose replicas are all gone; nil if there is none. Where nobody has set up replicas, none are missed.
+    /// Names a master whose replicas are all gone or cut off; nil if there is none. Where nobody has set up replicas, none are missed.
     static func lackOfReplicas(_ control: ControlPlane, _ nodes: [NodeFacts]) -> String? {
         for pool in control.pools.current {
             let replicas = pool.watch.knownReplicas ?? []
             guard !replicas.isEmpty || pool.failovers.contains(where: { $0.newMaster != nil }) else { continue }
+            let servers = nodes.filter { $0.pool == pool.name && $0.master != nil }
+            let isLinked = { (address: String) in !servers.contains { $0.address == address && $0.isCutOff } }
             // For a moment after a failover, the sentinels have no connection to the replicas.
-            let hasReplica = replicas.contains(where: \.isOnline) || nodes.contains { $0.pool == pool.name && $0.master != nil && $0.isAnswering }
+            let hasReplica = replicas.contains { $0.isOnline && isLinked($0.address) } || servers.contains { $0.isAnswering && !$0.isCutOff }
             let bare =
-                pool.watch.cluster.map { $0.shards.first { !$0.replicas.contains(where: \.isAnswering) }?.address }
+                pool.watch.cluster.map { $0.shards.first { !$0.replicas.contains { $0.isAnswering && isLinked($0.address) } }?.address }
                 ?? (hasReplica ? nil : pool.watch.topology.master?.endpoint.description)
             if let bare { return "\(pool.name): \(bare) has no replica left" }
         }

@@ -14,6 +14,7 @@ enum StatusText {
             lines.append("")
             if let cluster = control.cluster(of: pool), !cluster.shards.isEmpty {
                 lines.append("\(topology.masterName): a cluster of \(cluster.shards.count) masters\(topology.isPaused ? ", paused" : "")")
+                lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += cluster.shards.flatMap(shard)
             } else {
                 lines += master(topology, isAnswering: pool.watch.isAnswering, now: now)
@@ -23,7 +24,11 @@ enum StatusText {
             }
             lines += control.pools.writeFacts(of: pool).map { "  \($0.text)" }
             lines += pool.context.losses.last.map { "  \(DurationText.text(now - $0.atMilliseconds)) ago, \($0.text)" }
-            lines += pool.failovers.suffix(failoversMax).map { failover($0, now: now) }
+            let records = pool.failovers.suffix(failoversMax)
+            let isDown = Readiness.problem(of: pool, control) != nil || pool.watch.cluster?.problem != nil
+            lines += records.indices.map {
+                failover(records[$0], isUnderWay: $0 >= records.endIndex - pool.failoversUnderWay, isDown: isDown, now: now)
+            }
         }
         for table in report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
         return lines.joined(separator: "\n") + "\n"
@@ -33,14 +38,18 @@ enum StatusText {
         table.lines(now: MonotonicClock.wallMilliseconds()) { VisibleText.escaped($0, keepingLines: false) }
     }
 
-    /// Says when the sentinels are due to act on a master that does not answer; nil if it answers.
+    /// Says when the sentinels or the cluster are due to act on a master that does not answer; nil if it answers.
     static func outlook(of pool: WatchedPool, now: Int) -> String? {
-        guard !pool.watch.isAnswering, pool.failoversUnderWay > 0, let trouble = pool.failovers.last, trouble.newMaster == nil,
-            let patience = pool.watch.topology.downAfterMilliseconds.map({ min(max(0, $0), 1 << 40) })
+        let cluster = pool.watch.cluster
+        let setting = cluster.map(\.nodeTimeoutMilliseconds) ?? pool.watch.topology.downAfterMilliseconds
+        guard cluster.map({ !$0.shards.allSatisfy(\.isAnswering) }) ?? !pool.watch.isAnswering,
+            let patience = setting.map({ min(max(0, $0), 1 << 40) }),
+            let trouble = pool.failovers.suffix(pool.failoversUnderWay).last(where: { $0.newMaster == nil })
         else { return nil }
+        let (who, name) = cluster == nil ? ("The sentinels", "down-after-milliseconds") : ("The other masters", "cluster-node-timeout")
         let left = trouble.beganAtMilliseconds + patience - now
         let due = left > 0 ? "in about \(DurationText.text(max(1000, left)))" : "now; if they do not, check their quorum and the replicas"
-        return "The sentinels take a master for dead after \(DurationText.text(patience)) (down-after-milliseconds), so they are due to act \(due)."
+        return "\(who) take a master for dead after \(DurationText.text(patience)) (\(name)), so they are due to act \(due)."
     }
 
     private static let failoversMax = 5
@@ -80,12 +89,13 @@ enum StatusText {
         "  replica \(replica.address): \(replica.state)\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
     }
 
-    private static func failover(_ record: FailoverRecord, now: Int) -> String {
-        let switched = record.newMaster.map { "\(record.oldMaster ?? "none") -> \($0)" } ?? "\(record.oldMaster ?? "none") stayed"
+    private static func failover(_ record: FailoverRecord, isUnderWay: Bool, isDown: Bool, now: Int) -> String {
+        let old = record.oldMaster ?? "none"
+        let switched = record.newMaster.map { "\(old) -> \($0)" } ?? "\(old) \(FailoverRecord.fate(isUnderWay: isUnderWay, isDown: isDown))"
         let after = record.switchedAfterMilliseconds.map { " in \($0) ms" } ?? ""
-        return
-            "  \(record.title.lowercased()), \(DurationText.text(now - record.beganAtMilliseconds)) ago: \(switched)\(after); \(record.requestsRunAgain) run again, "
-            + "\(record.requestsRefused) refused, \(record.outcomesUnknown) unknown"
+        // The commands are counted when it is over.
+        let counts = isUnderWay ? "" : "; \(record.requestsRunAgain) run again, \(record.requestsRefused) refused, \(record.outcomesUnknown) unknown"
+        return "  \(record.title.lowercased()), \(DurationText.text(now - record.beganAtMilliseconds)) ago: \(switched)\(after)\(counts)"
             + (record.lostBytes > 0 ? ", \(record.lostBytes) bytes of acknowledged writes lost" : "")
     }
 }

@@ -226,7 +226,12 @@ extension ControlPlane: WatchEvents {
     }
 
     func collectCounters(ofPool pool: Int, _ done: @escaping (PoolCounters) -> Void) {
-        collectCounters { done($0.pools.indices.contains(pool) ? $0.pools[pool] : PoolCounters()) }
+        let routed = pools.leading(to: pool)
+        collectCounters { all in
+            var counters = all.pools.indices.contains(pool) ? all.pools[pool] : PoolCounters()
+            for other in routed where all.pools.indices.contains(other) { counters.addOutcomes(of: all.pools[other]) }
+            done(counters)
+        }
     }
 }
 
