@@ -34,6 +34,9 @@ public struct RequestBeginning {
         head = (rewritten, reader.offset)
     }
 
-    /// Whether a Redis Cluster would take its keys together.
-    public var hasOneSlot: Bool { Set(keys.map { HashSlot.of($0.span) }).count <= 1 }
+    /// Returns whether one node of the Redis Cluster `map` has all its keys. If not, the request may have to be divided.
+    public func areKeysTogether(in map: ClusterMap) -> Bool {
+        let slots = Set(keys.map { HashSlot.of($0.span) })
+        return keys.count <= 1 || slots.count == 1 && !slots.contains(where: map.isMoving)
+    }
 }

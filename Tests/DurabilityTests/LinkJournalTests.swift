@@ -43,13 +43,21 @@ import Testing
         #expect(link.settle(time: time(reached)) == (replies, resent * JournalDriver.bytes(["INCR n"]).count))
     }
 
-    @Test("a marker that has failed proves nothing, and is made again", arguments: [":0", "-NOPERM no", "-MOVED 1 a:1"]) func failedMarker(
+    @Test("a marker that has failed proves nothing, and is made again", arguments: [":0", "-NOPERM no", "-ASK 1 a:1"]) func failedMarker(
         reply: String
     ) {
         let link = used()
         link.send("INCR n")
         link.receive("+OK\r\n:7\r\n\(reply)\r\n")
         #expect(link.journal.decisiveMarker == nil && link.confirm() == ":7\r\n")
+        #expect(link.send("INCR n") == ["SeT"])
+    }
+
+    @Test("a marker whose slot has a new master is still asked for there, and made again") func movedMarker() {
+        let link = used()
+        link.send("INCR n")
+        link.receive("+OK\r\n:7\r\n-MOVED 1 a:1\r\n")
+        #expect(link.journal.decisiveMarker != nil && link.confirm() == ":7\r\n")
         #expect(link.send("INCR n") == ["SeT"])
     }
 

@@ -98,7 +98,7 @@ extension RealServers {
             arguments: ["listen", "http", "admin", "listen-sentinel"])
         func anIPv6AddressThatIsNotOursPreventsTheStart(front: String) throws {
             let redis = try RedisServer()
-            var addresses = ["listen": "unix:\(redis.folder.path)/resp", "admin": "off"]
+            var addresses = ["listen": "unix:\(redis.folder.path)/resp", "http": "off", "admin": "off"]
             addresses[front] = "[2001:db8::1]:9999"
             // Without allowlists the fronts would listen on loopback only.
             let result = try Program.run(

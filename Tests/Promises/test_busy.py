@@ -1,6 +1,6 @@
 """While a script runs too long, clients get the server's BUSY."""
 
-from clients import PROTOCOLS, is_error
+from clients import PROTOCOLS, RESP2, is_error
 from matrix import expect, expect_equal, promise
 from stages import ENDLESS_SCRIPT, Moment
 
@@ -30,3 +30,19 @@ def test_busy_is_passed_on_without_a_link(cell, request):
     client = cell.connect(cell.gate({"redis.warm_links": 0}, purpose=request))
     client.select(5 + PROTOCOLS.index(cell.protocol))
     yield from expect_busy(cell, client, *(["INCR"] if request == "command" else ["EVAL", "return 1", 1]), cell.key())
+
+
+@promise(ENDLESS_SCRIPT, [RESP2], command=["DBSIZE", "RANDOMKEY"])
+def test_read_of_all_masters_is_busy_too(cell, command):
+    client = cell.connect(cell.gate(purpose="busy"))
+    client.must(command)
+    yield from expect_busy(cell, client, command)
+
+
+@promise(ENDLESS_SCRIPT, [RESP2], where=lambda layout: layout.has_shards)
+def test_new_command_does_not_wait_for_a_busy_master(cell):
+    client = cell.connect(cell.own_gate())
+    client.must("DBSIZE")
+    yield Moment.BUSY
+    reply = client.call("NO.SUCH", cell.key(shard=cell.layout.other))
+    expect(is_error(reply, "ERR"), f"the reply: {reply}")

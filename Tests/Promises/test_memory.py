@@ -56,6 +56,12 @@ def test_keys_of_a_large_request_are_renamed(cell):
     expect_equal(reply, [SIZE, keys[0], *(key.replace("home:", "{t}") for key in keys)], "what the script sees")
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout is Routed)
+def test_large_script_keeps_its_own_error(cell):
+    reply = cell.connect().call("EVAL", "return redis.error_reply('MOVED 1 a:1')", 1, cell.key(), b"x" * SIZE)
+    expect(is_error(reply, "MOVED"), f"the reply: {reply}")
+
+
 @promise(CALM, RESP, command=["GET", "GETDEL"])
 def test_large_reply_needs_little_memory(cell, command):
     cell.home.master.direct.must("SET", cell.key(), b"x" * SIZE)

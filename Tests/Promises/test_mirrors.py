@@ -1,9 +1,13 @@
 """A mirror can run what it gets."""
 
+import re
+
 from clients import RESP2, is_error
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
+from shards import Shard
 from stages import CALM
+from topologies import Cluster
 
 
 @promise(CALM, where=lambda layout: layout.has_mirror, before=["routes", "one_pool"])
@@ -63,6 +67,34 @@ def test_mirror_runs_nothing_in_another_database(cell, database):
     values = mirror.master.direct.pipeline(["GET", key], ["SELECT", 1], ["GETDEL", key], ["SELECT", 0])[::2]
     expect_equal(values, ["0x", None if is_refused else "1"], "the values in databases 0 and 1")
     cell.home.master.direct.pipeline(["SELECT", 1], ["DEL", key], ["SELECT", 0])
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout.has_mirror)
+def test_renamed_keys_in_a_reply_are_no_difference(cell):
+    gate = cell.own_gate({"routes": [{"pool": "home", "hash_tag": "t", "mirrors": [{"pool": "copy", "compare": True}]}]})
+    client, key = cell.connect(gate), cell.key()
+
+    def count(result):
+        return sum(map(int, re.findall(rf'^mastergate_mirror_replies_total\S*"{result}"\S* (\d+)', gate.admin("GET", "/metrics"), re.M)))
+
+    client.must("XADD", key, "1-1", "field", 1)
+    wait_until(lambda: cell.layout.mirror.master.direct.must("EXISTS", "{t}" + key), "the mirror gets copies")
+    assert client.must("XREAD", "STREAMS", key, 0)[0][0] == key
+    wait_until(lambda: count("same") + count("differing"), "the replies are compared")
+    expect_equal([count("same"), count("differing")], [1, 0], "the same and the differing replies")
+    client.must("DEL", key)
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Cluster)
+def test_cluster_as_a_mirror_gets_transactions_of_several_slots(cell):
+    source = Shard(cell.home.workspace, "", 0)
+    source.start()
+    pools = {"source": source.pool(), "copy": cell.layout.settings()}
+    client = cell.connect(cell.own_gate({"cluster": [], "pools": pools, "routes": [{"pool": "source", "mirrors": [{"pool": "copy"}]}]}))
+    shards = [cell.home, cell.layout.other]
+    assert client.transaction(*(["INCR", cell.key(shard=shard)] for shard in shards)) == [1, 1]
+    expect(eventually(lambda: all(cell.stored(cell.key(shard=shard), shard) == "1" for shard in shards)), "the mirror lacks a key")
+    source.master.kill()
 
 
 def blocked_count(information):

@@ -46,6 +46,7 @@ def test_keys_of_a_moving_slot_are_answered_one_by_one(cell):
         expect_equal(client.call("SINTER", left, right), ["both"], "SINTER")
         expect_equal(client.call("MSET", stays, 3, absent, 4, gone, 5), "OK", "MSET")
         expect_equal(client.call("MGET", absent, gone, stays), ["4", "5", "3"], "MGET after MSET")
+        expect_equal(client.call("MSET", stays, 3, gone, "x" * (9 << 20)), "OK", "a large MSET")
         expect_equal(client.call("DEL", stays, gone, absent, gone), 3, "DEL")
     finally:
         move.finish(slot.masters)

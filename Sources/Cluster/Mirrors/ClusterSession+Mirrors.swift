@@ -28,8 +28,9 @@ extension ClusterSession {
         guard !mirrors.isEmpty else { return }
         let unblocked = Self.withoutBlocking(request, name)
         let sent = unblocked ?? [UInt8](request)
+        let isCompared = pools.comparesReplies && !ReplyComparison.hasIncomparableOption(request)
         keep(
-            kind.callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: pools.comparesReplies ? [UInt8](name) : [],
+            kind.callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: isCompared ? [UInt8](name) : [],
             mayBlock: unblocked != nil)
     }
 
@@ -83,7 +84,7 @@ extension ClusterSession {
             for mirror in copy.mirrors {
                 let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
                 let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil
-                comparison?.answered(answer.reply)
+                comparison?.answered(answer.serverReply)
                 links.mirror(short ?? requests, count: count, of: copy.sender, to: mirror.pool, comparison)
             }
         }

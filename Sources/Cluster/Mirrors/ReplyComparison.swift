@@ -9,8 +9,16 @@ public final class ReplyComparison {
     private static let incomparable: [StaticString] = [
         "TIME", "RANDOMKEY", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "SPOP", "TTL", "PTTL", "OBJECT", "MEMORY", "INFO", "SCAN", "HSCAN", "SSCAN",
         "ZSCAN", "DEBUG", "XADD", "XINFO", "LASTSAVE", "EXPIRETIME", "PEXPIRETIME", "HTTL", "HPTTL", "HEXPIRETIME", "HPEXPIRETIME", "XPENDING",
-        "XCLAIM", "XAUTOCLAIM", "DUMP", "VRANDMEMBER", "TS.ADD", "TS.INCRBY", "TS.DECRBY",
+        "XCLAIM", "XAUTOCLAIM", "DUMP", "VRANDMEMBER", "TS.ADD", "TS.INCRBY", "TS.DECRBY", "VINFO",
     ]
+    /// The same for modules, by the ends of their commands' names, and for options that put a cursor or an idle time into a reply.
+    private static let incomparableEnds = [".INFO", ".PROFILE", ".DEBUG", ".CURSOR"]
+    private static let incomparableOptions: [StaticString] = ["WITHCURSOR", "CLAIM"]
+
+    /// Returns whether an option of `request` makes its reply differ between two servers with the same data.
+    static func hasIncomparableOption(_ request: Span<UInt8>) -> Bool {
+        RequestArguments.all(of: request).dropFirst(2).contains { word in incomparableOptions.contains { CommandWord.equals(word, $0) } }
+    }
 
     /// The command's name.
     public let name: String
@@ -25,8 +33,8 @@ public final class ReplyComparison {
         guard !Self.incomparable.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return nil }
         isOrdered = !Self.unordered.contains { ASCII.equalsIgnoringCase(name, $0) }
         let copy = [UInt8](name)
-        self.name = String(decoding: copy.map(ASCII.uppercased), as: UTF8.self)
-        self.compared = compared
+        (self.name, self.compared) = (String(decoding: copy.map(ASCII.uppercased), as: UTF8.self), compared)
+        guard !Self.incomparableEnds.contains(where: self.name.hasSuffix) else { return nil }
     }
 
     public func answered(_ reply: [UInt8]) {

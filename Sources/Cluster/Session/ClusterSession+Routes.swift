@@ -20,7 +20,8 @@ extension ClusterSession {
             sendToOneMaster(request)
             mirror(request, name, kind, traits, split: nil, pools)
         case .everyMaster:
-            wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route)))
+            let place = expectGathered(changesData: kind != .read && !traits.isReadOnly)
+            wait(WaitingRequest(place: place, slot: -1, request: [UInt8](request), target: .every(route)))
             mirrorScripts(request, name, pools)
         case .refused(let reply): answer(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
         default:
@@ -50,7 +51,7 @@ extension ClusterSession {
     private func list(_ request: Span<UInt8>, _ pools: KeyRoutes, isRandom: Bool) {
         let arguments = RequestArguments.all(of: request)
         let listing = KeyListing(routes: pools, pools: pools.pools, pattern: isRandom ? nil : arguments.last, protocolVersion: protocolVersion)
-        let place = expectGathered(partCount: pools.pools.count, isRandom ? .anyKey(listing) : .keyList(listing))
+        let place = expectGathered(partCount: pools.pools.count, isRandom ? .anyKey(listing) : .keyList(listing), changesData: false)
         // A pattern for the clients' names says little about the servers'.
         let sent = isRandom || !pools.renamesKeys ? [UInt8](request) : CommandWriter.encode("KEYS", "*")
         for (part, pool) in pools.pools.enumerated() {

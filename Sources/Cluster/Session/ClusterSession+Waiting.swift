@@ -331,7 +331,9 @@ extension ClusterSession {
         // The number of entries is not the sum: some are the same.
         let sent = if case .by(.slowLogLength) = merge { CommandWriter.encode("SLOWLOG", "GET", "-1") } else { request.request }
         guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
-        gathered[request.place] = GatheredAnswer(place: request.place, partCount: targets.count, merge, request: request.request)
+        gathered[request.place] = GatheredAnswer(
+            place: request.place, partCount: targets.count, merge, request: request.request, changesData: gathered[request.place]?.changesData ?? true
+        )
         if request.runsAlone { lonePlace = request.place }
         if case .everyPresent = route { gathered[request.place]?.needsEveryPart = false }
         if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }

@@ -185,7 +185,8 @@ public final class ClusterSession {
             wait(WaitingRequest(place: place, slot: slot, request: [UInt8](request), target: .owner))
         case .split(let merge): _ = split(request, name, traits, .by(merge))
         case .everyMaster, .everyNode, .everyPresent, .everyServing:
-            var waiting = WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .every(route))
+            let place = expectGathered(changesData: kind != .read && !traits.isReadOnly)
+            var waiting = WaitingRequest(place: place, slot: -1, request: [UInt8](request), target: .every(route))
             waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
             wait(waiting)
         case .oneMaster where ASCII.equalsIgnoringCase(name, "SCAN"): scan(request)

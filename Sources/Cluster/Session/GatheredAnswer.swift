@@ -31,7 +31,7 @@ final class GatheredAnswer {
     private var missingCount: Int
     /// What became of a part that has no reply. If any may have run, that counts.
     private var failure: RequestFailure?
-    private let changesData: Bool
+    let changesData: Bool
     private let bytesMax: Int
     private var isTooLarge = false
     /// Parts that are asked for again in pieces. The pieces have the numbers from `first` on, after those of all parts.
@@ -185,6 +185,9 @@ final class GatheredAnswer {
         if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)
     }
+
+    /// The same with the server's names for keys.
+    var serverReply: [UInt8] { if case .named = merge { Array(replies[0]) } else { reply } }
 
     /// Errors by which a server would have refused to queue a command. Any other is one of the results of a transaction.
     private static let refusals = ["-OOM ", "-NOPERM ", "-NOAUTH ", "-NOREPLICAS ", "-MISCONF ", "-BUSY "]

@@ -11,6 +11,8 @@ struct CommandLookup {
         case keysUnknown
     }
 
+    private static let turnMilliseconds = 100
+
     /// The last row that the built-in table settles. Most clients repeat their commands.
     private var settledRow = -1
     /// Since when the next request waits, in monotonic milliseconds; nil if it does not.
@@ -52,9 +54,14 @@ struct CommandLookup {
         let (group, state) = (router.group, router.links.state)
         // The master refuses this client whatever it sends.
         if state.identity == 0, group.spokesman?.access.isKnownToWantPassword() == true { return .absent }
-        // The nodes of a cluster have the same commands, and redirect one that is not theirs.
-        let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(\.spokesman) ?? $0 } : group.spokesman.map { [$0] } ?? []
         let began = since ?? router.context.loop.nowMilliseconds
+        let turn = (router.context.loop.nowMilliseconds - began) / Self.turnMilliseconds
+        // The nodes of a cluster have the same commands. They are asked in turn, because one may be busy.
+        func node(of cluster: ServerGroup) -> UpstreamPool? {
+            let serving = cluster.masters.filter(\.isServing)
+            return serving.isEmpty ? cluster.spokesman : serving[turn % serving.count]
+        }
+        let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(node) ?? $0 } : node(of: group).map { [$0] } ?? []
         let verdict = router.context.commands.verdict(on: name, at: asked, since: began, holdMilliseconds: group.pool.holdMilliseconds) {
             group.state(state, at: $0)?.identity ?? 0
         }

@@ -244,7 +244,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         context.traffic.failed(request.span, isPart && context.kinds.mayWrite(request.span) ? .unknown : .noMaster, of: router.client)
     }
     var restartsScans: Bool { context.settings.failover.restartsScans }
-    var splitsTransactions: Bool { pool.settings.redis.splitsTransactions }
+    /// What is sent for no client is a mirror's copy, which would be lost otherwise.
+    var splitsTransactions: Bool { pool.settings.redis.splitsTransactions || router.client == nil }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted() { router.group.mapIsDoubted() }

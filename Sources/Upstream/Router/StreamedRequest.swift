@@ -52,8 +52,8 @@ final class StreamedRequest: UpstreamLinkOwner {
             let beginning = RequestBeginning(bytes, request, map)
         else { return nil }
         let route = beginning.route
-        let isInCluster = route.map { context.pools.indices.contains($0.pool) && context.pools[$0.pool].cluster != nil } ?? false
-        guard beginning.hasOneSlot || !isInCluster else { return nil }
+        let cluster = route.map { context.pools.indices.contains($0.pool) ? context.pools[$0.pool].cluster?.map : nil } ?? map
+        guard cluster.map(beginning.areKeysTogether) != false else { return nil }
         // A mirror needs the whole request, unless that is more than it would take anyway.
         guard route?.mirrors.isEmpty != false || byteCount > context.settings.mirrorBufferBytes else { return nil }
         for mirror in route?.mirrors ?? [] where context.pools.indices.contains(mirror.pool) {
@@ -170,7 +170,10 @@ final class StreamedRequest: UpstreamLinkOwner {
         if isRefusal { home.group.mapIsDoubted() }
         guard case .locating = phase else {
             // A script may have run, and returned these words itself.
-            if callsScript { return end(NotMasterReply.isOfClusterNode(toScript: reply.span, isReplica: false) ? .failed(.unknown) : .reply(reply)) }
+            if callsScript {
+                let isInDoubt = link.pool.settings.isClusterNode && NotMasterReply.isOfClusterNode(toScript: reply.span, isReplica: false)
+                return end(isInDoubt ? .failed(.unknown) : .reply(reply))
+            }
             if isRefusal, !link.pool.settings.isClusterNode {
                 router.context.masterDenied(link.pool, isReadOnly: NotMasterReply.isReadOnly(reply.span))
             }
