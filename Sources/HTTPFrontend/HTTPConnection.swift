@@ -277,9 +277,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         let (http, rules) = (http, rules)
         let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
-        if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: http2?.connectionOwner ?? owner) }
+        if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: carrier ?? owner) }
         let read = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
-        if http.fieldMemo.wantsUser { http.meter.noteUser(read, &http.fieldMemo, of: owner) }
+        if http.fieldMemo.wantsUser { http.meter.noteUser(read, &http.fieldMemo, of: carrier ?? owner) }
         switch context.rates == nil && context.accessLog == nil ? read : http.meter.watched(read, slot.command, of: self, by: http.fieldMemo.sender) {
         case .needInput:
             if !intake.isMidRequest, inputCount == 0 {
@@ -514,6 +514,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     // MARK: Facts for the loop
 
     var front: Front? { flags[.isCarried] ? nil : .http }
+    var carrier: RequestLedger.Owner? { http2?.connectionOwner }
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
     var heldBytes: Int { owedBytes + intake.bodyBytes + (unfinished?.heldBytes ?? 0) }
     var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(inFlight.count, of: pool) }

@@ -32,7 +32,7 @@ package final class RequestMeter {
         let user = memo.user.take()
         memo.wantsUser = false
         switch step {
-        case .plan(.run), .plan(.batch), .plan(.upgrade):
+        case .plan(.run), .plan(.batch), .plan(.upgrade), .bodyBegins:
             context.accounts.note(gatewayUser: String(decoding: user ?? [], as: UTF8.self), of: owner)
         default: break
         }

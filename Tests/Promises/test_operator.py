@@ -4,6 +4,7 @@ import contextlib
 import json
 import select
 import socket
+import subprocess
 import threading
 
 from clients import HTTP, RESP, RESP2, RESPClient, verdict
@@ -92,6 +93,18 @@ def test_commands_after_a_pause_count_no_more_than_others(cell):
         client.pipeline(["GET", keys[0]], ["SET", keys[0], 1], ["GET", keys[1]], ["SET", keys[1], 1])
     shares = {entry["command"]: entry["percent"] for entry in report(gate, "command_shares")}
     expect(30 <= shares["GET"] <= 70 and 30 <= shares["SET"] <= 70, f"the shares: {shares}")
+
+
+@promise(CALM, [HTTP], version=["--http1.1", "--http2-prior-knowledge"])
+def test_errors_count_for_the_user_of_a_request_with_a_body(cell, version):
+    gate = cell.own_gate({"http.user": "web", "http.password": "secret"})
+    cell.home.master.direct.must("SET", cell.key(), 1)
+    # With Expect, the body comes after the head has been read.
+    options = ["-sS", "--noproxy", "*", version, "-u", "web:secret", "-H", "Expect: 100-continue", "-H", "Content-Type: application/json"]
+    command = ["curl", *options, "-d", json.dumps(["LPUSH", cell.key(), "x"]), f"http://{HOST}:{gate.http_port}/"]
+    assert "WRONGTYPE" in subprocess.run(command, capture_output=True, text=True, timeout=60, check=True).stdout
+    users = eventually(lambda: [(user["user"], user["commands"], user["errors"]) for user in report(gate, "noisy_users")])
+    expect_equal([users, report(gate, "error_kinds")], [[("web", 1, 1)], [{"kind": "WRONGTYPE", "count": 1}]], "the users and the kinds of error")
 
 
 @promise(CONFIRMED, [RESP2])

@@ -6,6 +6,8 @@ import Observability
 package protocol FrontConnection: SharedLinkUser {
     /// The client's protocol; nil for a part of another connection.
     var front: Front? { get }
+    /// That other connection, if it is a client's.
+    var carrier: RequestLedger.Owner? { get }
     var pool: UpstreamPool { get }
     /// The index of the service that it has connected to; `.max` for a part of the proxy that sends on behalf of a client.
     var service: Int { get }
@@ -53,6 +55,7 @@ extension FrontConnection {
     public var userName: String { "" }
     public func drain() {}
     public func gatewayRulesChanged() {}
+    package var carrier: RequestLedger.Owner? { nil }
     package var origin: ClientOrigin? { nil }
     package func facts(now: Int) -> ClientFacts? { nil }
     public func listing(now: Int) -> ListedClient? { nil }

@@ -88,9 +88,7 @@ package struct ClientAccounts {
 
     /// Gives what a stream of HTTP/2 has used to its connection.
     package mutating func move(_ stream: RequestLedger.Owner, to connection: RequestLedger.Owner) {
-        let slot = Int(stream.slot)
-        if knowsUser(of: stream), !knowsUser(of: connection), let user = gatewayUser(slot) { note(gatewayUser: user, of: connection) }
-        let use = empty(slot)
+        let use = empty(Int(stream.slot))
         count(commands: use.commands, bytes: use.bytes, errors: use.errors, of: connection)
     }
 

@@ -36,8 +36,9 @@ package final class TrafficMeter: ReplyObserver {
 
     /// Returns the client for which `owner` sends; nil for the proxy's own commands, and for a client that has left.
     private func client(_ owner: RequestLedger.Owner) -> (connection: any FrontConnection, slot: Int)? {
-        if let connection = context.clients[owner], connection.front != nil { return (connection, Int(owner.slot)) }
-        return context.router(owner)?.client.flatMap { sender in context.clients[sender].map { ($0, Int(sender.slot)) } }
+        let sender = context.router(owner)?.client ?? owner
+        let whole = context.clients[sender]?.carrier ?? sender
+        return context.clients[whole].flatMap { $0.front == nil ? nil : ($0, Int(whole.slot)) }
     }
 
     private func name(_ owner: RequestLedger.Owner) -> ClientName? { client(owner).map { context.accounts.name(of: $0.connection, slot: $0.slot) } }
@@ -122,7 +123,7 @@ package final class TrafficMeter: ReplyObserver {
     }
 
     package func sawError(kind: String, for owner: RequestLedger.Owner) {
-        guard context.clients[owner]?.front != nil else { return }
+        guard let client = context.clients[owner], client.front != nil || client.carrier != nil else { return }
         context.accounts.count(errors: 1, of: owner)
         found.noteError(kind)
     }
