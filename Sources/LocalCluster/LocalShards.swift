@@ -3,13 +3,14 @@ import EventLoop
 import Glibc
 import RESP
 
-/// A real Redis Cluster on free ports of 127.0.0.1, for the demo and for tests: three masters, each with a replica.
+/// A real Redis Cluster on free ports of 127.0.0.1, for the demo and for tests: three masters, each with replicas.
 ///
 /// Everything that it starts is ended with it, even if this process is killed (``TemporaryFolder``).
 package final class LocalShards {
     package struct Options: Sendable {
         /// Password of all nodes; empty for none.
         package var password = ""
+        package var replicasPerMaster = 1
         /// How long a node may be silent before the others take it for dead.
         package var nodeTimeoutMilliseconds = 2000
         /// Whether all masters refuse everything while slots have none, as is Redis's default.
@@ -25,7 +26,7 @@ package final class LocalShards {
     package let folder: TemporaryFolder
     private let options: Options
     private let context: TLSClientContext?
-    /// The first half are the initial masters, in the order of their slots. The replica of each is as far into the second half.
+    /// The initial masters in the order of their slots, then a replica of each in that order, and so on.
     package private(set) var nodes: [LocalCluster.Node] = []
     private var busPorts: [UInt16] = []
 
@@ -36,7 +37,7 @@ package final class LocalShards {
         self.options = options
         context = try options.tls.map { try TLSClientContext(authorityFile: $0.authority, identity: $0.identity) }
         folder = try TemporaryFolder(prefix: folderPrefix)
-        for index in 1...(2 * Self.masterCount) { try addNode("node-\(index)") }
+        for index in 1...((1 + options.replicasPerMaster) * Self.masterCount) { try addNode("node-\(index)") }
     }
 
     deinit { stop() }
@@ -72,17 +73,17 @@ package final class LocalShards {
             let client = try client(node)
             try Patience.wait("\(node.name) to know the others") { try information(client, "cluster_known_nodes") == "\(nodes.count)" }
             guard index >= Self.masterCount else { continue }
-            let master = try self.client(nodes[index - Self.masterCount]).command("CLUSTER", "MYID").text ?? ""
+            let master = try self.client(nodes[index % Self.masterCount]).command("CLUSTER", "MYID").text ?? ""
             try Patience.wait("\(node.name) to follow its master") { try client.command("CLUSTER", "REPLICATE", master) == .simpleString("OK") }
         }
         for node in nodes {
             let client = try client(node)
             try Patience.wait("\(node.name) to serve") {
                 try information(client, "cluster_state") == "ok"
-                    && client.command("CLUSTER", "NODES").text?.components(of: "slave ").count == Self.masterCount + 1
+                    && client.command("CLUSTER", "NODES").text?.components(of: "slave ").count == nodes.count - Self.masterCount + 1
             }
         }
-        for node in nodes.suffix(Self.masterCount) {
+        for node in nodes.dropFirst(Self.masterCount) {
             let client = try client(node)
             try Patience.wait("\(node.name) to have its master's data") {
                 try client.command("INFO", "replication").text?.components(of: "master_link_status:up").count == 2

@@ -35,9 +35,12 @@ struct DemoCommand: ParsableCommand {
         }
         TerminationSignals.block()
         let replacement = writesConfirm == .replicas && !cluster ? ["--failover-empty-master", "replace"] : []
+        // A new master needs a replica for confirmed writes.
+        let replicaCount = writesConfirm == .replicas ? 2 : 1
         do {
             let demo = try Demo(
-                cluster ? LocalShards.forDemo() : LocalCluster.forDemo(), options: ["--writes-confirm", writesConfirm.rawValue] + replacement)
+                cluster ? LocalShards.forDemo(replicasPerMaster: replicaCount) : LocalCluster.forDemo(),
+                options: ["--writes-confirm", writesConfirm.rawValue] + replacement)
             defer { demo.stop() }
             if once || failover {
                 try demo.showFailover()

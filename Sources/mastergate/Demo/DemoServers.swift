@@ -67,9 +67,11 @@ extension LocalShards: DemoServers {
 
     var arguments: [String] { ["--cluster", nodeList] }
 
-    static func forDemo() throws -> any DemoServers {
-        Demo.say("Starting a Redis Cluster of 3 masters and 3 replicas on 127.0.0.1 …")
-        let cluster = try LocalShards(folderPrefix: "mastergate-demo")
+    static func forDemo(replicasPerMaster: Int) throws -> any DemoServers {
+        Demo.say("Starting a Redis Cluster of 3 masters and \(3 * replicasPerMaster) replicas on 127.0.0.1 …")
+        var options = Options()
+        options.replicasPerMaster = replicasPerMaster
+        let cluster = try LocalShards(options, folderPrefix: "mastergate-demo")
         try cluster.start()
         return cluster
     }
