@@ -144,8 +144,8 @@ public struct LinkJournal: ~Copyable {
             guard let waitingSince, conditions.now - waitingSince >= conditions.holdMilliseconds else { return false }
             // The commands after a refused MULTI would run on their own. Its EXEC is refused.
             if !opens {
-                if sorter.isUncountable { failure = "no replica is in step" } else { refused = (isExec, 0) }
-                return failure == nil
+                refused = (isExec, 0)
+                return true
             }
         }
         if sorter.mayInsert, !piece.kind.leavesLinkClean, !piece.writes {
@@ -182,6 +182,14 @@ public struct LinkJournal: ~Copyable {
 
     private mutating func sendStandIn(to output: inout ByteBuffer) {
         guard let (isExec, byteCount) = refused.take() else { return }
+        guard !sorter.isUncountable else {
+            // Its reply cannot be found among the others, so the server must give the error. No earlier byte counts as unsent from now on.
+            let standIn = isExec ? OwnCommand.encode("EXEC", "NOREPLICAS") : ReplicaRefusal.script
+            output.append(standIn)
+            entries.last?.sentBytes += standIn.count
+            entries.last?.ownerBytes = 0
+            return
+        }
         let standIn = OwnCommand.encode(isExec ? "DISCARD" : "PING")
         output.append(standIn)
         entries.append(
@@ -253,7 +261,7 @@ public struct LinkJournal: ~Copyable {
             }
             let part = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
             if entry.role == .requests {
-                let isHarmless = isFirst && isEnd && !entry.hasScripts && Self.showsNoEffect(span.extracting(start..<end))
+                let isHarmless = isFirst && isEnd && Self.showsNoEffect(span.extracting(start..<end), mayBeOfScript: entry.hasScripts)
                 if entry.isHeld, !isHarmless { held.hold(for: ticket(), mark: entry.mark ?? 0, now: now) }
                 held.append(part)
             } else if beginning.count < 256 {
@@ -265,8 +273,11 @@ public struct LinkJournal: ~Copyable {
     }
 
     /// Returns whether the server's own reply says that nothing has run.
-    private static func showsNoEffect(_ reply: Span<UInt8>) -> Bool {
-        reply[0] == UInt8(ascii: "-")
+    ///
+    /// A script can make up any reply. But if it makes up a node's refusal, no write is acknowledged by that.
+    private static func showsNoEffect(_ reply: Span<UInt8>, mayBeOfScript: Bool) -> Bool {
+        if mayBeOfScript { return reply[0] == UInt8(ascii: "-") && NotMasterReply.isOfClusterNode(toScript: reply, isReplica: false) }
+        return reply[0] == UInt8(ascii: "-")
             ? NotMasterReply.isOfClusterNode(reply) || NotMasterReply.isUnblocking(reply) : reply.begins(with: "+QUEUED\r\n")
     }
 

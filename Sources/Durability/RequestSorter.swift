@@ -95,7 +95,9 @@ struct RequestSorter {
         piece.bindsNext =
             ASCII.equalsIgnoringCase(name, "ASKING")
             || request.kind == .spending && ASCII.equalsIgnoringCase(bytes.extracting(frame.second), "CACHING")
-        piece.writes = traits.map { $0.flags.contains(.write) || request.kind.callsScript && !$0.isReadOnly } ?? true
+        // A call without a script runs nothing. It only asks a node whether it serves the keys.
+        let runsScript = request.kind.callsScript && (frame.second.lowerBound == 0 || !frame.second.isEmpty)
+        piece.writes = traits.map { $0.flags.contains(.write) || runsScript && !$0.isReadOnly } ?? true
         return piece
     }
 }

@@ -6,6 +6,8 @@ public enum ReplicaRefusal {
 
     public static let ofCommand = Array("-\(words)".utf8)
     public static let ofTransaction = Array("-EXECABORT Transaction discarded because of: \(words)".utf8)
+    /// Makes a server answer with ``ofCommand``.
+    public static let script = OwnCommand.encode("EVAL", "return redis.error_reply(ARGV[1])", "0", String(words.dropLast()))
 
     /// Returns whether `reply` is one of them, alone or as the end of the replies to a transaction.
     @inline(__always) public static func matches(_ reply: UnsafeRawBufferPointer) -> Bool {

@@ -371,6 +371,7 @@ final class ClusterWatch: PoolWatch {
         for node in nodes.values {
             guard let closesAt = node.closesAt, now >= closesAt || !node.isAnswering else { continue }
             node.links?.routes.close()
+            if claims.isComplete { node.links?.replication.retire() }
         }
     }
 

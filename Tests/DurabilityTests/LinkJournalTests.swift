@@ -96,6 +96,22 @@ import Testing
         #expect(link.send("INCR n") == ["INCR"] && link.receive(":7\r\n") == "" && link.confirm() == ":7\r\n")
     }
 
+    @Test("a node's redirection of a script waits for no replica, and any other reply to one does") func redirectedScript() {
+        let link = used()
+        link.send("EVAL s 1 k")
+        #expect(link.receive("+OK\r\n-ASK 1 a:1\r\n:1\r\n") == "-ASK 1 a:1\r\n")
+        link.send("EVAL s 1 k")
+        #expect(link.receive("+OK\r\n-TRYAGAIN later\r\n:1\r\n") == "" && link.confirm() == "-TRYAGAIN later\r\n")
+    }
+
+    @Test("a call without a script needs no replica") func probe() {
+        let link = used()
+        link.conditions.mayWrite = false
+        let probe = Array("*4\r\n$4\r\nEVAL\r\n$0\r\n\r\n$1\r\n1\r\n$1\r\nk\r\n".utf8)
+        #expect(link.sendBytes(probe) == probe && link.receive("_\r\n") == "_\r\n")
+        #expect(link.sendBytes(Array("*4\r\n$4\r\nEVAL\r\n$500\r\nreturn".utf8)) == [])
+    }
+
     @Test("with hold_reads, a read waits and a PING does not") func heldReads() {
         let link = used(holdsReads: true)
         #expect(link.send("PING", "GET a") == ["PING", "GET"])

@@ -100,8 +100,7 @@ def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
     reply = client.call("INCR", key)
     expect(reply == 1 if policy == "accept" else is_error(reply, "NOREPLICAS"), f"INCR: {reply}")
     expect_equal(client.call("GET", key), "1" if policy == "accept" else None, "the value")
-    concerns = [master["concerns"] for pool in status(cell.last_gate) for master in pool["confirmed_writes"]]
-    expect(any("no replica is in step" in words for words in concerns), f"the status: {concerns}")
+    expect(eventually(lambda: '"no replica is in step"' in json.dumps(status(cell.last_gate))), "the status does not say that there is no replica")
 
 
 @promise(CONFIRMED, where=has_shards, way=["large value", "transaction"])
@@ -157,6 +156,24 @@ def test_subscriber_that_writes_is_protected(cell):
     client.message()
     expect_equal(client.call("INCR", key), 1, "INCR")
     expect_equal(replicated(cell, key), ["1", "1"], "the replicas' values")
+
+
+@promise(CONFIRMED, [RESP3], where=lambda layout: not layout.has_shards and not layout.has_mirror)
+def test_subscriber_is_refused_without_a_replica(cell):
+    gate = cell.own_gate(CONFIRM | {"failover.hold": "500ms"})
+    await_replicas(cell, gate)
+    client, key = cell.connect(gate), cell.key()
+    client.send("SUBSCRIBE", key)
+    assert client.message()[0] == "subscribe"
+    cell.home.stop_replication()
+    try:
+        wait_until(lambda: '"no replica is in step"' in json.dumps(status(gate)), "no replica is in step")
+        replies = client.pipeline(["INCR", key], ["MULTI"], ["INCR", key], ["EXEC"], ["PING"])
+    finally:
+        cell.home.allow_replication()
+        cell.home.settle()
+    expect(is_error(replies[0], "NOREPLICAS") and is_error(replies[3], "EXECABORT") and replies[4] == "PONG", f"the replies: {replies}")
+    expect_equal(cell.stored(key), None, "the value")
 
 
 @promise(CONFIRMED_CRASH, way=["command", "transaction", "script", "pop"])

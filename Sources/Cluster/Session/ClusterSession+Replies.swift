@@ -196,7 +196,7 @@ extension ClusterSession {
             }
             again.request = restarted
         }
-        if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next) { return probe(script, lane) }
+        if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next, at: node) { return probe(script, lane) }
         // However often it is repeated, it is given up in time.
         again.since = answer.refusedSince
         again.isWatch = next.isWatch
@@ -222,11 +222,12 @@ extension ClusterSession {
         pump(now: now)
     }
 
-    /// Sends a script again if its refusal is proved. Otherwise its client gets the error.
+    /// Sends a script again if its refusal is proved. Otherwise its client gets the error, if the probe shows that it is the script's own.
     private func probeEnded(_ answer: GatheredAnswer, isAnswered: Bool) {
-        guard let script = refusedScripts.removeValue(forKey: answer.place) else { return }
+        guard var script = refusedScripts.removeValue(forKey: answer.place) else { return }
         answer.reopen()
-        guard let target = script.target else { return complete(answer.place, script.error) }
+        if !isAnswered { _ = script.prove(by: map) }
+        guard let target = script.target else { return isAnswered ? complete(answer.place, script.error) : fail(answer.place, .unknown) }
         var again = WaitingRequest(place: answer.place, slot: Int(script.awaited.slot), request: script.request, target: isAnswered ? target : .owner)
         again.since = answer.refusedSince
         again.mayAskReplica = script.awaited.isRead

@@ -206,6 +206,11 @@ extension ClusterSession {
             return true
         }
         guard !awaitsReplies(request) else { return false }
+        if !refusedScripts.isEmpty, refusedScripts[request.place]?.prove(by: map) == true {
+            var probe = request
+            probe.target = .owner
+            return start(probe)
+        }
         if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
             if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
             failed(request.place, request.part, noMaster)

@@ -47,6 +47,8 @@ package final class ReplicationWatch {
     private var concerns = WriteConcerns()
     /// The watch of the cluster's node that has taken over.
     private weak var successor: ReplicationWatch?
+    /// Whether the master has given its slots away, so that nobody will take over.
+    private var isRetired = false
     /// Whether the master has replicas, or may get some. Without them it has no stream, and is not asked.
     var expectsReplicas = true { didSet { if expectsReplicas, !oldValue { connect() } } }
     /// See ``Protection``.
@@ -85,7 +87,7 @@ package final class ReplicationWatch {
             endReplacement()
             goodReplicasDueAt = now + limit / 4 * 3
         }
-        (place, successor) = (Place(address: address, serverName: serverName, generation: generation), nil)
+        (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
         connect()
     }
 
@@ -95,6 +97,9 @@ package final class ReplicationWatch {
         place = nil
         connect()
     }
+
+    /// Notes that a node of a cluster is no master any more, and that all slots have other owners.
+    func retire() { if successor == nil, !exchange(&isRetired, with: true) { connect() } }
 
     /// Notes that the next route leads to servers that have nothing to do with the present one.
     func forgetHistory() { (history, process, replicasMin) = (ReplicationHistory(), nil, 0) }
@@ -121,6 +126,14 @@ package final class ReplicationWatch {
 
     private func add(_ asked: [ConfirmationRounds.Asked]) {
         if let successor { return successor.add(asked) }
+        guard !isRetired else {
+            for one in asked {
+                if case .settle(let ticket, _, _, _) = one.request {
+                    context.events.tell(loop: one.loop, .settled(ticket: ticket, time: nil), ofPool: one.pool)
+                }
+            }
+            return
+        }
         rounds.add(asked)
         if isIdentified { connection?.ask() }
     }
