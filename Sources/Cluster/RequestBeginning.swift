@@ -9,6 +9,7 @@ public struct RequestBeginning {
     public let keys: [[UInt8]]
     /// The first one as the client knows it; nil if there is none.
     public let clientKey: [UInt8]?
+    public let callsScript: Bool
     /// Nil in a Redis Cluster.
     public let route: KeyRoutes.Route?
     /// The request up to the end of its keys as the server gets it, and how many of the client's bytes that replaces.
@@ -23,6 +24,7 @@ public struct RequestBeginning {
         let (slot, route) = (map.slot(of: first.span), map.routes?.route(of: first.span))
         guard names.allSatisfy({ map.slot(of: $0.span) == slot && map.routes?.route(of: $0.span) == route }) else { return nil }
         (keys, clientKey, self.route) = (names.map { route?.serverName(of: $0.span) ?? $0 }, names.first, route)
+        callsScript = request.kind.callsScript
         guard route?.renamesKeys == true, let last = places.last else { return }
         var reader = ReplyReader()
         _ = reader.next(in: bytes)
@@ -34,9 +36,6 @@ public struct RequestBeginning {
         head = (rewritten, reader.offset)
     }
 
-    /// Returns whether one node of the Redis Cluster `map` has all its keys. If not, the request may have to be divided.
-    public func areKeysTogether(in map: ClusterMap) -> Bool {
-        let slots = Set(keys.map { HashSlot.of($0.span) })
-        return keys.count <= 1 || slots.count == 1 && !slots.contains(where: map.isMoving)
-    }
+    /// Whether a Redis Cluster takes it whole. Keys of one slot may be at two nodes, and MSET is then divided.
+    public var suitsCluster: Bool { keys.count <= 1 || callsScript && Set(keys.map { HashSlot.of($0.span) }).count == 1 }
 }

@@ -144,7 +144,7 @@ def test_outage_is_shown_as_it_is(cell):
     expect(shown_everywhere(gate, "SLOWLOG", "NOMASTER"), "it is missing somewhere")
     if cell.layout.has_shards:
         expect(eventually(lambda: "they are due to act" in gate.admin("GET", "/")), "the page does not say when a failover is due")
-        expect("stayed" not in gate.admin("GET", "/status?format=text"), "a master that is dead has stayed")
+        expect("is in trouble" in gate.admin("GET", "/status?format=text"), "a master that is dead has stayed")
         expect("offline" not in gate.admin("GET", "/status?format=text"), "a replica that answers is offline")
     yield Moment.REPLACED
     for pool in report(gate, "masters"):

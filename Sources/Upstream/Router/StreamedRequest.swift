@@ -30,7 +30,6 @@ final class StreamedRequest: UpstreamLinkOwner {
     private let place: Int
     private unowned let router: Router
     private let beginning: RequestBeginning
-    private let callsScript: Bool
     /// See ``RequestBeginning/head``; nil once it is sent.
     private var head: (bytes: [UInt8], replacedCount: Int)?
     private var phase = Phase.connecting
@@ -52,8 +51,8 @@ final class StreamedRequest: UpstreamLinkOwner {
             let beginning = RequestBeginning(bytes, request, map)
         else { return nil }
         let route = beginning.route
-        let cluster = route.map { context.pools.indices.contains($0.pool) ? context.pools[$0.pool].cluster?.map : nil } ?? map
-        guard cluster.map(beginning.areKeysTogether) != false else { return nil }
+        let isInCluster = route.map { context.pools.indices.contains($0.pool) && context.pools[$0.pool].cluster != nil } ?? !map.isAcrossPools
+        guard beginning.suitsCluster || !isInCluster else { return nil }
         // A mirror needs the whole request, unless that is more than it would take anyway.
         guard route?.mirrors.isEmpty != false || byteCount > context.settings.mirrorBufferBytes else { return nil }
         for mirror in route?.mirrors ?? [] where context.pools.indices.contains(mirror.pool) {
@@ -62,7 +61,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         router.group.routeTally.count(bytes, frame, at: row, map.commands)
         if request.kind == .eval { router.group.evaluates([UInt8](bytes.extracting(frame.second))) }
         if request.kind.callsScript { router.loadScripts(for: bytes, request) }
-        (self.router, self.beginning, head, callsScript) = (router, beginning, beginning.head, request.kind.callsScript)
+        (self.router, self.beginning, head) = (router, beginning, beginning.head)
         place = router.session.expect()
     }
 
@@ -133,7 +132,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
         guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
         guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
-        link = context.pools[node].links.link(carrying: state, mayCallScripts: callsScript, for: self)
+        link = context.pools[node].links.link(carrying: state, mayCallScripts: beginning.callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
         link?.isSpent = true
         if let link, link.isReady { begin(on: link) }
@@ -170,7 +169,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         if isRefusal { home.group.mapIsDoubted() }
         guard case .locating = phase else {
             // A script may have run, and returned these words itself.
-            if callsScript {
+            if beginning.callsScript {
                 let isInDoubt = link.pool.settings.isClusterNode && NotMasterReply.isOfClusterNode(toScript: reply.span, isReplica: false)
                 return end(isInDoubt ? .failed(.unknown) : .reply(reply))
             }
