@@ -68,6 +68,9 @@ final class ClusterSubscriptions {
     private var home: ClusterMap.Node?
     private var nextHome: ClusterMap.Node?
 
+    /// Since when subscriptions may be missing at their masters, in monotonic milliseconds; nil if all stand.
+    private var doubtedSince: Int?
+
     /// The routes for which the subscriptions were made.
     private var routes: KeyRoutes?
 
@@ -79,6 +82,27 @@ final class ClusterSubscriptions {
     var awaitsConfirmation: Bool { !requests.isEmpty }
 
     private func count(like kind: Kind) -> Int { topics.count { ($0.topic.kind == .shard) == (kind == .shard) } }
+
+    /// Returns whether the client's next command must wait, because its subscriptions are being restored. Only a PING, which asks about just
+    /// that, waits for a master that is gone.
+    func delays(isPing: Bool) -> Bool {
+        guard let doubtedSince else { return false }
+        let (waited, missing) = (context.loop.nowMilliseconds - doubtedSince, missingNodes)
+        if missing.isEmpty { self.doubtedSince = nil }
+        guard waited < holdMilliseconds, !missing.isEmpty else { return false }
+        return isPing || missing.allSatisfy { $0.map(isPresent) == true }
+    }
+
+    /// The masters that have still to confirm a subscription; nil for one that is not known.
+    private var missingNodes: [ClusterMap.Node?] {
+        topics.flatMap { known -> [ClusterMap.Node?] in
+            let needed = neededNodes(for: known.topic)
+            return needed.isEmpty ? [nil] : needed.filter { !known.confirmed.contains($0) && (needed.count == 1 || isPresent($0)) }
+        }
+    }
+
+    private func isPresent(_ node: ClusterMap.Node) -> Bool { router.links.isServing(node) && context.pools[node].isAnswering }
+    private var holdMilliseconds: Int { map.holdMilliseconds ?? router.pool.holdMilliseconds }
 
     /// Adds what the client listens to.
     func describe(_ client: inout ListedClient) {
@@ -223,6 +247,7 @@ final class ClusterSubscriptions {
     func mapChanged() {
         if routes != map.routes { routesChanged() }
         guard isActive else { return }
+        doubtedSince = doubtedSince ?? context.loop.nowMilliseconds
         let master = router.session.channelMaster
         if home == nil { home = master } else if master != home, master != nil { nextHome = master }
         let wanted = isMonitoring ? Set(map.masters) : Set(topics.flatMap { nodes(for: $0.topic) })
@@ -339,8 +364,9 @@ final class ClusterSubscriptions {
     func follow() {
         if isActive, !isMonitoring, nextHome == nil, home != router.session.channelMaster { mapChanged() }
         answerConfirmed()
+        if doubtedSince != nil, missingNodes.isEmpty { doubtedSince = nil }
         guard let request = requests.first, request.isNew,
-            context.loop.nowMilliseconds - request.since > map.holdMilliseconds ?? router.pool.holdMilliseconds
+            context.loop.nowMilliseconds - request.since > holdMilliseconds
         else { return }
         requests.removeFirst()
         abandon(request.added, refusedBy: nil)
@@ -378,7 +404,7 @@ final class ClusterSubscriptions {
         let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
         var needed = neededNodes(for: topic)
         // A master that is gone has no events to tell, and the next one is asked as soon as it is there.
-        if needed.count > 1, !isPatient { needed = needed.filter { router.links.isServing($0) && context.pools[$0].isAnswering } }
+        if needed.count > 1, !isPatient { needed = needed.filter(isPresent) }
         guard request.isNew else {
             return known.leaving.isEmpty || map.isAcrossPools && !isPatient && known.leaving.isDisjoint(with: needed)
         }

@@ -54,6 +54,12 @@ final class ConnectionState {
         }
     }
 
+    /// Returns whether a request must wait until the client's subscriptions stand again.
+    func delays(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+        SubscriptionKind.change(by: request.kind) == nil
+            && subscriptions.delays(isPing: ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "PING"))
+    }
+
     /// Returns whether the client wants no reply to its next request, whoever answers it.
     func takeSilence() -> Bool {
         defer { if silence == .next { silence = .none } }

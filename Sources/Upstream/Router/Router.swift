@@ -164,8 +164,9 @@ public final class Router: MasterWaiter {
         postponedBytes += bytes.count
     }
 
-    /// Returns false if the request must wait until the masters have described its command.
+    /// Returns false if the request must wait: until the masters have described its command, or have the client's subscriptions again.
     private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
+        guard connection?.delays(bytes, classified) != true else { return false }
         var request = classified
         let verdict = lookup.verdict(on: &request, bytes, for: self)
         guard verdict != .awaited else { return false }
