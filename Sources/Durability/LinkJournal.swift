@@ -173,7 +173,7 @@ public struct LinkJournal: ~Copyable {
                 let request = marker.make(next, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
                 output.append(request)
                 entries.append(Entry(role: .creation, repliesLeft: 1, sentBytes: request.count))
-            case .beingMade, .unconfirmed: break
+            case .beingMade, .unconfirmed, .postponed: break
             }
         }
         waitingSince = waitingSince ?? conditions.now
@@ -289,7 +289,7 @@ public struct LinkJournal: ~Copyable {
         case .requests, .uncounted: break
         case .refusal(let error): error.withUnsafeBytes { held.append($0) }
         case .creation where isError:
-            marker.refused(now: now)
+            marker.refused(isByNoMaster: NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: "-MOVED ".utf8), now: now)
             markerRefusal = errorText
         case .creation: marker.made(awaiting: ticket())
         // Replies were not turned off, so the other two commands have theirs.

@@ -7,15 +7,19 @@ import Forwarding
 ///     missing ──a write comes──▶ being made ──OK──▶ unconfirmed ──a round──▶ ready ──flushed, evicted, moved, or another database──▶ missing
 ///        ▲                           └──an error──▶ refused: writes go unmarked
 ///        └────────────────a moment later───────────────┘
+///
+/// The first error by which a server says that it is no master lets writes wait instead: the link is about to end, and unmarked writes would end
+/// as unknown with it.
 struct LinkMarker {
     enum State: Equatable {
         case missing, beingMade
         case unconfirmed(ticket: Int)
         case ready
         case refused(until: Int)
+        case postponed(until: Int)
     }
 
-    private static let refusalMilliseconds = 5000
+    private static let (refusalMilliseconds, postponementMilliseconds) = (5000, 1000)
     /// Redis writes last to the connection that it has queued a reply for first. A marker without a reply makes that the replicas, so a crash
     /// rarely leaves them with a write whose reply is lost.
     private static let (silence, speech) = (OwnCommand.encode("CLIENT", "REPLY", "OFF"), OwnCommand.encode("CLIENT", "REPLY", "ON"))
@@ -28,10 +32,12 @@ struct LinkMarker {
     /// The last one that the replicas are known to have.
     private var confirmed = 0
     private var usedAt = 0
+    private var wasPostponed = false
     var maySilence = true
 
     mutating func timePassed(now: Int) {
         if case .refused(let end) = state, now >= end { state = .missing }
+        if case .postponed(let end) = state, now >= end { state = .missing }
         if state == .ready, now - usedAt > Marker.freshMilliseconds { state = .missing }
     }
 
@@ -42,9 +48,13 @@ struct LinkMarker {
         return marker.creation(at: Marker.time(of: number, wallMilliseconds: wallMilliseconds))
     }
 
-    mutating func made(awaiting ticket: Int) { if state == .beingMade { state = .unconfirmed(ticket: ticket) } }
-    mutating func refused(now: Int) { state = .refused(until: now + Self.refusalMilliseconds) }
+    mutating func made(awaiting ticket: Int) { if state == .beingMade { (state, wasPostponed) = (.unconfirmed(ticket: ticket), false) } }
     mutating func lost() { state = .missing }
+
+    mutating func refused(isByNoMaster: Bool, now: Int) {
+        let waits = isByNoMaster && !exchange(&wasPostponed, with: true)
+        state = waits ? .postponed(until: now + Self.postponementMilliseconds) : .refused(until: now + Self.refusalMilliseconds)
+    }
 
     /// - Parameter mark: the last number that the replicas have by that round.
     mutating func confirmed(_ ticket: Int, mark: Int) {

@@ -61,6 +61,19 @@ import Testing
         #expect(link.send("INCR n") == ["SeT"])
     }
 
+    @Test(
+        "a server that has just ceased to be a master gets no unmarked write at once",
+        arguments: ["-READONLY You can't write against a read only replica.", "-MOVED 1 a:1"])
+    func demotedServer(error: String) {
+        let link = JournalDriver(holdsReads: false)
+        #expect(link.send("MULTI", "INCR n", "EXEC") == ["SeT"])
+        #expect(link.receive(error + "\r\n") == "" && link.send() == [])
+        #expect(link.settle(time: nil) == ("", JournalDriver.bytes(["MULTI", "INCR n", "EXEC"]).count))
+        link.conditions.now += 1000
+        #expect(link.send() == ["SeT"])
+        #expect(link.receive(error + "\r\n") == "" && link.send() == ["MULTI", "INCR", "EXEC"])
+    }
+
     @Test("a server that refuses to turn replies off shifts none") func refusedSilence() {
         let link = used()
         link.send("INCR n")

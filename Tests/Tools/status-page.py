@@ -35,7 +35,7 @@ class Load:
             thread.start()
 
     def write(self, port):
-        client = Redis(port, 60.0)
+        client = Redis(port, timeout=60.0)
         while not self.ends:
             client.command('INCR', 'n')
             time.sleep(0.002)
