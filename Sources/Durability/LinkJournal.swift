@@ -82,7 +82,7 @@ public struct LinkJournal: ~Copyable {
         (self.holdsReads, sorter, framer) = (holdsReads, RequestSorter(kinds), ReplyFramer(nestingDepthMax: nestingDepthMax))
     }
 
-    public var isIdle: Bool { entries.isEmpty && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
+    public var isIdle: Bool { entries.count == answeredCount && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
     public var pendingBytes: Int { pending.count }
     public var heldBytes: Int { held.count }
     /// Since when the oldest reply has waited for a round, in monotonic milliseconds; nil if none does.
@@ -320,14 +320,14 @@ public struct LinkJournal: ~Copyable {
     /// Notes that the replicas have all that was answered before the round `ticket` was asked for.
     public mutating func confirmed(_ ticket: Int) { marker.confirmed(ticket, mark: held.confirmed(ticket)) }
 
-    /// Removes the replies that the owner may get now.
-    public mutating func takeReleased() -> ByteBuffer {
-        let released = held.takeReleased()
+    /// Removes the replies that the owner may get now. Call ``forgetReleased()`` once it has read them: it may end the link halfway.
+    public mutating func takeReleased() -> ByteBuffer { held.takeReleased() }
+
+    public mutating func forgetReleased() {
         while answeredCount > 0, entries[0].repliesEnd <= held.released {
             entries.dropFirst()
             answeredCount -= 1
         }
-        return released
     }
 
     // MARK: The end

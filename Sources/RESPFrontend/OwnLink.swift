@@ -20,6 +20,8 @@ final class OwnLink: UpstreamLinkOwner {
     private var listenerAwaitedSince: Int?
     /// When the link last brought something, in monotonic milliseconds.
     private var receivedAt = 0
+    /// Whether the server has refused the first request in flight, and the link's marker is asked about the others.
+    private var isSettlingRest = false
     private static let listenerPatienceMilliseconds = 2000
 
     private var pool: UpstreamPool { client.pool }
@@ -182,7 +184,7 @@ final class OwnLink: UpstreamLinkOwner {
     // MARK: Replies
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
-        guard let socket = client.socket else { return }
+        guard let socket = client.socket, !isSettlingRest else { return }
         client.noteActivity()
         noteIfLate()
         outdateTouchedKeys()
@@ -205,15 +207,20 @@ final class OwnLink: UpstreamLinkOwner {
             context.countBytes(read.passed, to: client.owner)
             socket.sendNow(UnsafeRawBufferPointer(rebasing: rest[..<read.passed]))
             if let replacement = read.replacement { client.answer(replacement) }
-            if read.isDisowned {
-                let unsentBytes = link.unsentBytes
-                link.discard()
-                return lost(unsentBytes: unsentBytes, firstRanNot: true)
-            }
+            if read.isDisowned { return leave(disowned: link) }
             start += read.handled ?? read.passed
         }
         repliesWereRead()
         client.closeWhenSettled()
+    }
+
+    /// Gives up a link whose server has not run the first request in flight.
+    private func leave(disowned link: UpstreamLink) {
+        isSettlingRest = link.confirmsWrites && client.session.awaitedCount > 1
+        if isSettlingRest { return link.abandon("the server is no master") }
+        let unsentBytes = link.unsentBytes
+        link.discard()
+        lost(unsentBytes: unsentBytes, firstRanNot: true)
     }
 
     private func noteIfLate() {
@@ -422,6 +429,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// The client does not notice the link's end if it had neither state nor requests there.
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         outdateTouchedKeys()
+        if isSettlingRest { return lost(unsentBytes: link.unsentBytes, firstRanNot: true) }
         if client.session.isLinkEnding { return unreadLinkEnded() }
         let (wasReady, isFenced): (Bool, Bool) =
             switch reason {

@@ -58,6 +58,7 @@ final class JournalDriver {
 
     private func released() -> String {
         let bytes = journal.takeReleased()
+        journal.forgetReleased()
         return String(decoding: bytes.readable, as: UTF8.self)
     }
 

@@ -7,10 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 from clients import HTTP, RESP, RESP2, RESP3, is_error
 from matrix import expect, expect_equal, needs_version, promise
-from processes import eventually, wait_until
+from processes import HOST, eventually, wait_until
 from servers import SETTER
 from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, HANDOVER, STRICT_MASTER, Moment
-from topologies import Cluster, Routed
+from topologies import Cluster, Layout, Routed
 
 CONFIRM = {"writes.confirm": "replicas", "threads": 2}
 INCREMENT = "return redis.call('INCR', KEYS[1])"
@@ -240,6 +240,22 @@ def test_planned_failover_stops_writers_that_bypass_the_proxy(cell):
         expect_equal(cell.stored(key), str(count.result()), "the value")
     expect_equal(former.info("replication")["role"], "slave", "the former master's role")
     expect("were lost" not in gate.log(), "a loss is reported")
+
+
+@promise(HANDOVER, [RESP2], where=lambda layout: layout is Layout)
+def test_pipeline_that_meets_a_demoted_master_runs_at_the_next(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    client, key, former = confirming(cell), cell.key(), cell.home.master
+    # The client keeps a link of its own.
+    assert client.pipeline(["WATCH", cell.key("other")], ["INCR", key]) == ["OK", 1]
+    former.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
+    client.send_all([["INCR", key]] * 3)
+    wait_until(lambda: re.search(r"flags=\w*b.* cmd=(pexpireat|incr) ", former.direct.must("CLIENT", "LIST")), "the writes wait at the master")
+    former.direct.pipeline(["REPLICAOF", HOST, 1], ["CLIENT", "UNPAUSE"])
+    wait_until(lambda: "nothing is sent before the master is confirmed" in cell.last_gate.log(), "Mastergate has noticed")
+    cell.home.replace_master()
+    cell.home.await_master()
+    expect_equal([client.receive() for _ in range(3)], [2, 3, 4], "the replies")
 
 
 def hand_over(home):

@@ -73,6 +73,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var wait: WaitInFlight?
     /// Nil until the link has settled, and unless writes are confirmed.
     private(set) var confirmed: ConfirmedLink?
+    public var confirmsWrites: Bool { confirmed != nil }
 
     init(_ pool: UpstreamPool, _ route: MasterRoute, _ handshake: UpstreamHandshake, carrying state: SessionState, owner: any UpstreamLinkOwner) {
         self.pool = pool

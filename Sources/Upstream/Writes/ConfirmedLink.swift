@@ -103,6 +103,7 @@ final class ConfirmedLink: TurnEndWorker {
     private func passOn() {
         let released = journal.takeReleased()
         if !released.isEmpty { link?.receivedReplies(released.readable) }
+        if ending == nil { journal.forgetReleased() }
         if journal.isBlocked { proceed() }
         noteWaiting()
         balanceReading()
