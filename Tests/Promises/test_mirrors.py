@@ -39,7 +39,7 @@ def test_mirror_gets_a_push_before_the_pop_that_it_wakes(cell):
         assert worker.receive() == [cell.key(), str(job)]
     worker.must("SET", cell.key("done"), 1)
     expect(eventually(lambda: cell.stored(cell.key("done"), mirror)), "the mirror does not get the last write")
-    # A pop waits only a millisecond for its push, which a starved server can exceed. Without the wait, every pop would be first.
+    # A pop waits only a millisecond for its push, which a starved server can exceed.
     pops = [command for command in seen(monitor, cell.key("done")) if command in ("RPUSH", "LPOP")][::2].count("LPOP")
     expect(pops < 5, f"{pops} of 10 pops have overtaken their pushes")
 
