@@ -74,7 +74,7 @@ extension CommandKind {
     var isReadWhole: Bool {
         switch self {
         case .select, .hello, .auth, .clientSetName, .clientSetInfo, .clientReply, .clientTracking, .clientNoEvict, .clientNoTouch, .clientPause,
-            .namesClient, .scriptDebug, .disguised, .clusterQuestion:
+            .namesClient, .stays, .scriptDebug, .disguised, .clusterQuestion:
             true
         default: false
         }

@@ -187,12 +187,13 @@ struct PinnedSession: ~Copyable {
         }
     }
 
-    /// Returns whether Redis may read a decisive word of the request differently than it looks.
+    /// Returns whether Redis may read a decisive word of the request differently than it looks, or may not answer it.
     private static func isAmbiguous(_ kind: CommandKind, _ arguments: [[UInt8]]) -> Bool {
         switch kind {
         case .disguised: true
         // All arguments of these are options. HELLO also has passwords and names, which may contain any byte.
         case .clientReply, .clientNoEvict, .clientNoTouch, .clientPause, .select: arguments.contains { !CommandWord.isPlain($0.span) }
+        case .stays: arguments.contains { CommandWord.equals($0, "ACK") || CommandWord.equals($0, "GETACK") }
         case .hello: HelloRequest.options(arguments).contains { !CommandWord.isPlain($0.span) }
         default: false
         }

@@ -7,8 +7,8 @@ extension RealServers {
     /// Whatever a client does on its connection, no trace of it is left on a link that another client gets. The program under
     /// test is a debug build, which checks each link with CLIENT INFO before it is lent again.
     @Suite("Clean links") struct CleanLinks {
-        /// Commands that would stop or demote the test's own server.
-        private static let left: Set<String> = ["shutdown", "replicaof", "slaveof"]
+        /// Commands that would stop or demote the test's own server, or make it connect to another host.
+        private static let left: Set<String> = ["shutdown", "replicaof", "slaveof", "migrate"]
         /// Forms that Redis accepts, at least in part. They are tested in addition to every row of the table with none, enough
         /// and too many arguments.
         private static let accepted: [[String]] = [
@@ -20,7 +20,7 @@ extension RealServers {
             ["SUBSCRIBE", "a", "b"], ["PSUBSCRIBE", "a*"], ["SSUBSCRIBE", "s"], ["DISCARD", "x"], ["SCRIPT", "DEBUG", "YES"],
             ["EVAL", "return redis.call('select', 5)", "0"],
             ["EVAL", "return redis.status_reply('QUEUED')", "0"], ["XREAD", "BLOCK", "1", "STREAMS", "s", "$"], ["BLPOP", "l", "0.001"], ["NOSUCH"],
-            ["MONITOR"],
+            ["MONITOR"], ["MIGRATE", "127.0.0.1", "1", "absent", "0", "1"],
         ]
 
         /// A server, or a cluster of one node, behind Mastergate.
@@ -111,7 +111,12 @@ extension RealServers {
         /// Expects that no link was returned in a changed state and that all idle links are as good as new.
         private func expectClean(_ target: Target) throws {
             let (redis, proxy) = (target.redis, target.proxy)
-            try Patience.wait("every client to have left") { try proxy.metric("mastergate_client_connections") ?? 0 == 0 }
+            do {
+                try Patience.wait("every client to have left") { try proxy.metric("mastergate_client_connections") ?? 0 == 0 }
+            } catch {
+                let (clients, links) = (try? proxy.resp().command("CLIENT", "LIST"), try? redis.client().command("CLIENT", "LIST"))
+                Issue.record("\(error)\nclients: \(clients?.text ?? "no answer")\nlinks: \(links?.text ?? "no answer")\n\(proxy.log.suffix(3000))")
+            }
             #expect(try proxy.metric("mastergate_upstream_errors_total{kind=\"unclean\"}") ?? 0 == 0)
             #expect(
                 !proxy.log.contains("given back in a state"),

@@ -1,5 +1,8 @@
 """Connections and their state survive a failover."""
 
+import re
+import socket
+
 from clients import CLOSED, RESP, RESP2, RESP3, is_error
 from matrix import expect, expect_equal, promise
 from servers import WRITER
@@ -53,3 +56,28 @@ def test_nothing_runs_after_a_client_has_killed_itself(cell):
     replies = client.pipeline(["CLIENT", "KILL", "ID", client.must("CLIENT", "ID"), "SKIPME", "no"], ["SET", cell.key(), 1])
     expect(replies[0] == 1 and (replies[1] == CLOSED or is_error(replies[1], "UNKNOWN")), f"the replies: {replies}")
     expect_equal(cell.connect().call("EXISTS", cell.key()), 0, "EXISTS")
+
+
+# Redis reads about one in 32 of these as CLIENT REPLY OFF. Which ones, depends on the seed of its hash function.
+DISGUISES = [["CLIENT", f"REPLY\0{number}", "OFF"] for number in range(500)]
+UNANSWERED = {"disguise": DISGUISES, "ack": [["REPLCONF", "ACK", 1]], "later_ack": [["REPLCONF", "capa", "eof", "GETACK", "*"]]}
+
+
+@promise(CALM, RESP, request=list(UNANSWERED))
+def test_client_is_let_go_after_a_request_without_reply(cell, request):
+    client = cell.connect()
+    client.send_all(UNANSWERED[request])
+    client.socket.shutdown(socket.SHUT_WR)
+    replies = (client.receive() for _ in range(len(DISGUISES) + 1))
+    expect_equal(next(reply for reply in replies if not is_error(reply, "ERR")), CLOSED, "what follows the errors")
+
+
+@promise(CALM, RESP, where=lambda layout: layout.has_shards or layout.has_mirror)
+def test_router_refuses_what_may_have_no_reply_or_several(cell):
+    client = cell.connect()
+    writes = [[f"SET\0{number}", cell.key(), 1] for number in range(2000)]
+    commands = [*DISGUISES, *writes, ["SYNC"], ["PSYNC", "?", -1], ["REPLCONF", "ACK", 1], ["SCRIPT", "DEBUG", "SYNC"]]
+    for command, reply in zip(commands, client.pipeline(*commands), strict=True):
+        expect(is_error(reply, "ERR") and re.search("zero byte|about one server|no route can take it", reply.text), f"{command}: {reply}")
+    expect(is_error(client.transaction(["SET", cell.key(), 1], ["REPLCONF", "ACK", 1]), "EXECABORT"), "the transaction was not aborted")
+    expect_equal(client.pipeline(["SCRIPT", "DEBUG", "NO"], ["EXISTS", cell.key()]), ["OK", 0], "the next replies")

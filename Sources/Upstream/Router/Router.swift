@@ -190,6 +190,9 @@ public final class Router: MasterWaiter {
 
     private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?) {
         let kind = request.kind
+        if let refusal = UncountedRequest.refusal(bytes, request, isCluster: !group.map.isAcrossPools) {
+            return session.refuse(refusal, afterMilliseconds: 0)
+        }
         if session.isInTransaction {
             // It would ask only the pool of the transaction.
             if kind == .waitsForReplicas, group.map.isAcrossPools, let standIn = ReplicaWait.standIn(for: bytes),
