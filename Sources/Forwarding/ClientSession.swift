@@ -212,14 +212,15 @@ public struct ClientSession: ~Copyable {
             let rest = bytes.extracting(end..<bytes.count)
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
             let request = Request(frame, in: rest, kinds)
-            guard request.kind.isShareable(serverIsPaused: serverIsPaused) else {
+            if request.kind == .read {
+                reads &+= 1
+            } else if !request.kind.isShareable(serverIsPaused: serverIsPaused) {
                 if count > 0 { break }
                 return nextUnshareable(request, bytes, from: start, countMax: allowed, routed)
             }
             run?.append(request)
             end &+= frame.byteCount
             count &+= 1
-            if request.kind == .read { reads &+= 1 }
         }
         return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, routed)
     }

@@ -278,9 +278,10 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let (http, rules) = (http, rules)
         let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
         if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: carrier ?? owner) }
-        let read = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
-        if http.fieldMemo.wantsUser { http.meter.noteUser(read, &http.fieldMemo, of: carrier ?? owner) }
-        switch context.rates == nil && context.accessLog == nil ? read : http.meter.watched(read, slot.command, of: self, by: http.fieldMemo.sender) {
+        var step = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
+        if http.fieldMemo.wantsUser { http.meter.noteUser(step, &http.fieldMemo, of: carrier ?? owner) }
+        if context.rates != nil || context.accessLog != nil { step = http.meter.watched(step, slot.command, of: self, by: http.fieldMemo.sender) }
+        switch consume step {
         case .needInput:
             if !intake.isMidRequest, inputCount == 0 {
                 unfinished?.headStartedAt = nil

@@ -347,12 +347,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool) {
         guard let socket else { return }
-        context.countBytes(bytes.count, to: owner)
+        let pool = pool
+        pool.context.countBytes(bytes.count, to: owner)
         noteActivity()
         session.repliesArrived(count, bytes: bytes.count)
         pool.timeScripts(bytes, completing: count, for: owner)
         if atOnce { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
-        if socket.unsentBytes > context.comfortableOutputBytes {
+        if socket.unsentBytes > pool.context.comfortableOutputBytes {
             session.sawLargeReply()
             balanceReading()
             dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)

@@ -67,7 +67,7 @@ public final class HotKeys {
         case .fetch(let number):
             if source(of: request.extracting(key), state.shared, at: pool).flatMap(fetcher)?.fetch(number, request, key: key) == true {
                 // It reaches Redis, though on a link that no client owns.
-                request.withUnsafeBytes { _ = context.offer($0, count: 1, of: client) }
+                request.withUnsafeBytes { context.offer($0, count: 1, of: client) }
                 return .wait
             }
             _ = cache.fetched(number, nil, expiresIn: nil, now: 0)

@@ -42,7 +42,8 @@ extension LoopContext {
 
 extension SharedLink {
     /// Notes what the requests that are sent next may change. They get `count` replies.
-    @inline(never) func noteWrites(_ requests: UnsafeRawBufferPointer, count: Int, _ watched: WatchedKeys) {
+    @inline(never) func noteWrites(_ requests: UnsafeRawBufferPointer, count: Int) {
+        guard let watched = context.watchedKeys else { return }
         writes.sent(requests.bindMemory(to: UInt8.self).span, count: count, after: session.ledger.count, watched, .shared)
     }
 

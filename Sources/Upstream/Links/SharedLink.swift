@@ -161,7 +161,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     /// Whether more may be submitted before earlier requests have been sent.
     public var hasRoom: Bool {
-        (link?.unsentBytes ?? 0) <= pool.settings.redis.linkBufferBytes && session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes
+        let unsentBytes = (confirmsWrites ? link?.unsentBytes : link?.socketBytes) ?? 0
+        return unsentBytes <= pool.settings.redis.linkBufferBytes && session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes
     }
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.
@@ -175,7 +176,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     ) {
         let count = isTransaction ? 1 : commandCount
         if session.ledger.isEmpty { (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds) }
-        if let watched = context.watchedKeys { noteWrites(requests, count: count, watched) }
+        if context.watchedKeys != nil { noteWrites(requests, count: count) }
         if isTransaction {
             session.ledger.append(owner, transaction: requests, replyCount: commandCount, at: loop.nowMilliseconds)
         } else {
@@ -186,11 +187,15 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             timedOwner = owner
             if context.accessLog != nil, count == 1 { timedWords = LoopContext.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
         }
-        if let sample = context.offer(requests, count: commandCount, of: owner), timedSample == nil, timedWords == nil {
-            (timedSince, timedRepliesLeft, timedOwner, timedSample) = (loop.turnStamp, session.ledger.count, owner, sample)
-        }
+        if context.sampleClock.isDue(among: commandCount) { takeSample(of: requests, count: commandCount, for: owner) }
         if confirmsWrites, onlyReads, !isOwn, !isDedicated { link?.send(reads: requests, count: count) } else { link?.send(requests) }
-        if !onlyReads, !isSampleDue, let sampler = pool.sampler, sampler.isDue { noteForSample(requests) }
+        if !onlyReads, !isSampleDue, pool.sampler?.isDue == true { noteForSample(requests) }
+    }
+
+    @inline(never) private func takeSample(of requests: UnsafeRawBufferPointer, count: Int, for owner: RequestLedger.Owner) {
+        let sample = context.traffic.sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner)
+        guard let sample, timedSample == nil, timedWords == nil else { return }
+        (timedSince, timedRepliesLeft, timedOwner, timedSample) = (loop.turnStamp, session.ledger.count, owner, sample)
     }
 
     private func noteForSample(_ requests: UnsafeRawBufferPointer) {
@@ -452,7 +457,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Sends `count` large requests, a slice at a time. The link must be ready, and used by `owner` only.
     public func submitLarge(_ requests: [UInt8], count: Int, for owner: RequestLedger.Owner) {
         (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds)
-        if let watched = context.watchedKeys { requests.withUnsafeBytes { noteWrites($0, count: count, watched) } }
+        requests.withUnsafeBytes { noteWrites($0, count: count) }
         session.ledger.adopt(owner, requests, count: count, at: waitingSince)
         large = (requests, 0)
         sendSlice()

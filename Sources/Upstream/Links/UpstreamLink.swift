@@ -59,7 +59,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// When the link was last used. Set by the pool.
     var idleSince = 0
     private var owner: (any UpstreamLinkOwner)?
-    unowned let pool: UpstreamPool
+    let pool: UpstreamPool
     private var session = UpstreamSession()
     private let handshake: UpstreamHandshake
     var socket: StreamSocket?
@@ -105,7 +105,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Bytes waiting to be sent; after the end, those that never reached the kernel.
     public var unsentBytes: Int { confirmed?.unsentBytes(socketBytes: socketBytes) ?? socketBytes }
-    private var socketBytes: Int { socket?.unsentBytes ?? unsentAtEnd }
+    var socketBytes: Int { socket?.unsentBytes ?? unsentAtEnd }
     /// Whether sending is held until the master is confirmed.
     var isHeld: Bool { socket?.isWritingHeld ?? (confirmed?.isSettling == true) }
 

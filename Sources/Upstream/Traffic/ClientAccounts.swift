@@ -10,6 +10,12 @@ package struct ClientAccounts {
         var bytes = 0
 
         var use: ClientUse { ClientUse(commands: Int(commands), bytes: bytes, errors: Int(errors)) }
+
+        @inline(__always) mutating func add(commands: Int, bytes: Int, errors: Int) {
+            self.commands &+= UInt32(truncatingIfNeeded: commands)
+            self.errors &+= UInt32(truncatingIfNeeded: errors)
+            self.bytes &+= bytes
+        }
     }
 
     private static let periodMilliseconds = 300_000
@@ -30,9 +36,7 @@ package struct ClientAccounts {
     @inline(__always) package mutating func count(commands: Int = 0, bytes: Int = 0, errors: Int = 0, of owner: RequestLedger.Owner) {
         let slot = Int(owner.slot)
         if slot >= accounts.count { grow(to: slot) }
-        if commands > 0 { accounts[slot].commands &+= UInt32(truncatingIfNeeded: commands) }
-        if errors > 0 { accounts[slot].errors &+= UInt32(truncatingIfNeeded: errors) }
-        accounts[slot].bytes &+= bytes
+        accounts[slot].add(commands: commands, bytes: bytes, errors: errors)
     }
 
     /// Grows by a quarter, because doubling would cost an idle client twice as much.

@@ -51,7 +51,8 @@ package final class TrafficMeter: ReplyObserver {
 
     // MARK: Samples
 
-    @inline(never) fileprivate func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
+    /// Takes the samples that are due among `count` requests. Returns the name of the last one.
+    @discardableResult @inline(never) func sample(_ requests: Span<UInt8>, count: Int, of owner: RequestLedger.Owner) -> String? {
         var (due, index, last) = (context.sampleClock.take(of: count, now: context.loop.nowMilliseconds)[...], -1, String?.none)
         guard let end = due.last?.index, client(owner) != nil else { return nil }
         KeptRequest.forEach(in: requests, countMax: end + 1) { request in
@@ -144,10 +145,9 @@ extension LoopContext {
         accounts.count(commands: count, of: owner)
     }
 
-    /// Offers `count` requests that are sent to Redis to the sample. Returns the name of the last one that is taken.
-    @discardableResult @inline(__always) package func offer(_ requests: UnsafeRawBufferPointer, count: Int, of owner: RequestLedger.Owner) -> String?
-    {
-        sampleClock.isDue(among: count) ? traffic.sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner) : nil
+    /// Offers `count` requests that are sent to Redis to the sample.
+    @inline(__always) package func offer(_ requests: UnsafeRawBufferPointer, count: Int, of owner: RequestLedger.Owner) {
+        if sampleClock.isDue(among: count) { traffic.sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner) }
     }
 
     @inline(__always) package func countBytes(_ count: Int, from owner: RequestLedger.Owner) {
