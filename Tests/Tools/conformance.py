@@ -33,6 +33,10 @@ SHARED_CONNECTIONS = [
 # Left out with a proxy that shares connections: it kills every connection of the server and then wants to count three,
 # one for each of its clients; behind Mastergate three clients may have one connection between them, or ten lying ready.
 SELECTION_BEHIND_PROXY = ['--skiptest', 'CLIENT KILL SKIPME YES/NO will kill all clients']
+# These count the entries of SLOWLOG at a threshold of 0, or allow the server 100 KB more memory. So they run in a second pass, behind a
+# Mastergate that neither probes the server nor opens spare connections meanwhile.
+UNDISTURBED = ['unit/slowlog', 'unit/tracking']
+QUIET = ['--redis-probe-interval', '60s', '--redis-warm-links', '0']
 
 
 class Unusable(Exception):
@@ -169,8 +173,18 @@ def start(words, log, **options):
     return subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True, **options)
 
 
-def run_suite(options, other, folder, log, started):
-    """Runs the suite; what it printed, and whether it came to its end."""
+def passes(options):
+    """For each pass: the options of the suite that choose its files, and those of Mastergate."""
+    def each(option, units):
+        return [word for unit in units for word in (option, unit)]
+    if not options.single:
+        return [(each('--skipunit', UNDISTURBED), []), (each('--single', UNDISTURBED), QUIET)]
+    usual, quiet = ([unit for unit in options.single if (unit in UNDISTURBED) == is_quiet] for is_quiet in (False, True))
+    return [(each('--single', units), flags) for units, flags in ((usual, []), (quiet, QUIET)) if units]
+
+
+def run_suite(options, other, units, flags, folder, log, started):
+    """Runs one pass of the suite; what it printed, and whether it came to its end."""
     program, archive = other or (shutil.which('redis-server'), fetch_source())
     source = unpack(archive, folder, program)
     port = free_port()
@@ -182,7 +196,7 @@ def run_suite(options, other, folder, log, started):
     if not options.direct:
         redis_port, port = port, free_port()
         proxy = start([options.binary, 'run', '--upstream', '127.0.0.1:%d' % redis_port, '--listen', '127.0.0.1:%d' % port,
-                       '--http', 'off', '--admin', 'off', '--threads', options.threads], open(log + '.mastergate', 'wb'))
+                       '--http', 'off', '--admin', 'off', '--threads', options.threads] + flags, open(log + '.mastergate', 'wb'))
         started.append(proxy)
         await_answer(port, proxy, 'mastergate')
     words = ['./runtest', '--host', '127.0.0.1', '--port', str(port), '--baseport', str(suite_ports()), '--portcount', '500'] + SELECTION
@@ -190,8 +204,7 @@ def run_suite(options, other, folder, log, started):
         for name in SHARED_CONNECTIONS if other else []:
             words += ['--skiptest', name]
         words += SELECTION_BEHIND_PROXY if not other else []
-    for name in options.single:
-        words += ['--single', name]
+    words += units
     with open(log, 'wb') as output:
         suite = start(words, output, cwd=source)
         started.append(suite)
@@ -255,19 +268,21 @@ def run_once(options, other):
     """Runs the suite: the lines of what failed, how many tests passed, and whether it came to its end."""
     name = ('direct' if options.direct else 'threads-' + options.threads) + ('-' + os.path.basename(other[1]).split('.tar')[0] if other else '')
     log = os.path.join(CACHE, name + '.log')
-    started = []
-    with tempfile.TemporaryDirectory(prefix='mastergate-conformance-') as folder:
-        try:
-            begun = time.monotonic()
-            printed, is_whole = run_suite(options, other, folder, log, started)
-        finally:
-            for process in reversed(started):
-                end(process)
+    begun, printed, is_whole = time.monotonic(), '', True
+    for units, flags in passes(options):
+        started = []
+        with tempfile.TemporaryDirectory(prefix='mastergate-conformance-') as folder:
+            try:
+                output, has_ended = run_suite(options, other, units, flags, folder, log + '.quiet' * bool(flags), started)
+            finally:
+                for process in reversed(started):
+                    end(process)
+        printed, is_whole = printed + output, is_whole and has_ended
     passed = len(re.findall(r'^\[ok\]', printed, re.M))
     failed = re.findall(r'^\[(?:err|exception|timeout)\].*', printed, re.M)
     for line in failed:
         print(line)
-    print('%d ok, %d err in %d s (%s; log: %s)' % (passed, len(failed), time.monotonic() - begun, name, os.path.relpath(log, os.getcwd())))
+    print('%d ok, %d err in %d s (%s; logs: %s*)' % (passed, len(failed), time.monotonic() - begun, name, os.path.relpath(log, os.getcwd())))
     if not is_whole:
         print('the suite did not end within %d s' % SUITE_SECONDS_MAX)
     return failed, passed, is_whole
