@@ -121,7 +121,7 @@ public final class ClusterSession {
     /// Whether no request may be submitted now.
     public var holdsUpRequests: Bool { spreading != nil }
     /// Whether nothing ties the client to its links.
-    public var isIdle: Bool { unansweredCount == 0 && watch == nil && lanes.allSatisfy(\.awaited.isEmpty) }
+    public var isIdle: Bool { unansweredCount == 0 && watch == nil && lanes.allSatisfy { $0.awaited.isEmpty } }
     /// Whether a request could not be sent yet.
     public var holdsRequests: Bool { !waiting.isEmpty }
     /// Bytes of requests that wait.

@@ -181,8 +181,8 @@ final class GatheredAnswer {
         if let unblocking, replies[0].starts(with: "-NOGROUP".utf8) { return unblocking }
         if !skipped.isEmpty { return merge.merged(replies.all.filter { !$0.isEmpty }, request: request) }
         if case .results = merge { return results }
+        if case .by(.succeeded) = merge, replies.count == 1 || replies.count > 1 && isSuccess { return Array(replies[0]) }
         if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart(where: isError) { return error }
-        if replies.count == 1, merge == .by(.succeeded) { return Array(replies[0]) }
         return merge.merged(replies.all, places: keyPlaces, request: request)
     }
 

@@ -78,8 +78,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// What to change in the reply to the one request that the link is for.
     public var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
-    // Not counted, for the sake of speed: the loop's context outlives its links.
-    unowned(unsafe) let context: LoopContext
+    let context: LoopContext
     /// The loop of ``context``.
     let loop: EventLoop
     private let newcomers: NewcomerWindow

@@ -134,20 +134,30 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return true
     }
 
-    private func index(of node: ClusterMap.Node) -> Int? { entries.indices.first { entries[$0].node == node } }
+    private func index(of node: ClusterMap.Node) -> Int? {
+        // The array's own subscript would copy each entry.
+        entries.withUnsafeBufferPointer { all in all.indices.first { all[$0].node == node } }
+    }
+
     private func server(_ node: ClusterMap.Node) -> UpstreamPool? { context.pools.indices.contains(node) ? context.pools[node] : nil }
 
     // MARK: ClusterLinks
 
     func canSend(to node: ClusterMap.Node) -> Bool {
-        guard pool.hasRoute, let server = server(node) else { return false }
+        guard pool.hasRoute else { return false }
+        guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
+        let link = entries[index].link
+        guard entries[index].isOwn ? !link.isGone : !usesOwn && link.isAccepting else { return relink(node) }
+        if link.isReady, link.hasRoom { return router.connection == nil || prepare(index) }
+        server(node)?.waiters.add(router)
+        return false
+    }
+
+    /// Takes a link to `node`, in place of one that cannot be used any longer. Returns whether it takes a request now.
+    @inline(never) private func relink(_ node: ClusterMap.Node) -> Bool {
+        guard let server = server(node) else { return false }
         if let index = index(of: node) {
             let entry = entries[index]
-            if entry.isOwn ? !entry.link.isGone : !usesOwn && entry.link.isAccepting, !entry.isOutdated {
-                if entry.link.isReady, entry.link.hasRoom { return router.connection == nil || prepare(index) }
-                server.waiters.add(router)
-                return false
-            }
             // A reply on another link could overtake the awaited ones.
             guard session.awaitedCount(of: node) == 0 else { return false }
             // It may watch keys.
@@ -199,9 +209,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
         guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
-        if link.pool.cluster == nil {
-            link.pool.tally.sentRun(count, reads: mayWrite ? 0 : count)
-            if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: link.pool) }
+        let server = link.pool
+        if server.cluster == nil {
+            server.tally.sentRun(count, reads: mayWrite ? 0 : count)
+            if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
         }
         link.submit(requests, count: count, isTransaction: false, onlyReads: !mayWrite, for: owner)
     }
@@ -288,7 +299,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if session.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
     }
 
-    private func uses(_ link: SharedLink) -> Bool { entries.contains { $0.link === link } }
+    private func uses(_ link: SharedLink) -> Bool { index(of: link.pool.index).map { entries[$0].link === link } == true }
 
     var replyTaking: ReplyTaking { .marked(replyEnds) }
     var hasRepliesOfUsualSize: Bool { true }
