@@ -9,7 +9,7 @@ public struct Request: Sendable {
     public var kind: CommandKind
 
     /// Looks up the request that `bytes` begin with.
-    @inlinable @inline(__always) public init(_ frame: RequestFrame, in bytes: Span<UInt8>, _ kinds: CommandKinds) {
+    @inlinable @inline(__always) public init(_ frame: RequestFrame, in bytes: Span<UInt8>, _ kinds: borrowing CommandKinds) {
         let (name, second) = (bytes.extracting(frame.name), bytes.extracting(frame.second))
         self.frame = frame
         row = kinds.place(of: name, second: second)
