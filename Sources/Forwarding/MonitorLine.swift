@@ -25,7 +25,7 @@ public enum MonitorLine {
         let name = Array(command.dropFirst().prefix { $0 != UInt8(ascii: "\"") })
         guard OwnCommand.isSpelling(name) else { return false }
         let usual = command.prefix(1) + name.map(ASCII.uppercased) + command.dropFirst(1 + name.count)
-        let others: [StaticString] = [marker, "\"AUTH\"", "\"MULTI\"", "\"DISCARD\"", "\"COMMAND\" \"INFO\"", "\"CLIENT\" \"NO-TOUCH\""]
+        let others: [StaticString] = [marker, "\"AUTH\"", "\"INFO\"", "\"MULTI\"", "\"DISCARD\"", "\"COMMAND\" \"INFO\"", "\"CLIENT\" \"NO-TOUCH\""]
         return (preparations + others).contains { usual.starts(with: "\($0)".utf8) }
     }
 

@@ -140,6 +140,8 @@ struct PinnedSession: ~Copyable {
         if !kind.leavesLinkClean { isSpent = true }
         if kind == .watch, hasSent.script { hasSent.watchAfterScript = true }
         if kind.mayForgeReplies { hasSent.script = true } else if kind == .multi { hasSent.transaction = true }
+        // The server closes the link after it, and no other one may take its place.
+        if kind == .quit { tie = .irreplaceable }
         if isEndless { return }
         // Subscribed clients may not call CLIENT REPLY in RESP2, and the refusal may be silent.
         let mayBeRefused = kind == .clientReply && (isInTransaction || isSubscribed) && !turnsOnWhatIsOn(arguments)

@@ -17,7 +17,7 @@ public enum UncountedRequest {
         case .scriptDebug where RequestArguments.all(of: bytes).contains { CommandWord.equals($0, "SYNC") }, .endless, .stays:
             isCluster
                 ? "this command is about one server; behind this address there is a cluster"
-                : "this command is about one server; behind this address there are routes, faults or replicas"
+                : "this command is about one server; behind this address there are routes, mirrors, faults or replicas"
         default: nil
         }
     }

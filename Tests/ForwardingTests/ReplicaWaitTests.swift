@@ -84,7 +84,7 @@ import Testing
             (#""ClienT" "SETNAME" """#, true), (#""FunctioN" "RESTORE" "\n\x00]" "APPEND""#, true), (#""SelecT" "1""#, true),
             (#""CommanD" "INFO" "x""#, true), (#""COMMAND" "INFO" "x""#, false), (#""ClienT" "NO-TOUCH" "ON""#, true),
             (#""CLIENT" "SETNAME" "a""#, false), (#""Select" "1""#, false), (#""FlushalL""#, false), (#""ClienT" "KILL" "ID" "1""#, false),
-            (#""FunctioN" "RESTORE" "\xf5\xc3" "FLUSH""#, false),
+            (#""FunctioN" "RESTORE" "\xf5\xc3" "FLUSH""#, false), (#""InfO" "persistence""#, true), (#""INFO" "persistence""#, false),
         ])
     func monitor(command: String, isHidden: Bool) {
         let traffic = OwnTraffic()

@@ -81,3 +81,25 @@ def test_router_refuses_what_may_have_no_reply_or_several(cell):
         expect(is_error(reply, "ERR") and re.search("zero byte|about one server|no route can take it", reply.text), f"{command}: {reply}")
     expect(is_error(client.transaction(["SET", cell.key(), 1], ["REPLCONF", "ACK", 1]), "EXECABORT"), "the transaction was not aborted")
     expect_equal(client.pipeline(["SCRIPT", "DEBUG", "NO"], ["EXISTS", cell.key()]), ["OK", 0], "the next replies")
+
+
+def replies_among_monitor_lines(client):
+    lines = (client.receive() for _ in range(10_000))
+    return (line for line in lines if not re.match(r"\d+\.\d+ \[", str(line)))
+
+
+@promise(CALM, RESP)
+def test_second_monitor_holds_up_no_reply(cell):
+    client = cell.connect()
+    client.send_all([["MONITOR"], ["MONITOR"], ["ECHO", cell.name]])
+    replies = replies_among_monitor_lines(client)
+    expect_equal([next(replies), next(replies)], ["OK", cell.name], "the replies")
+
+
+@promise(CALM, RESP)
+def test_quit_ends_a_monitor(cell):
+    client = cell.connect()
+    client.must("MONITOR")
+    client.send("QUIT")
+    replies = replies_among_monitor_lines(client)
+    expect_equal([next(replies), next(replies)], ["OK", CLOSED], "the replies")

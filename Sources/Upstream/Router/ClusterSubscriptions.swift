@@ -150,6 +150,8 @@ final class ClusterSubscriptions {
     }
 
     func monitor(place: Int) {
+        // A server ignores a second one, without a reply.
+        guard !isMonitoring else { return router.session.complete(place, []) }
         (monitorPlace, ownTraffic) = (place, context.ownTraffic.view())
         monitors = router.group.servers.map { Monitor($0.census) }
         for node in map.masters { listener(at: node).start() }
