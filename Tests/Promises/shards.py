@@ -2,7 +2,7 @@
 
 import contextlib
 
-from processes import HOST, wait_until
+from processes import HOST, eventually, wait_until
 from servers import Sentinel, Server, fields
 
 
@@ -123,6 +123,25 @@ class ClusterShard(PromotingShard):
 
     def replace_master(self):
         self.replicas[0].direct.must("CLUSTER", "FAILOVER", "TAKEOVER")
+
+    def hand_over(self):
+        """Lets the first replica take over from a master that is well, and which then follows it."""
+        former, successor = self.master, self.replicas[0]
+
+        def has_taken_over():
+            # The cluster does not repeat a request that has timed out. A node that has won meanwhile refuses the next one.
+            successor.direct.call("CLUSTER", "FAILOVER")
+            return eventually(lambda: former.info("replication")["role"] == "slave", patience=6)
+
+        wait_until(has_taken_over, "the replica has taken over")
+        self.master, self.replicas[0] = successor, former
+        for spare in self.replicas[1:]:
+            self.attach(spare)
+
+    def attach(self, replica):
+        """A replica that hears of a failover from the former master first stays behind that one for good (redis/redis#15472)."""
+        name = self.master.direct.must("CLUSTER", "MYID")
+        wait_until(lambda: replica.follows(self.master) or replica.direct.call("CLUSTER", "REPLICATE", name) == "OK", "a replica is attached")
 
 
 def form_cluster(shards):

@@ -258,17 +258,6 @@ def test_pipeline_that_meets_a_demoted_master_runs_at_the_next(cell):
     expect_equal([client.receive() for _ in range(3)], [2, 3, 4], "the replies")
 
 
-def hand_over(home):
-    """Lets the first replica of a cluster's shard take over from a master that is well."""
-    former, successor = home.master, home.replicas[0]
-    # A request that has timed out is not repeated by the cluster.
-    for _ in range(5):
-        successor.direct.must("CLUSTER", "FAILOVER")
-        if eventually(lambda: former.info("replication")["role"] == "slave", patience=6):
-            break
-    home.master, home.replicas[0] = successor, former
-
-
 @promise(HANDOVER, [RESP2], where=lambda layout: layout is Cluster)
 def test_script_runs_once_through_a_planned_failover_of_a_shard(cell):
     needs_version(7, 0, feature="PEXPIRETIME")
@@ -278,13 +267,13 @@ def test_script_runs_once_through_a_planned_failover_of_a_shard(cell):
     former.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
     client.send("EVALSHA", digest, 1, key)
     wait_until(lambda: former.info("clients")["blocked_clients"] != "0", "the script waits at the master")
-    hand_over(cell.home)
+    cell.home.hand_over()
     former.direct.must("CLIENT", "UNPAUSE")
     expect_equal(client.receive(), 2, "the script")
     cell.home.settle()
     # The former master knows only the first script.
     digest = client.must("SCRIPT", "LOAD", INCREMENT + " + 10")
-    hand_over(cell.home)
+    cell.home.hand_over()
     expect_equal(client.call("EVALSHA", digest, 1, key), 13, "a script at a master that is back")
 
 
