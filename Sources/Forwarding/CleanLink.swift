@@ -7,10 +7,13 @@ public struct CleanLink: Equatable, Sendable {
     /// The user that the link is authenticated as.
     public var user: [UInt8]
     public var state: SessionState
+    /// Whether its handshake has sent READONLY.
+    public var isForReplica: Bool
 
-    public init(user: [UInt8], state: SessionState) {
+    public init(user: [UInt8], state: SessionState, isForReplica: Bool) {
         self.user = user
         self.state = state
+        self.isForReplica = isForReplica
     }
 
     /// The most memory that Redis may hold for an unused link, in bytes.
@@ -38,8 +41,10 @@ public struct CleanLink: Equatable, Sendable {
         case "db": value == Array("\(state.database)".utf8)
         case "resp": value == Array("\(state.protocolVersion)".utf8)
         case "name": value == state.name
-        case "flags": value.allSatisfy(Self.usualFlags.contains)
-        case "multi", "redir": value == Array("-1".utf8)
+        case "flags": value.allSatisfy { Self.usualFlags.contains($0) || isForReplica && $0 == UInt8(ascii: "r") }
+        // After a transaction Valkey reports 0. One that is open has the flag x.
+        case "multi": value == Array("-1".utf8) || value == [ASCII.zero]
+        case "redir": value == Array("-1".utf8)
         case "sub", "psub", "ssub", "watch", "multi-mem": value == [ASCII.zero]
         case "tot-mem": (Decimal.parse(value.span) ?? 0) <= Self.memoryBytesMax
         default: true

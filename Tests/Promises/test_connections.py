@@ -51,6 +51,18 @@ def test_loaded_script_survives(cell):
 
 
 @promise(CALM, [RESP2])
+def test_link_is_found_clean_after_a_client(cell):
+    gate = cell.own_gate({"redis.check_links": True})
+    client = cell.connect(gate)
+    for _ in range(5):
+        client.must("WATCH", cell.key())
+        assert client.transaction(["INCR", cell.key()])
+        cell.home.settle()
+        client.must("GET", cell.key())
+    expect("given back in a state" not in gate.log(), f"the log: {gate.log()[-500:]}")
+
+
+@promise(CALM, [RESP2])
 def test_nothing_runs_after_a_client_has_killed_itself(cell):
     client = cell.connect()
     replies = client.pipeline(["CLIENT", "KILL", "ID", client.must("CLIENT", "ID"), "SKIPME", "no"], ["SET", cell.key(), 1])

@@ -71,7 +71,7 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Asks Redis whether the link is clean (`redis.check_links`). If not, it is logged with the last commands on it, and closed.
     private func keepIfClean(_ link: UpstreamLink) {
-        let expected = CleanLink(user: link.shownUser, state: link.carried)
+        let expected = CleanLink(user: link.shownUser, state: link.carried, isForReplica: pool.settings.isReplica)
         let question = ServerQuestion(CommandWriter.encode("CLIENT", "INFO")) { [unowned self] answered in
             guard let (link, answer) = answered else { return }
             // Its user may not be allowed to ask.
