@@ -68,9 +68,12 @@ class Gate:
         for _ in range(2):
             assert self.status_of(self.http_port, "GET", "/favicon.ico")
 
+    def has_stalled(self):
+        return "a loop stood still" in self.log()
+
     def is_held_by_stall(self):
         """After a stall of its own, Mastergate sends nothing until the master has answered. Only a starved machine causes one."""
-        return "a loop stood still" in self.process.log.read_text(errors="replace") and self.status_of(self.admin_port, "GET", "/readyz") != 200
+        return self.has_stalled() and self.status_of(self.admin_port, "GET", "/readyz") != 200
 
     def peak_memory(self):
         return int(self.process.status("VmHWM")) * 1024

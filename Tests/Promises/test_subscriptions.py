@@ -2,7 +2,8 @@
 
 import select
 
-from clients import HTTP, RESP, RESP2, NoReply, is_error
+import pytest
+from clients import CLOSED, HTTP, RESP, RESP2, NoReply, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
@@ -167,7 +168,10 @@ def test_tracking_is_restored(cell):
     old, new = cell.key("old"), cell.key("new")
     client.must("GET", old)
     yield Moment.REPLACED
-    ping(client)
+    reply = client.call("PING")
+    if reply == CLOSED and redirection and cell.last_gate.has_stalled():
+        pytest.skip("the machine has starved Mastergate, so the listener has come back too late")
+    expect_equal(reply, "PONG", "PING")
     listener.patience = cell.patience
     # The new master does not know what the client has read before.
     cell.home.master.direct.must("SET", old, 1)
