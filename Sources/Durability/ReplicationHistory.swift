@@ -39,10 +39,13 @@ public struct ReplicationHistory: Sendable {
     /// More than the greetings and pings between two samples, in bytes.
     private static let chatterBytesMax: UInt64 = 2048
     private static let partsMax = 512
+    private static let ancestorsMax = 16
 
     public private(set) var id: String?
     private var last = (offset: UInt64(0), changeCount: 0, at: 0)
     private var parts: [Writes] = []
+    /// The streams that this one continues, oldest first, and how far. An old snapshot, or a replica that was cut off, has one of these.
+    private var ancestors: [(id: String, offset: UInt64)] = []
     /// When the master was first known to have data, in milliseconds since 1970.
     private var filledSince: Int?
 
@@ -53,15 +56,23 @@ public struct ReplicationHistory: Sendable {
 
     /// Returns what the master of `sample` has of the writes so far.
     public func verdict(on sample: Sample) -> Verdict {
-        guard let id, sample.id != id else { return .continues }
-        if let former = sample.former, former.id == id {
-            let lost = parts.filter { $0.end > former.offset }
-            guard lost.contains(where: { $0.start >= former.offset || $0.end - former.offset > Self.chatterBytesMax }) else { return .continues }
-            return .lost(bytes: (lost.map(\.end).max() ?? former.offset) - former.offset, since: lost.map(\.since).min() ?? 0)
+        guard id != nil, sample.id != id else { return .continues }
+        if let shared = lineage(of: sample).last?.offset {
+            let lost = parts.filter { $0.end > shared }
+            guard lost.contains(where: { $0.start >= shared || $0.end - shared > Self.chatterBytesMax }) else { return .continues }
+            return .lost(bytes: (lost.map(\.end).max() ?? shared) - shared, since: lost.map(\.since).min() ?? 0)
         }
         // A master takes another id when its first replica comes.
         guard let hasStartedEmpty = sample.hasStartedEmpty, let filledSince else { return .continues }
         return hasStartedEmpty ? .lost(bytes: parts.reduce(last.offset) { max($0, $1.end) }, since: filledSince) : .unknown
+    }
+
+    /// Returns the known streams that the master of `sample` continues. The last offset is where it parts from the present one.
+    private func lineage(of sample: Sample) -> [(id: String, offset: UInt64)] {
+        guard let former = sample.former else { return [] }
+        if former.id == id { return ancestors.suffix(Self.ancestorsMax - 1) + [former] }
+        guard let index = ancestors.firstIndex(where: { $0.id == former.id }) else { return [] }
+        return ancestors[..<index] + [(former.id, min(former.offset, ancestors[index].offset))]
     }
 
     /// Notes a sample of the master that is in use. Returns whether its data have changed since the last one.
@@ -69,7 +80,11 @@ public struct ReplicationHistory: Sendable {
     /// - Parameter areAcknowledged: whether clients have been told of these changes. Otherwise ``acknowledged(upTo:wallMilliseconds:)`` follows.
     public mutating func note(_ sample: Sample, areAcknowledged: Bool, wallMilliseconds: Int) -> Bool {
         defer { (id, last) = (sample.id, (sample.offset, sample.changeCount, wallMilliseconds)) }
-        if sample.id != id { parts = [] }
+        if sample.id != id {
+            ancestors = lineage(of: sample)
+            let shared = ancestors.last?.offset ?? 0
+            parts = parts.filter { $0.start < shared }.map { Writes(start: $0.start, end: min($0.end, shared), since: $0.since) }
+        }
         if sample.hasStartedEmpty != nil { filledSince = sample.hasKeys ? filledSince ?? wallMilliseconds : nil }
         guard sample.id == id, sample.changeCount > last.changeCount else { return false }
         if areAcknowledged { add(Writes(start: last.offset, end: sample.offset, since: last.at)) }

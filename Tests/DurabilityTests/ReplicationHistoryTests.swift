@@ -36,6 +36,24 @@ import Testing
         #expect(history.verdict(on: sample("b", 9600, former: 9600)) == .continues)
     }
 
+    @Test("a master with the stream of the one before last lacks what came after it") func ancestor() {
+        var history = history
+        _ = history.note(sample("b", 9500, former: 9500, isEmpty: false), areAcknowledged: true, wallMilliseconds: 5)
+        #expect(history.verdict(on: sample("c", 9500, former: 9500, isEmpty: false)) == .continues)
+        #expect(history.verdict(on: sample("c", 5000, former: 5000, isEmpty: false)) == .lost(bytes: 4000, since: 2))
+        history.acknowledged(upTo: 9600, wallMilliseconds: 6)
+        // The former master went on by itself.
+        #expect(history.verdict(on: sample("c", 9900, former: 9900, isEmpty: false)) == .lost(bytes: 100, since: 6))
+    }
+
+    @Test("a loss is not found again at the next master") func once() {
+        var history = history
+        _ = history.note(sample("b", 5000, former: 5000, isEmpty: false), areAcknowledged: true, wallMilliseconds: 5)
+        var next = sample("c", 5000, isEmpty: false)
+        next.former = ("b", 5000)
+        #expect(history.verdict(on: next) == .continues)
+    }
+
     @Test("another id means a loss only after a start without data") func otherID() {
         #expect(history.verdict(on: sample("b", 0, isEmpty: true)) == .lost(bytes: 9500, since: 1))
         #expect(history.verdict(on: sample("b", 0, isEmpty: false)) == .unknown)
