@@ -107,3 +107,15 @@ def test_scores_of_several_masters_are_written_as_by_one(cell):
     scores = ["0.1", "1700000000000000000", "1e21", "1e19", "1.5e-7", "0.000012", "123456.7890123", "-2.5e300", "4611686018427387904"]
     client.must("ZADD", cell.key(), *(word for number, score in enumerate(scores) for word in (score, number)))
     expect_equal(client.call("ZUNION", 2, cell.key(), other, "WITHSCORES"), client.call("ZUNION", 1, cell.key(), "WITHSCORES"), "ZUNION")
+
+
+@promise(CALM, RESP, where=lambda layout: layout is Cluster, command=["ZUNION", "ZINTER"])
+def test_members_of_several_masters_are_counted_as_by_one(cell, command):
+    """Only Redis from 8.8 on knows the option. Other servers give their own error."""
+    client, near, far = cell.connect(), cell.key("near"), cell.key(shard=cell.layout.other)
+    client.must("ZADD", cell.key(), 5, "left", "inf", "both")
+    for key in (near, far):
+        client.must("ZADD", key, 7, "right", 9, "both")
+    for weights in ([], ["WEIGHTS", 2, 0.5], ["WEIGHTS", 0, -1]):
+        options = [*weights, "AGGREGATE", "COUNT", "WITHSCORES"]
+        expect_equal(client.call(command, 2, cell.key(), far, *options), client.call(command, 2, cell.key(), near, *options), str(options))

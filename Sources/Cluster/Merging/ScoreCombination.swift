@@ -5,7 +5,7 @@ import RESP
 ///
 /// Source: https://redis.io/docs/latest/commands/zunion/
 public struct ScoreCombination: Sendable, Equatable {
-    enum Aggregate { case sum, least, greatest }
+    enum Aggregate { case sum, least, greatest, count }
 
     private let isUnion: Bool
     private var weights: [Double]
@@ -39,11 +39,14 @@ public struct ScoreCombination: Sendable, Equatable {
     /// Returns the command that asks for the members of one key, with their scores as they count.
     func command(_ key: [UInt8], at place: Int) -> [[UInt8]] {
         let weight = weights[place] == 0 || weights[place] == 1 ? [] : ["WEIGHTS", "\(weights[place])"]
-        return [Array("ZUNION".utf8), Array("1".utf8), key] + (weight + ["WITHSCORES"]).map { Array($0.utf8) }
+        // Each member then has the weight as its score. A server that does not know the word says so.
+        let counting = aggregate == .count ? ["AGGREGATE", "COUNT"] : []
+        return [Array("ZUNION".utf8), Array("1".utf8), key] + (weight + counting + ["WITHSCORES"]).map { Array($0.utf8) }
     }
 
     private static func aggregate(_ word: [UInt8]) -> Aggregate? {
-        CommandWord.equals(word, "SUM") ? .sum : CommandWord.equals(word, "MIN") ? .least : CommandWord.equals(word, "MAX") ? .greatest : nil
+        if CommandWord.equals(word, "COUNT") { return .count }
+        return CommandWord.equals(word, "SUM") ? .sum : CommandWord.equals(word, "MIN") ? .least : CommandWord.equals(word, "MAX") ? .greatest : nil
     }
 
     private struct Scored {
@@ -89,7 +92,7 @@ public struct ScoreCombination: Sendable, Equatable {
 
     private func combined(_ left: Double, _ right: Double) -> Double {
         switch aggregate {
-        case .sum: Self.number(left + right)
+        case .sum, .count: Self.number(left + right)
         case .least: right < left ? right : left
         case .greatest: right > left ? right : left
         }
