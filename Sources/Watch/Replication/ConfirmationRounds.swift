@@ -59,10 +59,10 @@ final class ConfirmationRounds {
         asked += more.prefix(max(0, Self.askedMax - asked.count)).map { Asked(request: $0.request, loop: $0.loop, pool: $0.pool, at: $0.at) }
     }
 
-    /// Begins anew, for another route. Returns the questions about lost links, which still stand.
-    func takeSettlements() -> [Asked] {
+    /// Begins anew, on another connection. Returns what has not been answered.
+    func takeAsked() -> [Asked] {
         (takenCount, isMaster) = (0, false)
-        return exchange(&asked, with: []).filter { if case .settle = $0.request { true } else { false } }
+        return exchange(&asked, with: [])
     }
 
     func forgetReplicas() {

@@ -64,6 +64,9 @@ package final class ReplicationWatch {
     private var limit: Int { holdMilliseconds ?? context.settings.failover.holdMilliseconds }
     private var replacesEmptyMaster: Bool { context.settings.redis.writes.replacesEmptyMaster && arbiter?.candidates != nil }
 
+    /// Whether it has confirmed the last write of the present route, because the node has lost its slots.
+    var hasEnded: Bool { successor != nil || isRetired }
+
     /// What the status shows; nil unless writes are confirmed.
     package var facts: WriteFacts? {
         guard confirms, arbiter != nil, let place else { return nil }
@@ -117,14 +120,16 @@ package final class ReplicationWatch {
         switch request {
         case .markerRefused(let error): concerns.markerRefused(error, now: now)
         case .acknowledged(let offset, let generation):
-            guard processIDs[generation] == process?.id else { return }
-            history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
-        case .round(_, let generation) where generation != place?.generation || successor != nil: break
+            let keeper = successor ?? self
+            guard processIDs[generation] == keeper.process?.id else { return }
+            keeper.history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
         case .round, .settle: add([ConfirmationRounds.Asked(request: request, loop: loop, pool: context.pool, at: now)])
         }
     }
 
-    private func add(_ asked: [ConfirmationRounds.Asked]) {
+    private func add(_ all: [ConfirmationRounds.Asked]) {
+        // A loop waits for its round until its links are cut, so only one for links that will be may go unanswered.
+        let asked = all.filter { if case .round(_, let generation) = $0.request { generation == place?.generation && !hasEnded } else { true } }
         if let successor { return successor.add(asked) }
         guard !isRetired else {
             for one in asked {
@@ -143,7 +148,7 @@ package final class ReplicationWatch {
         connection?.close()
         (connection, timer, isIdentified) = (nil, nil, false)
         rounds.closeProbes { _ in true }
-        add(rounds.takeSettlements())
+        add(rounds.takeAsked())
         defer { publish() }
         guard let place, arbiter != nil, successor == nil, expectsReplicas || runsRounds else { return }
         let questions = ScriptedQuestions { [unowned self] in script(isConnectionNew: $0) }
