@@ -37,6 +37,8 @@ public struct UpstreamHandshake: Sendable {
     /// Whether the server is a replica that shall answer reads. One of a cluster does so only after READONLY; others refuse that, which
     /// does no harm.
     public var isForReplica = false
+    /// Whether to fail if the server's HELLO names another mode than `cluster`: it has taken the address of a node.
+    public var mustBeInCluster = false
     /// Whether the server must report that it is a master. Off for a fixed server, which is trusted to be one.
     public var verifiesRole: Bool
 
@@ -137,6 +139,7 @@ public struct UpstreamSession: ~Copyable {
     private var takesUndisclosedRole = false
     private var mustBeServed = false
     private var mustBeRefused = false
+    private var mustBeInCluster = false
     private var waitsForData = false
     private var showsClientLast = false
     private var lastLogin: UpstreamHandshake.Client?
@@ -153,6 +156,7 @@ public struct UpstreamSession: ~Copyable {
         takesUndisclosedRole = handshake.takesUndisclosedRole
         mustBeServed = handshake.mustBeServed
         mustBeRefused = handshake.mustBeRefused
+        mustBeInCluster = handshake.mustBeInCluster
         let showsClientFirst = handshake.client != nil && handshake.clientComesFirst && handshake.introducer == nil
         showsClientLast = handshake.client != nil && !showsClientFirst
         protocolVersion = handshake.protocolVersion
@@ -251,6 +255,7 @@ public struct UpstreamSession: ~Copyable {
         case (.authentication, .error(let text)): return .failed(.authentication(ErrorText.withoutArguments(text)))
         case (.database, .error(let text)), (.greeting(isNeeded: true), .error(let text)): return .failed(.refused(text))
         case (.greeting, .map), (.greeting, .array):
+            if mustBeInCluster, let mode = reply.fields?["mode"], mode != "cluster" { return .failed(.notMaster("HELLO names the mode \(mode)")) }
             if keepsFacts { facts = reply }
             (clientID, serverVersion) = (Self.id(in: reply), ServerVersion(reply))
         case (.greeting, .error(let text)) where text.hasPrefix("ERR unknown command"): serverVersion = .beforeHello

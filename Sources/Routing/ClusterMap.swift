@@ -11,6 +11,8 @@ public final class ClusterMap: Sendable {
         public var identity = ""
         public var (migrating, importing): ([Int], [Int]) = ([], [])
         public var isAnswering = true
+        /// See ``ClusterMap/gainedAt(_:)``.
+        public var gainedAt = 0
 
         public init() {}
 
@@ -24,6 +26,8 @@ public final class ClusterMap: Sendable {
     public let states: [Node: MasterState]
     /// The slots that are on their way from one master to another.
     private let movingSlots: Set<Int>
+    /// The masters that have a ``MasterState/gainedAt``, with it.
+    private let gains: [(master: Node, at: Int)]
     /// The masters in the order in which SCAN asks them: those that give keys away before those that get them, so that none is missed.
     public let scanOrder: [Node]
     /// Changes whenever a cursor of SCAN may lose its meaning.
@@ -71,6 +75,7 @@ public final class ClusterMap: Sendable {
         masters += states.filter { !masters.contains($0.key) }.sorted { $0.value.identity < $1.value.identity }.map(\.key)
         (self.masters, self.states) = (masters, states)
         movingSlots = Set(states.values.flatMap { $0.migrating + $0.importing })
+        gains = states.filter { $0.value.gainedAt > 0 }.map { ($0.key, $0.value.gainedAt) }
         scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
         self.layout = layout + scanOrder.map { states[$0]?.identity ?? "" }.joined(separator: " ")
         nodes = masters + replicas
@@ -87,7 +92,7 @@ public final class ClusterMap: Sendable {
         (dividesPlainly, dividesReadsPlainly) = (!routes.renamesKeys && !routes.hasMirrors, !routes.renamesKeys && !routes.mirrorsReads)
         (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
         (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
-        (channelMaster, states, movingSlots, scanOrder, layout) = (routes.pools.first, [:], [], routes.pools, "")
+        (channelMaster, states, movingSlots, gains, scanOrder, layout) = (routes.pools.first, [:], [], [], routes.pools, "")
     }
 
     public var hasFaults: Bool { faults != nil }
@@ -119,6 +124,9 @@ public final class ClusterMap: Sendable {
     /// Returns whether the keys of `slot` may be at two masters.
     @inline(__always) public func isMoving(_ slot: Int) -> Bool { !movingSlots.isEmpty && movingSlots.contains(slot) }
 
+    /// Returns a time after `master` has last got slots from another shard, in monotonic milliseconds; 0 for never.
+    @inline(__always) public func gainedAt(_ master: Node) -> Int { gains.first { $0.master == master }?.at ?? 0 }
+
     /// Returns the master of `key`; nil or no master's number if it has none.
     public func master(of key: Span<UInt8>) -> Node? { owner(of: slot(of: key)) }
 
@@ -128,12 +136,12 @@ public final class ClusterMap: Sendable {
     /// Returns a slot of `master`; nil if it owns none.
     public func slot(of master: Node) -> Int? { isAcrossPools ? master : owners.firstIndex { Int($0) == master } }
 
-    /// Returns the node at an address, as a redirection names it.
+    /// Returns the master at an address, as a redirection names it; nil if none is known there.
     ///
     /// - Parameter host: empty if it is that of `asked`.
     public func node(host: String, port: UInt16, asked: Node) -> Node? {
-        guard host.isEmpty else { return addresses["\(host):\(port)"] }
-        let hosts = addresses.lazy.filter { $0.value == asked }.map { $0.key[..<($0.key.lastIndex(of: ":") ?? $0.key.endIndex)] }
-        return hosts.compactMap { self.addresses["\($0):\(port)"] }.first
+        let hosts =
+            host.isEmpty ? addresses.filter { $0.value == asked }.map { $0.key[..<($0.key.lastIndex(of: ":") ?? $0.key.endIndex)] } : [host[...]]
+        return hosts.compactMap { addresses["\($0):\(port)"] }.first(where: masters.contains)
     }
 }

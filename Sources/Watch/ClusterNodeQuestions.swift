@@ -10,6 +10,8 @@ struct ClusterNodeQuestions: ServerQuestions {
         case report(ClusterReport)
         /// The server answers, but cannot be used, with its error text.
         case refused(String)
+        /// The same for one that is a node of no cluster.
+        case stranger(String)
     }
 
     /// A node takes about 150 bytes of the report.
@@ -39,9 +41,9 @@ struct ClusterNodeQuestions: ServerQuestions {
             isSentinel = reply.text?.contains("_mode:sentinel") == true
             return .wait
         }
-        if isSentinel { return .found(.refused(TroubleCause.sentinelAsServer)) }
+        if isSentinel { return .found(.stranger(TroubleCause.sentinelAsServer)) }
         if let report = reply.text.flatMap({ ClusterReport($0) }) { return .found(.report(report)) }
-        if case .error(let text) = reply { return .found(.refused(text)) }
+        if case .error(let text) = reply { return .found(text.contains("cluster support disabled") ? .stranger(text) : .refused(text)) }
         return .found(.refused("unreadable answer to CLUSTER NODES"))
     }
 

@@ -17,6 +17,7 @@ extension ClusterWatch {
     func recordPromotion(of new: ClusterReport.Node, at endpoint: Endpoint, over losers: Set<String>) {
         guard let former = losers.first(where: { !isOwner($0) }) else { return }
         // A master that has got the last slots by resharding continues no stream.
+        if nodes[endpoint]?.isEmptyMaster == true, node(former)?.isAnswering == true { return }
         if nodes[endpoint]?.isEmptyMaster == false { nodes[endpoint]?.predecessor = node(former)?.links }
         for node in nodes.values where node.id == former || node.successorID == former { node.successorID = new.id }
         failovers.noteTrouble(

@@ -28,6 +28,12 @@ extension ClusterWatch {
         var isEmptyMaster = false
         /// What it said of itself last.
         var state = ClusterMap.MasterState()
+        /// See ``ClusterMap/gainedAt(_:)``.
+        var gainedAt = 0
+        /// The slots that have no owner in its own report.
+        var unassignedSlots: [ClosedRange<Int>] = []
+        /// The id that it had before a stranger took its address.
+        var displacedID: String?
         /// The name that redirections may use instead of its address.
         var hostname: String?
         var namedAt: Int

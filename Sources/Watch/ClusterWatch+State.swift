@@ -17,7 +17,11 @@ extension ClusterWatch {
     }
 
     var cluster: ClusterState? {
-        let (ranges, present) = (claims.ranges, presentNodes)
+        let present = presentNodes
+        // An owner's claim outlasts its word, so that no slot is without one while it changes hands.
+        var served = claims
+        for node in present { if let id = node.id { served.withdraw(node.unassignedSlots, of: id) } }
+        let ranges = served.ranges
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in
             let master = node(id)
@@ -26,7 +30,8 @@ extension ClusterWatch {
                 ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
             }
             return ClusterState.Shard(
-                address: master?.endpoint.description ?? id, slots: slots[id] ?? [], isAnswering: master?.isAnswering == true,
+                address: (master ?? displacer(of: id))?.endpoint.description ?? id, slots: slots[id] ?? [],
+                isAnswering: master?.isAnswering == true,
                 replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
         }
         var state = ClusterState(

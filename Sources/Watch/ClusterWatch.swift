@@ -183,7 +183,7 @@ final class ClusterWatch: PoolWatch {
         case .found(.report(let report), let address, let askedAt):
             node.isAnswering = true
             if context.settings.redis.writes.areConfirmed { node.noteSightings(report, askedAt: askedAt, now: now) }
-            guard learn(report, node, address) else { return shutOut(node) }
+            guard learn(report, node, address) else { return shutOut(node, "this node belongs to another cluster") }
             // A node that nobody has introduced to the others is alone in its cluster.
             guard report.nodes.count == 1, claims.owners.isEmpty else {
                 node.trouble = nil
@@ -191,7 +191,7 @@ final class ClusterWatch: PoolWatch {
                 return
             }
             noteTrouble(node, "this node serves no slots and knows no other nodes: is it part of the cluster?")
-        case .lost(let reason), .found(.refused(let reason), _, _):
+        case .lost(let reason), .found(.refused(let reason), _, _), .found(.stranger(let reason), _, _):
             if node.isAnswering { suspiciousUntil = now + Self.suspicionMilliseconds }
             recordSilence(of: node, reason)
             node.isAnswering = false
@@ -199,7 +199,9 @@ final class ClusterWatch: PoolWatch {
             if exchange(&node.state.isAnswering, with: false), wasEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
             var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
             manner.isAddressTrusted = node.address != nil
-            noteTrouble(node, TroubleCause.words(reason, of: .redis, manner) ?? reason)
+            let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
+            if case .found(.stranger, _, _) = answer { return shutOut(node, words) }
+            noteTrouble(node, words)
             forgetIfGone(node)
         }
     }
@@ -266,9 +268,10 @@ final class ClusterWatch: PoolWatch {
         }
         let hasMoved = node.address != address
         node.address = address
-        node.epoch = myself.epoch
+        (node.epoch, node.unassignedSlots) = (myself.epoch, report.unassignedSlots)
         let wasOwner = isOwner(myself.id)
         let losers = claims.heard(myself)
+        if losers?.isEmpty == false, wasOwner || node.isEmptyMaster { node.gainedAt = MonotonicClock.nowMilliseconds() + 1 }
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
         let isOtherwise = noteState(of: node, myself, isAlone: report.nodes.count == 1) || hasMoved || wasAnotherNode
         if losers != nil || isOtherwise && !claims.owners.isEmpty && (isOwner(myself.id) || node.isEmptyMaster || node.links != nil) {
@@ -300,12 +303,13 @@ final class ClusterWatch: PoolWatch {
             && !report.nodes.contains { ids.contains($0.id) }
     }
 
-    /// Sends nothing more to a node of another cluster, and believes nothing that it says.
-    private func shutOut(_ node: Node) {
+    /// Sends nothing more to a server that is no node of this cluster, and believes nothing that it says.
+    private func shutOut(_ node: Node, _ reason: String) {
+        node.displacedID = node.id ?? node.displacedID
         (node.id, node.masterID, node.hostname) = (nil, nil, nil)
         node.links?.routes.close()
         if exchange(&node.isEmptyMaster, with: false) { ownersChanged() }
-        noteTrouble(node, "this node belongs to another cluster")
+        noteTrouble(node, reason)
         forgetIfGone(node)
     }
 
@@ -326,6 +330,9 @@ final class ClusterWatch: PoolWatch {
         nodes.values.filter { $0.id == id && $0.address != nil }.max(by: Node.isWorse)
     }
 
+    /// Returns the stranger at the address that the node `id` had.
+    func displacer(of id: String) -> Node? { nodes.values.first { $0.id == nil && $0.displacedID == id } }
+
     /// The ids of the owners, and of the masters without slots.
     private var masterIDs: Set<String> { Set(claims.owners.map(\.id) + nodes.values.filter(\.isEmptyMaster).compactMap(\.id)) }
 
@@ -338,6 +345,8 @@ final class ClusterWatch: PoolWatch {
                 node.links?.replication.follow(self)
             }
             if let replication = node.links?.replication {
+                // It is back before its links were cut. As a replica, it may have dropped what they wrote.
+                if replication.hasEnded, isOwner(id) { node.links?.routes.close() }
                 if let former = node.predecessor.take(), former !== node.links { replication.succeed(former.replication) }
                 (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), adaptedHold())
             }
@@ -386,9 +395,14 @@ final class ClusterWatch: PoolWatch {
 
     private func publishMap() {
         var links: [String: Int] = [:]
-        for (id, _) in claims.owners { links[id] = node(id)?.links?.pool }
+        // The closed route to a stranger stands for the master that it has displaced. Without one, its keys would be left out in silence.
+        for (id, _) in claims.owners { links[id] = (node(id) ?? displacer(of: id))?.links?.pool }
         var states: [Int: ClusterMap.MasterState] = [:]
-        for node in masterIDs.compactMap(node) { if let pool = node.links?.pool { states[pool] = node.state } }
+        for node in masterIDs.compactMap(node) {
+            guard let pool = node.links?.pool else { continue }
+            states[pool] = node.state
+            states[pool]?.gainedAt = node.gainedAt
+        }
         var addresses: [String: Int] = [:]
         for node in nodes.values where !node.isShared {
             guard let pool = node.links?.pool else { continue }

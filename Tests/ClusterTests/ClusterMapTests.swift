@@ -5,7 +5,7 @@ import Testing
 
 @Suite("The map of a cluster") struct ClusterMapTests {
     private let map = ClusterMap(
-        owners: Array(repeating: 1, count: HashSlot.count),
+        owners: Array(repeating: 1, count: HashSlot.count), states: [2: ClusterMap.MasterState(), 3: ClusterMap.MasterState()],
         addresses: ["10.0.0.1:6379": 1, "one.example:6379": 1, "10.0.0.1:6380": 2, "10.0.0.2:6379": 3])
 
     @Test("a redirection finds its node by address, by name, and by port alone on the host of the node that answered")

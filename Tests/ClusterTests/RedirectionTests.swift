@@ -14,7 +14,7 @@ import Testing
 
     @Test("without a host, the node has that of the one that answered") func sameHost() {
         #expect(read("-MOVED 12182 :21403") == .moved(slot: 12182, host: "", port: 21403))
-        let map = ClusterMap(owners: [0], addresses: ["10.0.0.1:7000": 0, "10.0.0.1:7001": 1, "10.0.0.2:7001": 2])
+        let map = ClusterMap(owners: [0, 1, 2], addresses: ["10.0.0.1:7000": 0, "10.0.0.1:7001": 1, "10.0.0.2:7001": 2])
         #expect(map.node(host: "", port: 7001, asked: 0) == 1 && map.node(host: "", port: 7001, asked: 2) == 2)
         #expect(map.node(host: "10.0.0.2", port: 7001, asked: 0) == 2 && map.node(host: "10.0.0.3", port: 7001, asked: 0) == nil)
     }

@@ -124,15 +124,18 @@ class ClusterShard(PromotingShard):
     def replace_master(self):
         self.replicas[0].direct.must("CLUSTER", "FAILOVER", "TAKEOVER")
 
-    def hand_over(self):
-        """Lets the first replica take over from a master that is well, and which then follows it."""
+    def hand_over(self, by_vote=True):
+        """Lets the first replica take over from a master that is well, and which then follows it.
+
+        A former master gets no votes until the others have heard that it is a replica, and a lost election is not repeated.
+        """
         former, successor = self.master, self.replicas[0]
 
         def has_taken_over():
-            # The cluster does not repeat a request that has timed out. A node that has won meanwhile refuses the next one.
-            successor.direct.call("CLUSTER", "FAILOVER")
-            return eventually(lambda: former.info("replication")["role"] == "slave", patience=6)
+            return former.info("replication")["role"] == "slave"
 
+        if not (by_vote and successor.direct.must("CLUSTER", "FAILOVER") and eventually(has_taken_over, patience=6)):
+            successor.direct.call("CLUSTER", "FAILOVER", "TAKEOVER")
         wait_until(has_taken_over, "the replica has taken over")
         self.master, self.replicas[0] = successor, former
         for spare in self.replicas[1:]:

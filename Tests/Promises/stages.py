@@ -106,7 +106,7 @@ CRASH = Stage("crash", crash, replicas=2)
 CONFIRMED = Stage("confirmed", replicas=2)
 CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
 # Each has one cell, which replaces the master in its own way.
-HANDOVER, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "empty_restart", "strict_master"))
+HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
 # Its cells move slots, add masters and stop them. Each leaves the cluster in order, though not as it was.
 MOVING = Stage("moving")
 DURABLE = Stage("durable", options={"append_only": True})
@@ -119,5 +119,5 @@ SMALL_VALUES = Stage("calm", limit_values)
 WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, EMPTY_RESTART, STRICT_MASTER, DURABLE]
+STAGES = [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

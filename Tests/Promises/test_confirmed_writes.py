@@ -1,16 +1,20 @@
 """With writes.confirm, no acknowledged write is lost. Without it, a loss is reported."""
 
+import contextlib
 import json
 import re
 import select
+import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
-from clients import HTTP, RESP, RESP2, RESP3, is_error
+from clients import HTTP, RESP, RESP2, RESP3, NoReply, is_error, verdict
 from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, eventually, wait_until
-from servers import SETTER
-from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, HANDOVER, STRICT_MASTER, Moment
-from topologies import Cluster, Layout, Routed
+from servers import SETTER, Server
+from shards import Shard
+from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, FAILBACK, HANDOVER, STRICT_MASTER, Moment
+from topologies import Cluster, Layout, OneServer, Routed
 
 CONFIRM = {"writes.confirm": "replicas", "threads": 2}
 INCREMENT = "return redis.call('INCR', KEYS[1])"
@@ -273,8 +277,61 @@ def test_script_runs_once_through_a_planned_failover_of_a_shard(cell):
     cell.home.settle()
     # The former master knows only the first script.
     digest = client.must("SCRIPT", "LOAD", INCREMENT + " + 10")
-    cell.home.hand_over()
+    cell.home.hand_over(by_vote=False)
     expect_equal(client.call("EVALSHA", digest, 1, key), 13, "a script at a master that is back")
+
+
+@contextlib.contextmanager
+def steady_writes(cell, gate, master):
+    """Clients count while the block runs. Afterwards each must be answered, with a number that `master()` has."""
+    clients, is_over = {cell.key(str(number)): cell.connect(gate) for number in range(4)}, threading.Event()
+
+    def count(key, client):
+        replies = []
+        while len(replies) < 1_000_000 and not is_over.is_set() and not (replies and isinstance(replies[-1], NoReply)):
+            replies.append(client.call("INCR", key))
+        return replies
+
+    with ThreadPoolExecutor(len(clients)) as pool:
+        runs = {key: pool.submit(count, key, client) for key, client in clients.items()}
+        try:
+            wait_until(lambda: all(master().direct.must("EXISTS", key) for key in clients), "all clients write")
+            yield
+        finally:
+            is_over.set()
+    for key, run in runs.items():
+        failures = [reply for reply in run.result() if not isinstance(reply, int)]
+        expect(all(verdict(reply) == "UNKNOWN" for reply in failures), f"the failures: {failures}")
+        numbers = [reply for reply in run.result() if isinstance(reply, int)] + [clients[key].call("INCR", key)]
+        expect(numbers == sorted(set(numbers)), "an acknowledged write is lost")
+        expect_equal(master().direct.must("GET", key), str(numbers[-1]), "the counter")
+
+
+@promise(FAILBACK, [RESP2], where=lambda layout: layout is Cluster)
+def test_writes_go_on_at_a_master_that_is_back_at_once(cell):
+    gate, home = cell.own_gate(CONFIRM), cell.home
+    await_replicas(cell, gate)
+    with steady_writes(cell, gate, lambda: home.master):
+        home.hand_over()
+        wait_until(lambda: home.replicas[0].follows(home.master), "the former master follows")
+        home.hand_over(by_vote=False)
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout is OneServer)
+def test_writes_go_on_when_the_first_replica_comes(cell):
+    shard = Shard(cell.home.workspace, "", 0)
+    shard.start()
+    gate, replica = cell.own_gate(CONFIRM | {"upstream": shard.master.address, "writes.without_replica": "accept"}), Server(shard.workspace)
+    replica.configuration.append(f"replicaof {HOST} {shard.master.port}")
+    try:
+        with steady_writes(cell, gate, lambda: shard.master):
+            replica.start()
+            wait_until(lambda: status(gate)[0]["confirmed_writes"][0]["replicas_in_step"], "the replica is in step")
+            # The watch of the master finds the replica with its next probe.
+            time.sleep(1)
+    finally:
+        replica.kill()
+        shard.master.kill()
 
 
 @promise(EMPTY_RESTART, [RESP2], where=has_sentinels)

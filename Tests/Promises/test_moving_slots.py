@@ -1,7 +1,10 @@
 """A cluster answers like one server while its slots and masters change."""
 
 import itertools
+import re
 
+import pytest
+import servers
 from clients import HTTP, RESP2, RESP3, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
@@ -69,6 +72,31 @@ def test_moving_slot_is_read_at_its_master(cell, policy):
         expect_equal(client.call("MGET", slot.tag + "gone", slot.tag + "absent"), ["value", None], "MGET of a moved and an absent key")
     finally:
         move.finish(slot.masters)
+
+
+@on_a_cluster(policy=["prefer_replica", "replica"])
+def test_moved_key_is_not_read_at_a_replica_that_lacks_it(cell, policy):
+    if "Valkey" in servers.banner():
+        pytest.skip("Valkey moves no slot to a master whose replica is behind")
+    client, slot, other = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home), cell.layout.other
+    replica = other.replicas[0]
+    cell.home.master.direct.must("SET", slot.tag, "value")
+    reads = replica.calls().get("get", 0)
+    wait_until(lambda: client.must("GET", cell.key(shard=other)) or replica.calls().get("get", 0) > reads, "the replica answers reads")
+    # A client that has used a cursor stays with the master for a while.
+    scanner = cell.connect(cell.last_gate)
+    cursor = scanner.must("SCAN", 0, "COUNT", 10_000)[0]
+    # It answers, but runs nothing of its master.
+    replica.direct.pipeline(["READONLY"], ["CLIENT", "PAUSE", 600_000, "WRITE"])
+    try:
+        slot.begin(other.master).finish(slot.masters)
+        wait_until(lambda: replica.direct.call("GET", slot.tag) is None, "the replica knows of the move")
+        wait_until(lambda: scanner.must("SCAN", 0, "COUNT", 10_000)[0] != cursor, "Mastergate has noticed the move")
+        expect_equal([client.call("GET", slot.tag), client.call("MGET", slot.tag, cell.key())], ["value", ["value", None]], "the replies")
+    finally:
+        replica.direct.must("CLIENT", "UNPAUSE")
+    reads = replica.calls()["get"]
+    expect(eventually(lambda: client.must("GET", slot.tag) and replica.calls()["get"] > reads), "reads do not return to the replica")
 
 
 @on_a_cluster([RESP2, HTTP], command=["XREAD", "XREADGROUP"])
@@ -154,6 +182,68 @@ def test_master_without_slots_belongs_to_the_cluster(cell):
         finally:
             move.source.direct.must("CLUSTER", "SETSLOT", slot.number, "STABLE")
     expect(eventually(lambda: isinstance(client.call("DBSIZE"), int), cell.patience), "DBSIZE fails once it has left")
+
+
+@on_a_cluster()
+def test_no_master_answers_for_one_without_slots_that_is_lost(cell):
+    gate, masters = cell.own_gate(), [shard.master for shard in cell.layout.shards]
+    counter, lister = cell.connect(gate), cell.connect(gate)
+    keys = [Slot(cell, shard).tag + cell.name for shard in cell.layout.shards]
+    counter.must("MSET", *(word for key in keys for word in (key, 1)))
+    with empty_master(cell.home.workspace, masters) as new:
+        wait_until(lambda: counter.must("DBSIZE") and "dbsize" in new.calls(), "the new master is asked")
+        asked = masters[0].calls()
+        new.process.freeze()
+        counter.send("DBSIZE")
+        lister.send("KEYS", f"*}}{cell.name}")
+        wait_until(lambda: masters[0].calls()["dbsize"] > asked["dbsize"], "the others have answered")
+    expect_equal(counter.receive(), sum(master.direct.must("DBSIZE") for master in masters), "DBSIZE")
+    expect_equal(sorted(lister.receive()), sorted(keys), "KEYS")
+
+
+@on_a_cluster()
+def test_stranger_at_the_address_of_a_master_is_not_served(cell):
+    gate, bare = cell.own_gate({"failover.hold": "1s"}), cell.layout.bare
+    client, key, slot = cell.connect(gate), Slot(cell, bare).tag, Slot(cell, cell.home)
+    wait_until(lambda: client.call("SET", key, "ours") == "OK", "the master is used")
+    stranger = servers.Server(bare.workspace)
+    stranger.port = bare.master.port
+    stranger.configuration.append(f"port {stranger.port}")
+    bare.master.kill()
+    try:
+        gate.catch_up()
+        client.send("SET", key, "held")
+        stranger.start()
+        wait_until(lambda: "no node of a Redis Cluster" in gate.log(), "Mastergate has noticed")
+        replies = [client.receive()]
+        # Any change makes a new map.
+        move = slot.begin(cell.layout.other.master)
+        replies += [client.call("GET", key), client.call("DBSIZE")]
+        for node in (move.source, move.target):
+            node.direct.must("CLUSTER", "SETSLOT", slot.number, "STABLE")
+        expect_equal(stranger.direct.must("DBSIZE"), 0, "the stranger's keys")
+    finally:
+        stranger.kill()
+        bare.master.start()
+        bare.settle()
+    expect(all(is_error(reply, "NOMASTER") for reply in replies), f"the replies: {replies}")
+    expect(eventually(lambda: client.call("SET", key, "again") == "OK"), "the master is not served again")
+
+
+@on_a_cluster()
+def test_slot_without_an_owner_is_shown_as_unserved(cell):
+    gate, slot = cell.gate(), Slot(cell, cell.layout.bare)
+
+    def unserved():
+        return re.search(r"^mastergate_cluster_slots_unserved\S* (\d+)$", gate.admin("GET", "/metrics"), re.M)[1]
+
+    slot.master.direct.must("CLUSTER", "DELSLOTS", slot.number)
+    try:
+        expect(eventually(lambda: unserved() == "1"), "the slot counts as served")
+    finally:
+        slot.master.direct.must("CLUSTER", "ADDSLOTS", slot.number)
+        cell.layout.bare.settle()
+    expect(eventually(lambda: unserved() == "0"), "the slot still counts as unserved")
 
 
 @on_a_cluster()

@@ -73,7 +73,7 @@ struct ServerQuestionsTests {
             command.hasPrefix("CONFIG")
                 ? .array([.bulkString(Array("cluster-node-timeout".utf8)), .bulkString(Array("1500".utf8))]) : .error(refusal)
         }
-        guard case .refused(refusal) = first.finding else { return #expect(Bool(false), "\(first.finding)") }
+        guard case .stranger(refusal) = first.finding else { return #expect(Bool(false), "\(first.finding)") }
         #expect(questions.nodeTimeoutMilliseconds == 1500)
         #expect(try round(&questions) { _ in .error(refusal) }.commands == ["INFO server", "CLUSTER NODES"])
     }

@@ -37,6 +37,16 @@ public struct ClusterReport: Equatable, Sendable {
     /// The reporting node itself.
     public var myself: Node? { nodes.first(where: \.isMyself) }
 
+    /// The slots for which it names no owner.
+    public var unassignedSlots: [ClosedRange<Int>] {
+        var (gaps, next) = ([ClosedRange<Int>](), 0)
+        for range in nodes.flatMap(\.slots).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            if range.lowerBound > next { gaps.append(next...(range.lowerBound - 1)) }
+            next = max(next, range.upperBound + 1)
+        }
+        return next < HashSlot.count ? gaps + [next...(HashSlot.count - 1)] : gaps
+    }
+
     /// Returns whether the node `id` belongs to the cluster and has not failed.
     public func hasWorking(_ id: String) -> Bool { nodes.contains { $0.id == id && $0.isReachable && !$0.hasFailed } }
 

@@ -55,6 +55,13 @@ public struct SlotClaims: Sendable {
         owners = counted()
     }
 
+    /// Forgets the claims of one node to some slots.
+    public mutating func withdraw(_ slots: [ClosedRange<Int>], of id: String) {
+        guard !slots.isEmpty, let node = ids.firstIndex(of: id) else { return }
+        for slot in slots.joined() where claims[slot].node == node { claims[slot] = Claim() }
+        owners = counted()
+    }
+
     /// The owners in the order of their first slots, each with its number of slots.
     public private(set) var owners: [(id: String, slotCount: Int)] = []
 

@@ -32,8 +32,9 @@ extension ClusterSession {
         // What the client has written must have been answered before a time can be given for it.
         if servers.isConsistent, lanes.contains(where: \.awaitsWrite) || waiting.contains(where: { !$0.mayAskReplica }) { return .master }
         if servers.isConsistent, !servers.isMasterSilent, links.isServing(owner), lanes.contains(where: \.awaitsFreshRead) { return .master }
-        let choice = servers.choose(&reads[owner], turn: links.nextTurn(at: owner), now: now, isMasterServing: links.isServing(owner)) {
-            [links, lanes, now] node in
+        let choice = servers.choose(
+            &reads[owner], turn: links.nextTurn(at: owner), now: now, gainedAt: map.gainedAt(owner), isMasterServing: links.isServing(owner)
+        ) { [links, lanes, now] node in
             links.isServing(node) && lanes.first { $0.node == node }?.avoidedUntil ?? 0 <= now
         }
         // What a client that writes sees there, a replica must have before it is asked again. Others are there because their replica is lost,

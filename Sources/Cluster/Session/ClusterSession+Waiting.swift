@@ -226,6 +226,14 @@ extension ClusterSession {
         if case .every(let route) = request.target { return spread(request, route) }
         if case .written = request.target { return startWait(request) }
         if request.mayAskReplica, let isSent = startRead(request) { return isSent }
+        if request.slot == ReplyLane.bound, case .node(let node) = request.target, !map.masters.contains(node) {
+            complete(request.place, ClusterReply.ok, part: request.part)
+            return true
+        }
+        if let answer = gathered[request.place], answer.addressees.indices.contains(request.part), heir(of: request, answer) == nil {
+            if answer.skip(request.part, isObsolete: true) { ended(answer) } else { failed(request.place, request.part, noMaster) }
+            return true
+        }
         guard let node = node(for: request) else { return false }
         if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
         guard links.canSend(to: node) else { return isRefused(request, by: node) }
@@ -292,11 +300,23 @@ extension ClusterSession {
         return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
     }
 
+    /// Returns who runs a part of a request to all nodes once more: its node, or that one's successor. Nil if there is none, or if that has a
+    /// part of its own, and would count twice.
+    private func heir(of request: WaitingRequest, _ answer: GatheredAnswer) -> ClusterMap.Node? {
+        let node = answer.addressees[request.part]
+        if map.masters.contains(node) { return node }
+        guard request.slot >= 0 else { return map.nodes.contains(node) && links.isServing(node) ? node : nil }
+        guard let successor = map.owner(of: request.slot) else { return node }
+        return answer.addressees.contains(successor) ? nil : successor
+    }
+
     private func node(for request: WaitingRequest) -> ClusterMap.Node? {
-        switch request.target {
+        if let answer = gathered[request.place], answer.addressees.indices.contains(request.part) { return heir(of: request, answer) }
+        return switch request.target {
         case .transaction where units[request.place]?.isTrial == true && request.slot < 0: trialMaster
-        case .owner, .transaction: request.slot >= 0 ? map.owner(of: request.slot) : oneMaster
-        case .node(let node), .ask(let node): node
+        case .node(let node) where map.masters.contains(node), .ask(let node) where map.masters.contains(node): node
+        // The node that was named may have been replaced while the request waited.
+        case .owner, .transaction, .node, .ask: request.slot >= 0 ? map.owner(of: request.slot) : oneMaster
         case .oneMaster: oneMaster
         case .channelMaster: channelMaster
         case .every, .written: nil
@@ -339,6 +359,7 @@ extension ClusterSession {
         gathered[request.place] = GatheredAnswer(
             place: request.place, partCount: targets.count, merge, request: request.request, changesData: gathered[request.place]?.changesData ?? true
         )
+        if !map.isAcrossPools { gathered[request.place]?.addressees = targets }
         if request.runsAlone { lonePlace = request.place }
         if case .everyPresent = route { gathered[request.place]?.needsEveryPart = false }
         if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }

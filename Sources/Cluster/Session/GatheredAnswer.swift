@@ -12,6 +12,8 @@ final class GatheredAnswer {
     /// If not, the replies of the masters that are left will do.
     var needsEveryPart = true
     private var skipped: Set<Int> = []
+    /// The node that each part is about, if the request went to all of them.
+    var addressees: [ClusterMap.Node] = []
     /// When it was last sent after it had to wait, in monotonic milliseconds.
     var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
@@ -130,9 +132,11 @@ final class GatheredAnswer {
     }
 
     /// Gives up on a part whose reply has not ended. Returns false if it is needed, as the last one always is.
-    func skip(_ part: Int) -> Bool {
+    ///
+    /// - Parameter isObsolete: whether its node is no longer one of those that the request is about.
+    func skip(_ part: Int, isObsolete: Bool = false) -> Bool {
         guard !skipped.contains(part) else { return true }
-        guard !needsEveryPart, skipped.count + 1 < partCount else { return false }
+        guard isObsolete || !needsEveryPart, skipped.count + 1 < partCount else { return false }
         skipped.insert(part)
         replies.remove(part)
         missingCount -= 1

@@ -77,21 +77,26 @@ public struct ReadServers: Sendable, Equatable {
     ///
     /// - Parameters:
     ///   - turn: returns the next number each time, so that clients spread evenly.
+    ///   - gainedAt: see ``ClusterMap/gainedAt(_:)``.
     ///   - isServing: whether links to a node can be expected to work.
     public func choose(
-        _ history: inout History, turn: @autoclosure () -> Int, now: Int, isMasterServing: Bool, isServing: (ClusterMap.Node) -> Bool
+        _ history: inout History, turn: @autoclosure () -> Int, now: Int, gainedAt: Int = 0, isMasterServing: Bool,
+        isServing: (ClusterMap.Node) -> Bool
     ) -> Choice {
         let hasMaster = isMasterServing && !isMasterSilent
         if policy == .master || (policy == .preferMaster && hasMaster) { return .master }
         if !isComplete, replicas.isEmpty { return .later }
         if history.server == History.master, hasMaster { return .master }
         let needed = neededCoverage(history, hasMaster: hasMaster)
+        // Keys that have come from another shard would not be old there, but missing.
+        func lacksKeys(_ replica: Replica) -> Bool { replica.coveredUntil < gainedAt && hasMaster }
         // A client keeps its server, so that it does not see what another one is behind.
         for replica in replicas where replica.node == history.server && isServing(replica.node) {
             guard replica.isConnected || mayAskCutOff(hasMaster: hasMaster) else { break }
-            return replica.coveredUntil >= needed ? .replica(replica.node) : .master
+            return replica.coveredUntil >= needed && !lacksKeys(replica) ? .replica(replica.node) : .master
         }
-        return chooseAnew(&history, turn: turn(), now: now, hasMaster: hasMaster, isServing: isServing)
+        let choice = chooseAnew(&history, turn: turn(), now: now, hasMaster: hasMaster, isServing: isServing)
+        return replicas.contains { lacksKeys($0) && choice == .replica($0.node) } ? .master : choice
     }
 
     /// Returns whether replicas answer that do not follow their master. Without a master, none does, and each is as good as it gets. With

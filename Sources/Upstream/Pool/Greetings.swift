@@ -8,6 +8,9 @@ public final class Greetings {
     /// When a client last changed the server's configuration, in monotonic milliseconds.
     private var reconfiguredAt = Int.min
 
+    /// Whether a node of a cluster has said here that it is one. Not every server that plays a cluster does.
+    private(set) var wasClusterNode = false
+
     init(_ pool: UpstreamPool) { self.pool = pool }
 
     /// The numbers of the server's version; nil until it has told them.
@@ -26,6 +29,7 @@ public final class Greetings {
     /// Notes what the server said of itself to a link that was opened at `askedAt`, in monotonic milliseconds.
     func learned(_ facts: ReplyValue, protocolVersion: Int, askedAt: Int) {
         if self.facts.isEmpty, pool.context.index == 0 { warnOfCluster(facts) }
+        if pool.settings.isClusterNode, facts.fields?["mode"] == "cluster" { wasClusterNode = true }
         self.facts[protocolVersion] = ServerFacts(told: facts, at: pool.loop.nowMilliseconds, mayHaveChanged: reconfiguredAt >= askedAt)
     }
 

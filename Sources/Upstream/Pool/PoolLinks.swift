@@ -77,6 +77,7 @@ public final class PoolLinks {
             verifiesRole: pool.settings.verifiesRole)
         handshake.greets = !isForAccessCheck
         handshake.isForReplica = pool.settings.isReplica
+        handshake.mustBeInCluster = pool.greetings.wasClusterNode
         handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
         handshake.mustBeServed = state.identity == 0 && pool.access.lacksPassword
         handshake.mustBeRefused = state.identity == SessionState.unauthenticated

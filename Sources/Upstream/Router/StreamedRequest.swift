@@ -129,6 +129,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard context.loop.nowMilliseconds - since <= group.map.holdMilliseconds ?? group.pool.holdMilliseconds else {
             return end(.failed(router.session.noMaster))
         }
+        if let named = redirection?.node, !group.map.masters.contains(named) { redirection = nil }
         guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
         guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
         guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
