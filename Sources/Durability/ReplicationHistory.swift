@@ -44,6 +44,8 @@ public struct ReplicationHistory: Sendable {
     public private(set) var id: String?
     private var last = (offset: UInt64(0), changeCount: 0, at: 0)
     private var parts: [Writes] = []
+    /// How many of the last parts have come since the last sample. They may be of a later stream of the same process.
+    private var unsampledCount = 0
     /// The streams that this one continues, oldest first, and how far. An old snapshot, or a replica that was cut off, has one of these.
     private var ancestors: [(id: String, offset: UInt64)] = []
     /// When the master was first known to have data, in milliseconds since 1970.
@@ -57,21 +59,27 @@ public struct ReplicationHistory: Sendable {
     /// Returns what the master of `sample` has of the writes so far.
     public func verdict(on sample: Sample) -> Verdict {
         guard id != nil, sample.id != id else { return .continues }
-        if let shared = lineage(of: sample).last?.offset {
-            let lost = parts.filter { $0.end > shared }
-            guard lost.contains(where: { $0.start >= shared || $0.end - shared > Self.chatterBytesMax }) else { return .continues }
-            return .lost(bytes: (lost.map(\.end).max() ?? shared) - shared, since: lost.map(\.since).min() ?? 0)
+        if let (formerID, shared) = lineage(of: sample).last {
+            let lost = parts.dropLast(sample.hasStartedEmpty == nil ? unsampledCount : 0).filter { $0.end > shared }
+            if lost.contains(where: { $0.start >= shared || $0.end - shared > Self.chatterBytesMax }) {
+                return .lost(bytes: (lost.map(\.end).max() ?? shared) - shared, since: lost.map(\.since).min() ?? 0)
+            }
+            if formerID == id || ancestors.contains(where: { $0.id == formerID }) { return .continues }
         }
         // A master takes another id when its first replica comes.
         guard let hasStartedEmpty = sample.hasStartedEmpty, let filledSince else { return .continues }
         return hasStartedEmpty ? .lost(bytes: parts.reduce(last.offset) { max($0, $1.end) }, since: filledSince) : .unknown
     }
 
-    /// Returns the known streams that the master of `sample` continues. The last offset is where it parts from the present one.
+    /// Returns whether the process of the last sample has been a replica since, if `sample` is of it too.
+    public func wasInterrupted(before sample: Sample) -> Bool { id != nil && sample.id != id && sample.former != nil }
+
+    /// Returns the streams that the master of `sample` continues. It has nothing of the present one after the last offset: offsets go on from
+    /// stream to stream, so that holds for an unknown one too.
     private func lineage(of sample: Sample) -> [(id: String, offset: UInt64)] {
         guard let former = sample.former else { return [] }
         if former.id == id { return ancestors.suffix(Self.ancestorsMax - 1) + [former] }
-        guard let index = ancestors.firstIndex(where: { $0.id == former.id }) else { return [] }
+        guard let index = ancestors.firstIndex(where: { $0.id == former.id }) else { return [former] }
         return ancestors[..<index] + [(former.id, min(former.offset, ancestors[index].offset))]
     }
 
@@ -79,7 +87,7 @@ public struct ReplicationHistory: Sendable {
     ///
     /// - Parameter areAcknowledged: whether clients have been told of these changes. Otherwise ``acknowledged(upTo:wallMilliseconds:)`` follows.
     public mutating func note(_ sample: Sample, areAcknowledged: Bool, wallMilliseconds: Int) -> Bool {
-        defer { (id, last) = (sample.id, (sample.offset, sample.changeCount, wallMilliseconds)) }
+        defer { (id, last, unsampledCount) = (sample.id, (sample.offset, sample.changeCount, wallMilliseconds), 0) }
         if sample.id != id {
             ancestors = lineage(of: sample)
             let shared = ancestors.last?.offset ?? 0
@@ -94,6 +102,7 @@ public struct ReplicationHistory: Sendable {
     /// Notes that the replies to the writes before `offset` are being passed on.
     public mutating func acknowledged(upTo offset: UInt64, wallMilliseconds: Int) {
         add(Writes(start: max(1, offset) - 1, end: offset, since: wallMilliseconds))
+        unsampledCount = min(unsampledCount + 1, parts.count)
     }
 
     private mutating func add(_ writes: Writes) {

@@ -32,8 +32,16 @@ import Testing
     @Test("one byte of a write whose offset is known counts") func exact() {
         var history = history
         history.acknowledged(upTo: 9600, wallMilliseconds: 5)
-        #expect(history.verdict(on: sample("b", 9599, former: 9599)) == .lost(bytes: 1, since: 5))
-        #expect(history.verdict(on: sample("b", 9600, former: 9600)) == .continues)
+        #expect(history.verdict(on: sample("b", 9599, former: 9599, isEmpty: false)) == .lost(bytes: 1, since: 5))
+        #expect(history.verdict(on: sample("b", 9600, former: 9600, isEmpty: false)) == .continues)
+    }
+
+    @Test("at the same process it counts only once a sample has shown its stream") func laterStream() {
+        var history = history
+        history.acknowledged(upTo: 9600, wallMilliseconds: 5)
+        #expect(history.verdict(on: sample("b", 9600, former: 9500)) == .continues)
+        _ = history.note(sample("a", 9600, changes: 90), areAcknowledged: false, wallMilliseconds: 6)
+        #expect(history.verdict(on: sample("b", 9600, former: 9500)) == .lost(bytes: 100, since: 5))
     }
 
     @Test("a master with the stream of the one before last lacks what came after it") func ancestor() {
@@ -44,6 +52,15 @@ import Testing
         history.acknowledged(upTo: 9600, wallMilliseconds: 6)
         // The former master went on by itself.
         #expect(history.verdict(on: sample("c", 9900, former: 9900, isEmpty: false)) == .lost(bytes: 100, since: 6))
+    }
+
+    @Test("a stream that nobody has seen shows a loss by its offset") func unseen() {
+        var next = sample("c", 5000)
+        next.former = ("b", 5000)
+        #expect(history.verdict(on: next) == .lost(bytes: 4000, since: 2))
+        #expect(history.wasInterrupted(before: next) && !history.wasInterrupted(before: sample("c", 0)))
+        (next.former, next.hasStartedEmpty) = (("b", 9900), false)
+        #expect(history.verdict(on: next) == .unknown)
     }
 
     @Test("a loss is not found again at the next master") func once() {
