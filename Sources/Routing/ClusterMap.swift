@@ -24,6 +24,8 @@ public final class ClusterMap: Sendable {
     public let masters: [Node]
     /// What the masters of a Redis Cluster say of themselves.
     public let states: [Node: MasterState]
+    /// Whether the cluster has a master with slots that is not among them, because it does not answer. Its keys must not be left out in silence.
+    public let lacksMaster: Bool
     /// The slots that are on their way from one master to another.
     private let movingSlots: Set<Int>
     /// The masters that have a ``MasterState/gainedAt``, with it.
@@ -62,9 +64,9 @@ public final class ClusterMap: Sendable {
     public init(
         owners: [Node?], states: [Node: MasterState] = [:], replicas: [Node] = [], addresses: [String: Node] = [:], channelMaster: Node? = nil,
         holdMilliseconds: Int? = nil,
-        hasReplicas: Bool = false
+        hasReplicas: Bool = false, lacksMaster: Bool = false
     ) {
-        (self.hasReplicas, dividesPlainly, dividesReadsPlainly) = (hasReplicas, true, true)
+        (self.hasReplicas, self.lacksMaster, dividesPlainly, dividesReadsPlainly) = (hasReplicas, lacksMaster, true, true)
         self.channelMaster = channelMaster
         self.holdMilliseconds = holdMilliseconds
         var (masters, layout) = ([Node](), "")
@@ -88,7 +90,7 @@ public final class ClusterMap: Sendable {
     ///   - routes: the pools, and which keys each of them has.
     ///   - hasReplicas: whether replicas of a pool may answer reads.
     public init(_ routes: KeyRoutes, faults: FaultPlan? = nil, hasReplicas: Bool = false) {
-        self.hasReplicas = hasReplicas
+        (self.hasReplicas, lacksMaster) = (hasReplicas, false)
         (dividesPlainly, dividesReadsPlainly) = (!routes.renamesKeys && !routes.hasMirrors, !routes.renamesKeys && !routes.mirrorsReads)
         (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
         (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
@@ -135,6 +137,13 @@ public final class ClusterMap: Sendable {
 
     /// Returns a slot of `master`; nil if it owns none.
     public func slot(of master: Node) -> Int? { isAcrossPools ? master : owners.firstIndex { Int($0) == master } }
+
+    /// Returns the owner of most of the slots that `master` had in `former`; nil if none of them has one.
+    public func successor(of master: Node, in former: ClusterMap) -> Node? {
+        var counts: [Node: Int] = [:]
+        for (was, owner) in zip(former.owners, owners) where Int(was) == master && owner != Self.nobody { counts[Int(owner), default: 0] += 1 }
+        return counts.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
+    }
 
     /// Returns the master at an address, as a redirection names it; nil if none is known there.
     ///

@@ -32,6 +32,8 @@ extension ClusterWatch {
         var gainedAt = 0
         /// The slots that have no owner in its own report.
         var unassignedSlots: [ClosedRange<Int>] = []
+        /// The ids of the masters that have slots in its report.
+        var namedOwners: Set<String> = []
         /// The id that it had before a stranger took its address.
         var displacedID: String?
         /// The name that redirections may use instead of its address.

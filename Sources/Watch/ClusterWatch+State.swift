@@ -30,7 +30,7 @@ extension ClusterWatch {
                 ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
             }
             return ClusterState.Shard(
-                address: (master ?? displacer(of: id))?.endpoint.description ?? id, slots: slots[id] ?? [],
+                address: (master ?? nodes.values.first { $0.displacedID == id })?.endpoint.description ?? id, slots: slots[id] ?? [],
                 isAnswering: master?.isAnswering == true,
                 replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
         }

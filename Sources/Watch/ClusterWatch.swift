@@ -273,7 +273,9 @@ final class ClusterWatch: PoolWatch {
         let losers = claims.heard(myself)
         if losers?.isEmpty == false, wasOwner || node.isEmptyMaster { node.gainedAt = MonotonicClock.nowMilliseconds() + 1 }
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
-        let isOtherwise = noteState(of: node, myself, isAlone: report.nodes.count == 1) || hasMoved || wasAnotherNode
+        let named = Set(report.nodes.filter { !$0.slots.isEmpty }.map(\.id))
+        let namesOthers = exchange(&node.namedOwners, with: named) != named
+        let isOtherwise = noteState(of: node, myself, isAlone: report.nodes.count == 1) || hasMoved || wasAnotherNode || namesOthers
         if losers != nil || isOtherwise && !claims.owners.isEmpty && (isOwner(myself.id) || node.isEmptyMaster || node.links != nil) {
             ownersChanged()
         }
@@ -329,9 +331,6 @@ final class ClusterWatch: PoolWatch {
     func node(_ id: String) -> Node? {
         nodes.values.filter { $0.id == id && $0.address != nil }.max(by: Node.isWorse)
     }
-
-    /// Returns the stranger at the address that the node `id` had.
-    func displacer(of id: String) -> Node? { nodes.values.first { $0.id == nil && $0.displacedID == id } }
 
     /// The ids of the owners, and of the masters without slots.
     private var masterIDs: Set<String> { Set(claims.owners.map(\.id) + nodes.values.filter(\.isEmptyMaster).compactMap(\.id)) }
@@ -395,8 +394,9 @@ final class ClusterWatch: PoolWatch {
 
     private func publishMap() {
         var links: [String: Int] = [:]
-        // The closed route to a stranger stands for the master that it has displaced. Without one, its keys would be left out in silence.
-        for (id, _) in claims.owners { links[id] = (node(id) ?? displacer(of: id))?.links?.pool }
+        for (id, _) in claims.owners { links[id] = node(id)?.links?.pool }
+        let slotOwners = (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }
+        let named = claims.owners.compactMap { node($0.id) }.flatMap(\.namedOwners)
         var states: [Int: ClusterMap.MasterState] = [:]
         for node in masterIDs.compactMap(node) {
             guard let pool = node.links?.pool else { continue }
@@ -410,11 +410,12 @@ final class ClusterWatch: PoolWatch {
             for case let host? in hosts { addresses["\(host):\(node.endpoint.port)"] = pool }
         }
         let map = ClusterMap(
-            owners: (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }, states: states,
+            owners: slotOwners, states: states,
             replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
             addresses: addresses,
             channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: adaptedHold(),
-            hasReplicas: context.settings.redis.reading.policy != .master)
+            hasReplicas: context.settings.redis.reading.policy != .master, lacksMaster: slotOwners.contains(nil) && named.contains { node($0) == nil }
+        )
         context.events.clusterChanged(map, ofPool: context.pool)
         guard let first = claims.owners.first.flatMap({ node($0.id) }), let address = first.address else { return }
         topology.master = MasterClaim(first.endpoint, epoch: 0)

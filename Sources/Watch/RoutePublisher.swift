@@ -17,6 +17,8 @@ package final class RoutePublisher {
     /// See ``RouteSink/open(pool:generation:to:serverName:serversID:doubts:)``.
     private var serversID = 0
     private var place: Place?
+    /// Whether the next route leads to other servers. Until it opens, the present one is used, and has a history.
+    private var awaitsOtherServers = false
     weak var replication: ReplicationWatch?
 
     init(pool: Int, to sink: any RouteSink, _ log: Logger) {
@@ -34,7 +36,9 @@ package final class RoutePublisher {
     /// Opens the route to `address`, unless it is open already. Returns the current generation.
     func open(_ address: SocketAddress, serverName: String) -> UInt64 {
         let next = Place(address: address, serverName: serverName)
+        let isOfOtherServers = exchange(&awaitsOtherServers, with: false)
         guard exchange(&place, with: next) != next else { return round.generation }
+        if isOfOtherServers { replication?.forgetHistory() }
         let actions = round.routed(to: next)
         // The fence comes first: nothing that ends now may let the former route be used once more.
         let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }
@@ -72,7 +76,7 @@ package final class RoutePublisher {
     /// Notes that the next route leads to servers that have nothing to do with the current one.
     func otherServersFollow() {
         serversID += 1
-        replication?.forgetHistory()
+        awaitsOtherServers = true
     }
 
     // MARK: Reports from the loops

@@ -43,6 +43,16 @@ import Testing
         #expect(links.answers == "+OK\r\n")
     }
 
+    @Test("the part of a lost master finds its successor although its first slot has moved elsewhere") func firstSlotMoved() {
+        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("DBSIZE"))
+        session.submit(request, now: 1)
+        session.flush()
+        (links.sent, links.closed) = ([:], [1])
+        session.returned([.resend(request)], replyHasBegun: false, from: 1, now: 2)
+        session.mapChanged(ClusterMap(owners: (0..<HashSlot.count).map { $0 <= 8192 ? 0 : 2 }), now: 3)
+        #expect(Array(links.sent.keys) == [2])
+    }
+
     @Test("the part of a lost master goes to its successor, unless that has a part of its own", arguments: [2, 0]) func part(successor: Int) {
         let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("DBSIZE"))
         session.submit(request, now: 1)

@@ -105,8 +105,9 @@ CRASH = Stage("crash", crash, replicas=2)
 # The same for confirmed writes, whose marker keys other promises would find.
 CONFIRMED = Stage("confirmed", replicas=2)
 CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
-# Each has one cell, which replaces the master in its own way.
+# The cells of each replace the master in their own way.
 HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
+THERE_AND_BACK = Stage("there_and_back")
 # Its cells move slots, add masters and stop them. Each leaves the cluster in order, though not as it was.
 MOVING = Stage("moving")
 DURABLE = Stage("durable", options={"append_only": True})
@@ -119,5 +120,5 @@ SMALL_VALUES = Stage("calm", limit_values)
 WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
+STAGES = [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

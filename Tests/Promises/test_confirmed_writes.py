@@ -313,7 +313,11 @@ def test_writes_go_on_at_a_master_that_is_back_at_once(cell):
     await_replicas(cell, gate)
     with steady_writes(cell, gate, lambda: home.master):
         home.hand_over()
-        wait_until(lambda: home.replicas[0].follows(home.master), "the former master follows")
+        former = home.replicas[0]
+        # It must have what was confirmed without it.
+        wait_until(lambda: any(former.address in shard["replicas_in_step"] for shard in status(gate)[0]["confirmed_writes"]), "it is in step")
+        offset = int(home.master.info("replication")["master_repl_offset"])
+        wait_until(lambda: int(former.info("replication")["master_repl_offset"]) >= offset, "it has caught up")
         home.hand_over(by_vote=False)
 
 
@@ -332,6 +336,65 @@ def test_writes_go_on_when_the_first_replica_comes(cell):
     finally:
         replica.kill()
         shard.master.kill()
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout is OneServer)
+def test_write_that_the_master_dropped_as_a_replica_is_not_acknowledged(cell):
+    shard = Shard(cell.home.workspace, "", 2)
+    shard.start()
+    master, other = shard.master, shard.replicas[0]
+    try:
+        shard.settle()
+        gate = cell.own_gate(CONFIRM | {"upstream": master.address})
+        wait_until(lambda: len(status(gate)[0]["confirmed_writes"][0]["replicas_in_step"]) == 2, "both replicas are in step")
+        client = cell.connect(gate)
+        client.must("SET", "key", 0)
+        other.direct.must("REPLICAOF", "NO", "ONE")
+        client.send("INCR", "key")
+        wait_until(lambda: cell.stored("key", shard) == "1", "the write has run")
+        master.direct.must("REPLICAOF", HOST, other.port)
+        wait_until(lambda: master.follows(other), "the master has copied the other data")
+        master.direct.must("REPLICAOF", "NO", "ONE")
+        other.direct.must("REPLICAOF", HOST, master.port)
+        reply = client.receive()
+        expect(verdict(reply) == "UNKNOWN" or [reply, cell.stored("key", shard)] == [1, "1"], f"INCR: {reply}; stored: {cell.stored('key', shard)}")
+    finally:
+        for server in shard.servers:
+            server.kill()
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout is OneServer)
+def test_reload_to_other_servers_is_no_loss(cell):
+    other, key = Shard(cell.home.workspace, "", 0), cell.key()
+    other.start()
+    settings = {"upstream": [], "pools": {"main": cell.home.pool()}, "routes": [{"pool": "main"}], "writes.without_replica": "accept"}
+    gate = cell.own_gate(CONFIRM | settings)
+    await_replicas(cell, gate)
+    is_over = threading.Event()
+
+    def write(client):
+        return any(isinstance(client.call("INCR", key), NoReply) or is_over.is_set() for _ in range(1_000_000))
+
+    with ThreadPoolExecutor(4) as pool:
+        try:
+            pool.map(write, [cell.connect(gate) for _ in range(4)])
+            wait_until(lambda: cell.stored(key), "the clients write")
+            gate.reload({"pools": {"main": other.pool()}})
+            wait_until(lambda: "role" in other.master.calls() and cell.stored(key, other), "the other server is used")
+        finally:
+            is_over.set()
+    expect(isinstance(cell.connect(gate).call("INCR", key), int), "the next write fails")
+    other.master.kill()
+    expect("were lost" not in gate.log(), "a loss is reported")
+
+
+@promise(FAILBACK, [RESP2], where=lambda layout: layout is Cluster)
+def test_writes_go_on_without_a_replica_that_has_left_the_cluster(cell):
+    cell.home.settle()
+    client, key = confirming(cell), cell.key()
+    client.must("SET", key, 0)
+    cell.home.replicas.pop().direct.must("CLUSTER", "RESET", "SOFT")
+    expect_equal(client.call("INCR", key), 1, "INCR")
 
 
 @promise(EMPTY_RESTART, [RESP2], where=has_sentinels)

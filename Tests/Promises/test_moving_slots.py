@@ -231,6 +231,36 @@ def test_stranger_at_the_address_of_a_master_is_not_served(cell):
 
 
 @on_a_cluster()
+def test_master_that_is_down_at_the_start_is_not_left_out(cell):
+    bare = cell.layout.bare
+    bare.master.kill()
+    try:
+        client = cell.connect(cell.own_gate({"failover.hold": "300ms"}))
+        replies = [client.call(*command) for command in (["DBSIZE"], ["KEYS", "*"], ["SCAN", 0], ["FLUSHALL"])]
+    finally:
+        bare.master.start()
+        bare.settle()
+    expect(all(is_error(reply, "NOMASTER") for reply in replies), f"the replies: {replies}"[:300])
+    expect(eventually(lambda: isinstance(client.call("DBSIZE"), int)), "DBSIZE fails with all masters")
+
+
+@on_a_cluster()
+def test_lost_watch_is_not_left_on_a_link(cell):
+    client, slot = cell.connect(cell.own_gate({"redis.check_links": True})), Slot(cell, cell.home)
+    move = slot.begin(cell.layout.other.master)
+    try:
+        client.must("WATCH", slot.tag)
+        expect_equal(client.transaction(["GET", slot.tag]), None, "EXEC")
+    finally:
+        move.finish(slot.masters)
+    key = Slot(cell, cell.layout.other).tag
+    client.must("WATCH", key)
+    move.target.direct.must("SET", slot.tag, 1)
+    expect_equal(client.transaction(["INCR", key]), [1], "the next transaction")
+    expect("given back in a state" not in cell.last_gate.log(), "a link was not clean")
+
+
+@on_a_cluster()
 def test_slot_without_an_owner_is_shown_as_unserved(cell):
     gate, slot = cell.gate(), Slot(cell, cell.layout.bare)
 

@@ -7,8 +7,9 @@ from clients import CLOSED, HTTP, RESP, RESP2, NoReply, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
-from stages import CALM, CRASH, Moment
-from topologies import Routed
+from slots import Move, slot_of
+from stages import CALM, CRASH, THERE_AND_BACK, Moment
+from topologies import Cluster, Routed
 
 
 def subscribe(client, command, name):
@@ -196,3 +197,28 @@ def test_invalidations_follow_a_listener_that_has_lost_its_link(cell):
     expect_equal(client.call("GET", new), None, "GET")
     cell.home.master.direct.must("SET", new, 1)
     expect_invalidation(listener, new, by_name=True)
+
+
+@promise(THERE_AND_BACK, [RESP2], where=lambda layout: layout is Cluster)
+def test_shard_channel_returns_to_a_former_master(cell):
+    needs_version(7, 0, feature="shard channels")
+    subscriber, publisher, home, other = cell.connect(), cell.connect(), cell.home, cell.layout.other
+    stays, moves = cell.key(shard=other), "{d}"
+    slot = slot_of(home.master, moves)
+
+    def move(source, target):
+        Move(slot, source.master, target.master).finish([shard.master for shard in cell.layout.shards])
+        wait_until(lambda: target.master.direct.call("PUBSUB", "SHARDNUMSUB", moves)[1] or target is other, "the channel has moved")
+
+    move(cell.layout.bare, other)
+    for channel in (stays, moves):
+        subscriber.must("SSUBSCRIBE", channel)
+    other.hand_over()
+    wait_until(lambda: other.master.direct.call("PUBSUB", "SHARDNUMSUB", moves)[1], "the channel is heard at the new master")
+    move(other, home)
+    other.settle()
+    other.hand_over(by_vote=False)
+    wait_until(lambda: other.master.direct.call("PUBSUB", "SHARDNUMSUB", stays)[1], "the other channel is back")
+    other.settle()
+    move(home, other)
+    expect(eventually(lambda: publisher.call("SPUBLISH", moves, "last") == 1), "nobody listens")

@@ -302,7 +302,7 @@ extension ClusterSession {
     }
 
     func answerLostWatch(_ place: Int) {
-        units[place] = nil
+        unwatch(units.removeValue(forKey: place)?.watch)
         gathered[place] = GatheredAnswer(place: place)
         complete(place, protocolVersion == 3 ? ClusterReply.null : ClusterReply.nullArray)
     }
@@ -344,7 +344,10 @@ extension ClusterSession {
         let exec = units.isEmpty ? nil : units.filter { $0.key > request.place && $0.value.watch != nil }.keys.min()
         guard var watched = exec.flatMap({ units[$0]?.watch }) ?? watch else { return }
         let number = links.linkNumber(of: node)
-        if watched.linkNumber >= 0, watched.linkNumber != number || watched.node != node { watched.isLost = true }
+        if watched.linkNumber >= 0, watched.linkNumber != number || watched.node != node {
+            watched.isLost = true
+            unwatch(watched)
+        }
         watched.node = node
         watched.linkNumber = number
         watched.sentCount += 1
@@ -375,16 +378,16 @@ extension ClusterSession {
         }
     }
 
-    /// Ends the watching of keys for a transaction that is not sent after all.
-    private func unwatch(for unit: SentTransaction) {
-        guard let former = unit.watch, former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
+    /// Ends the watching of keys on a link that gets no EXEC after all. The next client would find them there.
+    private func unwatch(_ former: WatchedSlot?) {
+        guard let former, former.linkNumber >= 0, links.linkNumber(of: former.node) == former.linkNumber else { return }
         endWatchOfOthers(at: former.node, except: -1)
         prepare(former.node, by: CommandWriter.encode("UNWATCH"))
     }
 
     /// Answers for a request that is not sent, because of what has become of earlier ones.
     func drop(_ place: Int) {
-        units.removeValue(forKey: place).map(unwatch)
+        unwatch(units.removeValue(forKey: place)?.watch)
         complete(place, ClusterReply.aborted)
     }
 }

@@ -230,11 +230,16 @@ extension ClusterSession {
             complete(request.place, ClusterReply.ok, part: request.part)
             return true
         }
-        if let answer = gathered[request.place], answer.addressees.indices.contains(request.part), heir(of: request, answer) == nil {
-            if answer.skip(request.part, isObsolete: true) { ended(answer) } else { failed(request.place, request.part, noMaster) }
-            return true
+        var heir: ClusterMap.Node?
+        if let answer = gathered[request.place], let (nodes, former) = answer.addressees, nodes.indices.contains(request.part) {
+            guard !map.lacksMaster else { return false }
+            heir = self.heir(of: nodes[request.part], among: nodes, in: former)
+            guard heir != nil else {
+                if answer.skip(request.part, isObsolete: true) { ended(answer) } else { failed(request.place, request.part, noMaster) }
+                return true
+            }
         }
-        guard let node = node(for: request) else { return false }
+        guard let node = heir ?? node(for: request) else { return false }
         if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
         guard links.canSend(to: node) else { return isRefused(request, by: node) }
         // The link may have been replaced just now.
@@ -300,19 +305,17 @@ extension ClusterSession {
         return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
     }
 
-    /// Returns who runs a part of a request to all nodes once more: its node, or that one's successor. Nil if there is none, or if that has a
-    /// part of its own, and would count twice.
-    private func heir(of request: WaitingRequest, _ answer: GatheredAnswer) -> ClusterMap.Node? {
-        let node = answer.addressees[request.part]
+    /// Returns who runs the part for `node` of a request to all nodes once more: that one, or its successor. Nil if there is none, or if that
+    /// has a part of its own, and would count twice.
+    private func heir(of node: ClusterMap.Node, among addressees: [ClusterMap.Node], in former: ClusterMap) -> ClusterMap.Node? {
         if map.masters.contains(node) { return node }
-        guard request.slot >= 0 else { return map.nodes.contains(node) && links.isServing(node) ? node : nil }
-        guard let successor = map.owner(of: request.slot) else { return node }
-        return answer.addressees.contains(successor) ? nil : successor
+        guard former.slot(of: node) != nil else { return map.nodes.contains(node) && links.isServing(node) ? node : nil }
+        guard let successor = map.successor(of: node, in: former) else { return node }
+        return addressees.contains(successor) ? nil : successor
     }
 
     private func node(for request: WaitingRequest) -> ClusterMap.Node? {
-        if let answer = gathered[request.place], answer.addressees.indices.contains(request.part) { return heir(of: request, answer) }
-        return switch request.target {
+        switch request.target {
         case .transaction where units[request.place]?.isTrial == true && request.slot < 0: trialMaster
         case .node(let node) where map.masters.contains(node), .ask(let node) where map.masters.contains(node): node
         // The node that was named may have been replaced while the request waited.
@@ -343,6 +346,7 @@ extension ClusterSession {
     private func spread(_ request: WaitingRequest, _ route: CommandRoute) -> Bool {
         let (targets, merge): ([ClusterMap.Node], ReplyMerge) =
             switch route {
+            case .everyNode where map.lacksMaster, .everyMaster where map.lacksMaster: ([], .by(.succeeded))
             case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, .by(merge))
             case .everyMaster(let merge): (map.masters, .by(merge))
             case .everyPresent(let merge): (presentMasters, .by(merge))
@@ -359,7 +363,7 @@ extension ClusterSession {
         gathered[request.place] = GatheredAnswer(
             place: request.place, partCount: targets.count, merge, request: request.request, changesData: gathered[request.place]?.changesData ?? true
         )
-        if !map.isAcrossPools { gathered[request.place]?.addressees = targets }
+        if !map.isAcrossPools { gathered[request.place]?.addressees = (targets, map) }
         if request.runsAlone { lonePlace = request.place }
         if case .everyPresent = route { gathered[request.place]?.needsEveryPart = false }
         if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }

@@ -288,6 +288,7 @@ public final class ClusterSession {
 
     private func scan(_ request: Span<UInt8>) {
         guard let scan = ClusterScan(request, masterCount: map.masters.count) else { return sendToOneMaster(request) }
+        guard !map.lacksMaster else { return fail(expectGathered(changesData: false), noMaster) }
         let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
         let (master, slot) = (map.scanOrder[scan.master], map.slot(of: map.scanOrder[scan.master]))
         // By a slot, so that it finds the successor of a master that is gone.

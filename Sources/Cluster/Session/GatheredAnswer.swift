@@ -12,8 +12,8 @@ final class GatheredAnswer {
     /// If not, the replies of the masters that are left will do.
     var needsEveryPart = true
     private var skipped: Set<Int> = []
-    /// The node that each part is about, if the request went to all of them.
-    var addressees: [ClusterMap.Node] = []
+    /// The node that each part is about and the map of that time, if the request went to all nodes.
+    var addressees: (nodes: [ClusterMap.Node], map: ClusterMap)?
     /// When it was last sent after it had to wait, in monotonic milliseconds.
     var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.

@@ -231,11 +231,7 @@ final class ClusterSubscriptions {
         link.received = { [unowned self] in heard($0, node) }
         link.lost = { [unowned self] in
             if home == node { (home, nextHome) = (nextHome, nil) }
-            abandoned[node] = nil
-            for index in topics.indices {
-                topics[index].confirmed.remove(node)
-                topics[index].leaving.remove(node)
-            }
+            forgetAnswers(of: node)
             answerConfirmed()
             context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
         }
@@ -243,6 +239,20 @@ final class ClusterSubscriptions {
         link.gaveUp = { [unowned link] in link.start() }
         link.start()
         return link
+    }
+
+    /// Notes that the link to `node` has ended, and with it all subscriptions there.
+    private func forgetAnswers(of node: ClusterMap.Node) {
+        abandoned[node] = nil
+        for index in topics.indices {
+            topics[index].confirmed.remove(node)
+            topics[index].leaving.remove(node)
+        }
+    }
+
+    private func stopListening(at node: ClusterMap.Node) {
+        listeners.removeValue(forKey: node)?.stop()
+        forgetAnswers(of: node)
     }
 
     /// Follows channels to the masters that have taken over.
@@ -253,10 +263,7 @@ final class ClusterSubscriptions {
         let master = router.session.channelMaster
         if home == nil { home = master } else if master != home, master != nil { nextHome = master }
         let wanted = isMonitoring ? Set(map.masters) : Set(topics.flatMap { nodes(for: $0.topic) })
-        for (node, link) in listeners where !wanted.contains(node) && node != home {
-            link.stop()
-            listeners[node] = nil
-        }
+        for node in listeners.keys where !wanted.contains(node) && node != home { stopListening(at: node) }
         for node in wanted { _ = listener(at: node) }
         for known in topics {
             for node in nodes(for: known.topic) where !known.confirmed.contains(node) {
@@ -269,13 +276,7 @@ final class ClusterSubscriptions {
     private func routesChanged() {
         let former = listeners.keys.map { node in (node, topics.map { serverTopic($0.topic, at: node) }) }
         routes = map.routes
-        for (node, heard) in former where heard != topics.map({ serverTopic($0.topic, at: node) }) {
-            listeners.removeValue(forKey: node)?.stop()
-            for index in topics.indices {
-                topics[index].confirmed.remove(node)
-                topics[index].leaving.remove(node)
-            }
-        }
+        for (node, heard) in former where heard != topics.map({ serverTopic($0.topic, at: node) }) { stopListening(at: node) }
     }
 
     // MARK: Messages

@@ -47,6 +47,7 @@ extension ClusterWatch: FailoverArbiter {
         return !others.contains(where: \.isSuspected) && 2 * (others.count { $0.reachedAt > since } + 1) > claims.owners.count
     }
 
+    func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
     func askArbiters() { linkFailed() }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {

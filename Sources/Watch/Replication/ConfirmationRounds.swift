@@ -180,7 +180,8 @@ final class ConfirmationRounds {
             probes[replica]?.connection.ask()
         }
         let dropped = replicas.dropSilent(now: now, limit: limit) { replica, since in
-            ReplicasInStep.Evidence(
+            if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, isMasterBacked: true) }
+            return ReplicasInStep.Evidence(
                 callsItselfMaster: probes[replica]?.isMaster == true, isMasterBacked: arbiter.backsMaster(of: context, since: since, against: replica)
             )
         }

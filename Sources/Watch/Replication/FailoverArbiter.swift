@@ -6,6 +6,8 @@ protocol FailoverArbiter: AnyObject {
     /// Returns whether `replica` cannot have been promoted, because the master of `context` has been reached after `since`, in monotonic
     /// milliseconds, and nobody sees it in trouble.
     func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool
+    /// Returns whether the server at the address of `replica` has nothing to do with the master any more, so that its role means nothing.
+    func isStranger(_ replica: Endpoint) -> Bool
     /// Brings what ``backsMaster(of:since:against:)`` knows up to date.
     func askArbiters()
     /// The replicas that could be asked to take over; nil if that cannot be asked for.
@@ -18,6 +20,7 @@ protocol FailoverArbiter: AnyObject {
 }
 
 extension FailoverArbiter {
+    func isStranger(_ replica: Endpoint) -> Bool { false }
     var candidates: [Endpoint]? { nil }
     func replaceMaster(_ done: @escaping (String?) -> Void) { done("there are no sentinels") }
     var concerns: [String] { [] }

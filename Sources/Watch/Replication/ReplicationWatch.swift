@@ -21,6 +21,8 @@ package final class ReplicationWatch {
     private static let busyMilliseconds = 25
     /// How long the loops may take to tell the last offsets of a former master.
     private static let reportMilliseconds = 20
+    /// How old the last survey may be for a round to count. A master needs longer to become a replica, copy other data and take over again.
+    private static let trustMilliseconds = 5
     private static let generationsMax = 16
 
     private unowned let context: WatchContext
@@ -182,7 +184,7 @@ package final class ReplicationWatch {
         guard isIdentified else {
             return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial(markerTag: markerTag) : [])
         }
-        let isDue = (!runsRounds || now - surveyedAt >= surveyPause) && !concerns.isBlind
+        let isDue = (!runsRounds || now - surveyedAt >= (rounds.asked.isEmpty ? surveyPause : Self.trustMilliseconds)) && !concerns.isBlind
         let isSameProcess = { [self] (asked: ConfirmationRounds.Asked, generation: UInt64) -> Bool? in
             concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
         }
@@ -204,6 +206,10 @@ package final class ReplicationWatch {
     private func roundEnded(beganAt: Int) {
         guard let arbiter else { return }
         guard isIdentified else { return survey.map(identify) ?? () }
+        if runsRounds, let survey, survey.isUsableMaster, history.wasInterrupted(before: survey.sample) {
+            note(survey, survey.sample)
+            return context.routes.reopen()
+        }
         if runsRounds, let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
             history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
         }
@@ -239,12 +245,13 @@ package final class ReplicationWatch {
             if history.verdict(on: sample) != .continues, id != toleratedID, replace(id) { return }
             goodReplicasDueAt = now + limit / 4 * 3
         }
+        let wasReplica = id == process?.id && history.wasInterrupted(before: sample)
         if id != process?.id { rounds.forgetReplicas() }
         process = (id, place.address, survey.majorVersion)
         if !concerns.isBlind { note(survey, sample) }
         context.routes.release(.restart)
-        // Replies of the former process must not be confirmed by this one.
-        if let former = processIDs[place.generation], former != id, confirms { return context.routes.reopen() }
+        // Replies of the former process, or from before the master was a replica, must not be confirmed now.
+        if let former = processIDs[place.generation], former != id || wasReplica, confirms { return context.routes.reopen() }
         processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }
         processIDs[place.generation] = id
         guard runsRounds || !concerns.isBlind else { return connection.take()?.close() ?? publish() }
