@@ -274,7 +274,7 @@ final class ClusterWatch: PoolWatch {
         if losers?.isEmpty == false, wasOwner || node.isEmptyMaster { node.gainedAt = MonotonicClock.nowMilliseconds() + 1 }
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
         let named = Set(report.nodes.filter { !$0.slots.isEmpty }.map(\.id))
-        let namesOthers = exchange(&node.namedOwners, with: named) != named
+        let namesOthers = exchange(&node.namedOwners, with: named) != named && !claims.isComplete
         let isOtherwise = noteState(of: node, myself, isAlone: report.nodes.count == 1) || hasMoved || wasAnotherNode || namesOthers
         if losers != nil || isOtherwise && !claims.owners.isEmpty && (isOwner(myself.id) || node.isEmptyMaster || node.links != nil) {
             ownersChanged()
