@@ -37,6 +37,10 @@ import Testing
         arguments: [
             ("__keyevent@0__:del", "7", ["__keyevent@0__:del old:7"]), ("__keyspace@0__:7", "del", ["__keyspace@0__:old:7 del"]),
             ("__keyevent@0__:del", "kept:7", ["__keyevent@0__:del kept:7", "__keyevent@0__:del old:kept:7"]), ("news", "7", ["news 7"]),
+            ("__subkeyevent@0__:hset", "3:a|b|1:f", ["__subkeyevent@0__:hset 7:old:a|b|1:f"]),
+            ("__subkeyevent@0__:hset", "2:a", ["__subkeyevent@0__:hset 2:a"]), ("__subkeyevent@0__:hset", "-1:a", ["__subkeyevent@0__:hset -1:a"]),
+            ("__subkeyspaceitem@0__:7\nf\ng", "hset", ["__subkeyspaceitem@0__:old:7\nf\ng hset"]),
+            ("__subkeyspaceevent@0__:hset|a|b", "1:f", ["__subkeyspaceevent@0__:hset|old:a|b 1:f"]),
         ])
     func messages(channel: String, payload: String, told: [String]) throws {
         let messages = try #require(KeyEventNames(routes, pool: 1)).clientMessages(channel: Array(channel.utf8), payload: Array(payload.utf8))

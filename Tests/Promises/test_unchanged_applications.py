@@ -1,5 +1,6 @@
 """Applications that are written for one server run on a cluster: with split transactions, or with all their keys under one hash tag."""
 
+import pytest
 from clients import RESP, RESP2, RESP3, is_error
 from matrix import expect, expect_equal, promise
 from servers import READER
@@ -150,3 +151,27 @@ def test_invalidation_names_a_key_without_its_tag(cell):
 def test_random_key_is_none_without_the_tag(cell):
     cell.home.master.direct.must("SET", cell.key(), 1)
     expect_equal(cell.connect(routed(cell, {"pool": "main", "hash_tag": "unused"})).call("RANDOMKEY"), None, "RANDOMKEY")
+
+
+@promise(CALM, RESP, where=is_cluster, command=["SUBSCRIBE", "PSUBSCRIBE"], flag=list("KESTIV"))
+def test_event_names_a_key_without_its_tag(cell, command, flag):
+    master, key = cell.home.master.direct, cell.name
+    channel, payload = {
+        "K": (f"__keyspace@0__:{key}", "hset"),
+        "E": ("__keyevent@0__:hset", key),
+        "S": (f"__subkeyspace@0__:{key}", "hset|1:f"),
+        "T": ("__subkeyevent@0__:hset", f"{len(key)}:{key}|1:f"),
+        "I": (f"__subkeyspaceitem@0__:{key}\nf", "hset"),
+        "V": (f"__subkeyspaceevent@0__:hset|{key}", "1:f"),
+    }[flag]
+    if is_error(master.call("CONFIG", "SET", "notify-keyspace-events", f"h{flag}")):
+        pytest.skip("this server has no events about fields")
+    try:
+        gate = routed(cell, {"pool": "main", "hash_tag": "b"})
+        subscriber = cell.connect(gate)
+        subscriber.send(command, channel if command == "SUBSCRIBE" else channel[:-1] + "*")
+        subscriber.message()
+        cell.connect(gate).must("HSET", key, "f", 1)
+        expect_equal(subscriber.message()[-2:], [channel, payload], "the event")
+    finally:
+        master.must("CONFIG", "SET", "notify-keyspace-events", "")

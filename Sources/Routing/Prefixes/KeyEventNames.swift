@@ -1,9 +1,22 @@
+import Bytes
+
 /// The names in events about the keys of a pool that knows some of them by other names.
+///
+///     channel                              message
+///     __keyspace@0__:KEY                   event
+///     __keyevent@0__:event                 KEY
+///     __subkeyspace@0__:KEY                event|fields
+///     __subkeyevent@0__:event              length:KEY|fields
+///     __subkeyspaceitem@0__:KEY\nfield     event
+///     __subkeyspaceevent@0__:event|KEY     fields
 ///
 /// Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
 public struct KeyEventNames {
-    /// A channel that names a key, whose messages name events; and one that names an event, whose messages name keys.
-    private static let (keyspace, keyevent) = (Array("__keyspace@".utf8), Array("__keyevent@".utf8))
+    private static let (keyevent, subkeyevent) = (Array("__keyevent@".utf8), Array("__subkeyevent@".utf8))
+    private static let (keyAndField, eventAndKey) = (Array("__subkeyspaceitem@".utf8), Array("__subkeyspaceevent@".utf8))
+    /// How the channels begin that name a key.
+    private static let keyspaces = [Array("__keyspace@".utf8), Array("__subkeyspace@".utf8), keyAndField, eventAndKey]
+    private static let colon = UInt8(ascii: ":")
 
     private let routes: KeyRoutes
     private let pool: Int
@@ -16,32 +29,53 @@ public struct KeyEventNames {
 
     /// Returns the channel on which the server tells what a client expects on `channel`.
     public func serverChannel(for channel: [UInt8]) -> [UInt8] {
-        guard let start = Self.startOfKey(in: channel) else { return channel }
-        let key = Array(channel[start...])
+        guard let range = Self.key(inChannel: channel) else { return channel }
+        let key = Array(channel[range])
         guard let route = routes.route(of: key.span), route.pool == pool else { return channel }
-        return Array(channel[..<start] + route.serverName(of: key.span))
+        return Self.replacing(range, in: channel, by: route.serverName(of: key.span))
     }
 
     /// Returns a pattern that matches at the server all that a client expects of `pattern`, and perhaps more.
     public func serverPattern(for pattern: [UInt8]) -> [UInt8] {
         let star = UInt8(ascii: "*")
         let literal = Array(pattern.prefix { !"*?[\\".utf8.contains($0) })
-        guard literal.starts(with: Self.keyspace) || Self.keyspace.starts(with: literal) else { return pattern }
+        guard let keyspace = Self.keyspaces.first(where: { literal.starts(with: $0) || $0.starts(with: literal) }) else { return pattern }
         // A user may be allowed no other pattern than its own, so one that takes any key stays.
-        let colon = pattern.firstIndex(of: UInt8(ascii: ":"))
+        let colon = pattern.firstIndex(of: Self.colon)
         let takesAnyKey =
             colon.map { pattern[..<$0].suffix(2).elementsEqual("__".utf8) && pattern[($0 + 1)...] == [star] } ?? (pattern == literal + [star])
-        return takesAnyKey ? pattern : Array(literal.prefix(Self.keyspace.count)) + [star]
+        return takesAnyKey ? pattern : Array(literal.prefix(keyspace.count)) + [star]
     }
 
     /// Returns a message of the server as clients get it: once for each name that they have for its key.
     public func clientMessages(channel: [UInt8], payload: [UInt8]) -> [(channel: [UInt8], payload: [UInt8])] {
         if channel.starts(with: Self.keyevent) { return routes.names(of: payload, in: pool).map { (channel, $0) } }
-        guard let start = Self.startOfKey(in: channel) else { return [(channel, payload)] }
-        return routes.names(of: Array(channel[start...]), in: pool).map { (Array(channel[..<start]) + $0, payload) }
+        if channel.starts(with: Self.subkeyevent), let range = Self.key(afterLength: payload) {
+            return routes.names(of: Array(payload[range]), in: pool).map {
+                (channel, Self.replacing(0..<range.upperBound, in: payload, by: Array("\($0.count):".utf8) + $0))
+            }
+        }
+        guard let range = Self.key(inChannel: channel) else { return [(channel, payload)] }
+        return routes.names(of: Array(channel[range]), in: pool).map { (Self.replacing(range, in: channel, by: $0), payload) }
     }
 
-    private static func startOfKey(in channel: [UInt8]) -> Int? {
-        channel.starts(with: keyspace) ? channel.firstIndex(of: UInt8(ascii: ":")).map { $0 + 1 } : nil
+    private static func key(inChannel channel: [UInt8]) -> Range<Int>? {
+        guard keyspaces.contains(where: channel.starts), let start = channel.firstIndex(of: colon).map({ $0 + 1 }) else { return nil }
+        if channel.starts(with: keyAndField) { return channel[start...].firstIndex(of: ASCII.lineFeed).map { start..<$0 } }
+        if channel.starts(with: eventAndKey) { return channel[start...].firstIndex(of: UInt8(ascii: "|")).map { ($0 + 1)..<channel.count } }
+        return start..<channel.count
+    }
+
+    /// Any client can publish on such a channel, so the length may be made up.
+    private static func key(afterLength payload: [UInt8]) -> Range<Int>? {
+        guard let end = payload.firstIndex(of: colon), let length = Decimal.parseIndex(Array(payload[..<end])), length < payload.count - end
+        else { return nil }
+        return (end + 1)..<(end + 1 + length)
+    }
+
+    private static func replacing(_ range: Range<Int>, in text: [UInt8], by name: [UInt8]) -> [UInt8] {
+        var text = text
+        text.replaceSubrange(range, with: name)
+        return text
     }
 }
