@@ -11,8 +11,10 @@ public final class ClusterMap: Sendable {
         public var identity = ""
         public var (migrating, importing): ([Int], [Int]) = ([], [])
         public var isAnswering = true
-        /// See ``ClusterMap/gainedAt(_:)``.
+        /// A time after it has last got slots from another shard, in monotonic milliseconds; 0 for never.
         public var gainedAt = 0
+        /// Whether slots are leaving it, so that any of the others may be on its way by now.
+        public var givesSlots = false
 
         public init() {}
 
@@ -28,8 +30,8 @@ public final class ClusterMap: Sendable {
     public let lacksMaster: Bool
     /// The slots that are on their way from one master to another.
     private let movingSlots: Set<Int>
-    /// The masters that have a ``MasterState/gainedAt``, with it.
-    private let gains: [(master: Node, at: Int)]
+    /// The masters that have a time for ``reshardedAt(_:)``, with it.
+    private let reshardings: [(master: Node, at: Int)]
     /// The masters in the order in which SCAN asks them: those that give keys away before those that get them, so that none is missed.
     public let scanOrder: [Node]
     /// Changes whenever a cursor of SCAN may lose its meaning.
@@ -77,7 +79,7 @@ public final class ClusterMap: Sendable {
         masters += states.filter { !masters.contains($0.key) }.sorted { $0.value.identity < $1.value.identity }.map(\.key)
         (self.masters, self.states) = (masters, states)
         movingSlots = Set(states.values.flatMap { $0.migrating + $0.importing })
-        gains = states.filter { $0.value.gainedAt > 0 }.map { ($0.key, $0.value.gainedAt) }
+        reshardings = states.map { ($0.key, $0.value.givesSlots ? .max : $0.value.gainedAt) }.filter { $0.1 > 0 }
         scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
         self.layout = layout + scanOrder.map { states[$0]?.identity ?? "" }.joined(separator: " ")
         nodes = masters + replicas
@@ -94,7 +96,7 @@ public final class ClusterMap: Sendable {
         (dividesPlainly, dividesReadsPlainly) = (!routes.renamesKeys && !routes.hasMirrors, !routes.renamesKeys && !routes.mirrorsReads)
         (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
         (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
-        (channelMaster, states, movingSlots, gains, scanOrder, layout) = (routes.pools.first, [:], [], [], routes.pools, "")
+        (channelMaster, states, movingSlots, reshardings, scanOrder, layout) = (routes.pools.first, [:], [], [], routes.pools, "")
     }
 
     public var hasFaults: Bool { faults != nil }
@@ -126,8 +128,9 @@ public final class ClusterMap: Sendable {
     /// Returns whether the keys of `slot` may be at two masters.
     @inline(__always) public func isMoving(_ slot: Int) -> Bool { !movingSlots.isEmpty && movingSlots.contains(slot) }
 
-    /// Returns a time after `master` has last got slots from another shard, in monotonic milliseconds; 0 for never.
-    @inline(__always) public func gainedAt(_ master: Node) -> Int { gains.first { $0.master == master }?.at ?? 0 }
+    /// Returns until when a replica must have everything of `master` to report no moved key as missing, in monotonic milliseconds: 0 if no
+    /// slot has come, and never while slots are leaving.
+    @inline(__always) public func reshardedAt(_ master: Node) -> Int { reshardings.first { $0.master == master }?.at ?? 0 }
 
     /// Returns the master of `key`; nil or no master's number if it has none.
     public func master(of key: Span<UInt8>) -> Node? { owner(of: slot(of: key)) }

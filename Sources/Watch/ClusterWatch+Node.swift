@@ -28,8 +28,11 @@ extension ClusterWatch {
         var isEmptyMaster = false
         /// What it said of itself last.
         var state = ClusterMap.MasterState()
-        /// See ``ClusterMap/gainedAt(_:)``.
+        /// See ``ClusterMap/MasterState``.
         var gainedAt = 0
+        var givesSlotsUntil = 0
+        /// The number of slots in its last report.
+        var slotCount = 0
         /// The slots that have no owner in its own report.
         var unassignedSlots: [ClosedRange<Int>] = []
         /// The ids of the masters that have slots in its report.

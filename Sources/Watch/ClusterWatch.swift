@@ -20,6 +20,8 @@ final class ClusterWatch: PoolWatch {
     private static let suspicionMilliseconds = 30_000
     /// How long the nodes are asked often although everything seems well.
     private static let calmMilliseconds = 500
+    /// How long after a slot has left a master the next one is expected to follow.
+    private static let reshardingMilliseconds = 2000
     /// How long a former owner that answers may still complete what it was sent. Usually it refuses it within a few milliseconds.
     private static let farewellMilliseconds = 300
     /// How long after its owners' last answers another cluster may take the place of this one, in milliseconds.
@@ -49,6 +51,7 @@ final class ClusterWatch: PoolWatch {
     /// The id of the master through which channels go. It stays as long as it answers, because clients have to follow.
     private var channelMaster: String?
     private var loggedOwners = ""
+    private var mapChecks = MapChecks<Endpoint>()
 
     init(_ context: WatchContext, _ seeds: [Endpoint], name: String) {
         self.context = context
@@ -82,6 +85,7 @@ final class ClusterWatch: PoolWatch {
             node.connection?.close()
             node.standbyLinks?.routes.close()
             node.links?.replication.follow(nil)
+            mapChecks.heard(node.endpoint, isLost: true)
         }
     }
 
@@ -150,6 +154,12 @@ final class ClusterWatch: PoolWatch {
     func masterDoubted(_ reason: String) { suspect() }
     func linkFailed() { suspect() }
 
+    func checkMap(_ done: @escaping () -> Void) {
+        let masters = timer == nil ? [] : masterIDs.compactMap(node).filter(\.isAnswering)
+        mapChecks.add(masters.map(\.endpoint), isAsked: { nodes[$0]?.connection?.askedAt != nil }, done)
+        for master in masters { master.connection?.ask() }
+    }
+
     func pause(_ isPaused: Bool) {
         topology.isPaused = isPaused
         context.publishPause(topology)
@@ -178,6 +188,8 @@ final class ClusterWatch: PoolWatch {
         defer {
             let isNewStandby = followStandby(node)
             if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
+            mapChecks.heard(node.endpoint, isLost: !node.isAnswering || node.id == nil)
+            if mapChecks.awaits(node.endpoint) { node.connection?.ask() }
         }
         switch answer {
         case .found(.report(let report), let address, let askedAt):
@@ -288,8 +300,13 @@ final class ClusterWatch: PoolWatch {
         var state = ClusterMap.MasterState()
         state.identity = myself.id + (node.connection?.questions.processID ?? "")
         (state.migrating, state.importing) = (myself.migrating, myself.importing)
+        // Most slots move between two questions, so only their number shows it.
+        let slotCount = myself.slots.reduce(0) { $0 + $1.count }
+        let hasLostSlots = slotCount < exchange(&node.slotCount, with: slotCount) && myself.isMaster
+        if hasLostSlots || !myself.migrating.isEmpty { node.givesSlotsUntil = now + Self.reshardingMilliseconds }
+        state.givesSlots = now < node.givesSlotsUntil
         // The next slot is about to move.
-        if state.migrating != node.state.migrating || state.importing != node.state.importing {
+        if hasLostSlots || state.migrating != node.state.migrating || state.importing != node.state.importing {
             suspiciousUntil = max(suspiciousUntil, now + Self.calmMilliseconds)
         }
         let isEmptyMaster = myself.isMaster && myself.slots.isEmpty && !isAlone

@@ -24,6 +24,8 @@ package protocol PoolWatch: AnyObject {
     func masterDoubted(_ reason: String)
     /// Called when a link to the master was lost or could not be established.
     func linkFailed()
+    /// Asks the masters of a cluster for their slots now. `done` is called once, after any change has been published.
+    func checkMap(_ done: @escaping () -> Void)
     /// Pauses or resumes all commands for an operator.
     func pause(_ isPaused: Bool)
     /// Injects the configured faults, or leaves them out until the configuration changes. Returns false if there are none.
@@ -44,4 +46,5 @@ extension PoolWatch {
         }
     }
     package func injectFaults(_ isOn: Bool) -> Bool { false }
+    package func checkMap(_ done: @escaping () -> Void) { done() }
 }

@@ -48,6 +48,9 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     /// Whether the client has lost its connection.
     private(set) var isOver = false
     private var mapIsDue = 0
+    private var mapChecks: [() -> Void] = []
+    /// Whether a check of the map brings a new one.
+    var checksMap = true
     private var triedAt = 0
     private(set) var counts: [String: Int] = [:]
     var violations: [String] = []
@@ -132,6 +135,8 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     }
 
     func mapIsDoubted() { if mapIsDue == 0 { mapIsDue = now + random.number(1...60) } }
+
+    func checkMap(_ done: @escaping () -> Void) { mapChecks.append(done) }
 
     // MARK: The client
 
@@ -261,7 +266,9 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
 
     func pass(_ milliseconds: Int) {
         now += milliseconds
-        if mapIsDue > 0, now >= mapIsDue { updateMap() }
+        let checks = exchange(&mapChecks, with: [])
+        if mapIsDue > 0 && now >= mapIsDue || checksMap && !checks.isEmpty { updateMap() }
+        for done in checks { done() }
         guard session.isWaiting, now - triedAt >= 10 else { return }
         triedAt = now
         session.pump(now: now)

@@ -26,6 +26,7 @@ import Testing
         #expect(found.prefix(3) == [])
         #expect(counts["stale cursors", default: 0] > 20 && counts["whole scans", default: 0] > 100, "\(counts)")
         #expect(!faults { scan($0, checksCursors: false) }.faults.isEmpty)
+        #expect(!faults { scan($0, checksCursors: true, checksMap: false) }.faults.isEmpty)
     }
 
     @Test("a blocked reader of a stream misses no entry") func blockedReader() {
@@ -42,7 +43,8 @@ import Testing
     }
 
     /// Marks the cursors as `ReplyTranslator` does.
-    private func scan(_ cluster: RestlessCluster, checksCursors: Bool) -> String? {
+    private func scan(_ cluster: RestlessCluster, checksCursors: Bool, checksMap: Bool = true) -> String? {
+        cluster.world.checksMap = checksMap
         let keys = Set(ModelKeys.tags.flatMap { [$0 + "s", $0 + "t"] })
         for key in keys { cluster.store(of: key).values[key] = ["1"] }
         var mark: ScanCursor.Mark { checksCursors ? ScanCursor.mark(of: cluster.world.session.map.layout.utf8) : 1 }
@@ -124,7 +126,7 @@ import Testing
     }
 }
 
-/// A world with one request at a time. The beginning of a move is in the map before its first key leaves.
+/// A world with one request at a time. Half of its moves begin unnoticed.
 private final class RestlessCluster {
     let world: ClusterWorld
     var favouredSlot: Int?
@@ -170,7 +172,7 @@ private final class RestlessCluster {
         case _ where cluster.migration != nil: cluster.continueMigration()
         case ...10:
             cluster.startMigration(favouredSlot ?? ModelKeys.slot(world.random.choice(ModelKeys.tags)), to: shard)
-            world.updateMap()
+            if world.random.chance(50) { world.updateMap() }
         default: break
         }
     }

@@ -34,6 +34,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
     func retractAnswer() -> Bool { true }
     func mapIsDoubted() {}
+    func checkMap(_ done: @escaping () -> Void) {}
 }
 
 /// What most tests do not need.

@@ -74,6 +74,30 @@ def test_moving_slot_is_read_at_its_master(cell, policy):
         move.finish(slot.masters)
 
 
+@on_a_cluster([RESP2, HTTP])
+def test_next_slot_of_a_resharding_is_read_at_its_master(cell):
+    gate, replica = cell.own_gate({"redis.read_policy": "replica"}), cell.home.replicas[0]
+    client, first, second = cell.connect(gate), Slot(cell, cell.home), Slot(cell, cell.home)
+    cell.home.master.direct.must("SET", second.tag, "value")
+
+    def replica_answers():
+        reads = replica.calls().get("get", 0)
+        client.must("GET", cell.key())
+        return replica.calls().get("get", 0) > reads
+
+    wait_until(replica_answers, "the replica answers reads")
+    moves = [first.begin(cell.layout.other.master)]
+    try:
+        expect(eventually(lambda: not replica_answers()), "the replica of a master that gives slots away answers reads")
+        moves.append(second.begin(cell.layout.other.master))
+        moves[1].carry()
+        expect_equal(client.call("GET", second.tag), "value", "GET")
+    finally:
+        for move in moves:
+            move.finish(first.masters)
+    expect(eventually(replica_answers), "reads do not return to the replica")
+
+
 @on_a_cluster(policy=["prefer_replica", "replica"])
 def test_moved_key_is_not_read_at_a_replica_that_lacks_it(cell, policy):
     if "Valkey" in servers.banner():
@@ -144,9 +168,10 @@ def test_absent_key_is_invalidated_when_its_slot_moves(cell, state):
     expect(message in (["invalidate", None], ["invalidate", [slot.tag]]), f"the message: {message}")
 
 
-@on_a_cluster(state=["moving", "moved"], mode=["plain", "restart"])
-def test_scan_misses_no_key_that_moves_to_an_earlier_master(cell, state, mode):
-    gate, slot = cell.gate({"scan.restart": mode == "restart"}), Slot(cell, cell.layout.bare)
+@on_a_cluster([RESP2, HTTP], state=["moving", "moved"], mode=["plain", "restart"], way=["cluster", "route"])
+def test_scan_misses_no_key_that_moves_to_an_earlier_master(cell, state, mode, way):
+    routes = {"cluster": [], "pools": {"main": cell.layout.settings()}, "routes": [{"prefix": "{", "pool": "main"}]} if way == "route" else {}
+    gate, slot = cell.gate({"scan.restart": mode == "restart"} | routes), Slot(cell, cell.layout.bare)
     client, keys = cell.connect(gate), {f"{slot.tag}{number}" for number in range(20)}
     client.must("MSET", *(word for key in keys for word in (key, 1)))
     scan = lambda cursor: client.call("SCAN", cursor, "MATCH", slot.tag + "*", "COUNT", 10_000)  # noqa: E731
@@ -156,7 +181,6 @@ def test_scan_misses_no_key_that_moves_to_an_earlier_master(cell, state, mode):
     move.carry()
     if state == "moved":
         move.finish(slot.masters)
-    wait_until(lambda: scan(0)[0] != cursor, "Mastergate has noticed the move")
     for _ in range(20):
         if is_error(reply := scan(cursor)):
             break

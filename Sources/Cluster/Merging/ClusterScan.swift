@@ -19,6 +19,8 @@ struct ClusterScan {
         self.request = CommandWriter.encode(arguments)
     }
 
+    static func isLastPage(_ reply: [UInt8]) -> Bool { reply.starts(with: "*2\r\n$1\r\n0\r\n".utf8) }
+
     /// Returns a master's reply with the cursor for all masters.
     static func marked(_ reply: [UInt8], master: Int, of count: Int) -> [UInt8] {
         var reader = ReplyReader()

@@ -50,6 +50,8 @@ public protocol ClusterLinks: AnyObject {
     func missedScript(_ node: ClusterMap.Node)
     /// A node has refused a command for a slot that the map gives it.
     func mapIsDoubted()
+    /// Calls `done` once the session has a map with all that has happened to the slots until now.
+    func checkMap(_ done: @escaping () -> Void)
     /// Whether the client's reads may go to other links than its writes.
     var mayAskReplicas: Bool { get }
     /// Returns the servers that may answer reads in place of `master`; nil if there is no such rule.

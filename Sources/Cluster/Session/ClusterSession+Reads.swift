@@ -33,7 +33,7 @@ extension ClusterSession {
         if servers.isConsistent, lanes.contains(where: \.awaitsWrite) || waiting.contains(where: { !$0.mayAskReplica }) { return .master }
         if servers.isConsistent, !servers.isMasterSilent, links.isServing(owner), lanes.contains(where: \.awaitsFreshRead) { return .master }
         let choice = servers.choose(
-            &reads[owner], turn: links.nextTurn(at: owner), now: now, gainedAt: map.gainedAt(owner), isMasterServing: links.isServing(owner)
+            &reads[owner], turn: links.nextTurn(at: owner), now: now, reshardedAt: map.reshardedAt(owner), isMasterServing: links.isServing(owner)
         ) { [links, lanes, now] node in
             links.isServing(node) && lanes.first { $0.node == node }?.avoidedUntil ?? 0 <= now
         }

@@ -133,7 +133,7 @@ extension ClusterSession {
         while let index = places.first {
             if let answer = gathered[head] {
                 // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
-                guard answer.isComplete, !isHeldBack(answer) else { return }
+                guard answer.isComplete, !answer.awaitsMap, !isHeldBack(answer) else { return }
                 gathered[head] = nil
                 if !copies.isEmpty { sendCopies(at: head, after: answer) }
                 if !units.isEmpty { units[head] = nil }
@@ -203,7 +203,7 @@ extension ClusterSession {
         again.mayAskReplica = next.isRead
         if next.isWatch { watchWasRefused() }
         again.redirect(Redirection(error), map, by: node, now: now)
-        if case .ask = again.target {} else { links.mapIsDoubted() }
+        if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted() }
         refusedScripts[next.place]?.target = again.target
         insert(again)
         pump(now: now)

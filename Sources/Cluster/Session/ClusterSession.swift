@@ -291,8 +291,19 @@ public final class ClusterSession {
         guard !map.lacksMaster else { return fail(expectGathered(changesData: false), noMaster) }
         let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
         let (master, slot) = (map.scanOrder[scan.master], map.slot(of: map.scanOrder[scan.master]))
+        if scan.master + 1 == map.masters.count { observers[place] = { [unowned self] in holdIfLastPage($0) } }
         // By a slot, so that it finds the successor of a master that is gone.
         wait(WaitingRequest(place: place, slot: slot ?? -1, request: scan.request, target: slot == nil ? .node(master) : .owner))
+    }
+
+    /// Lets a scan end only with a current map. If slots have moved unnoticed, the mark of its cursor then shows it.
+    private func holdIfLastPage(_ answer: GatheredAnswer) {
+        guard ClusterScan.isLastPage(answer.reply) else { return }
+        answer.awaitsMap = true
+        links.checkMap { [weak self, place = answer.place] in
+            self?.gathered[place]?.awaitsMap = false
+            self?.passOnReady()
+        }
     }
 
     /// Returns the slot of all keys; -1 if there are none, nil if they are in several slots.

@@ -25,6 +25,8 @@ final class GatheredAnswer {
     /// How long it is held back once it is complete, and until when, in monotonic milliseconds; 0 before that is known.
     var delayMilliseconds = 0
     var heldUntil = 0
+    /// Whether it is held back until the map has been checked.
+    var awaitsMap = false
     private let merge: ReplyMerge
     private let keyPlaces: [[Int]]
     private let request: [UInt8]

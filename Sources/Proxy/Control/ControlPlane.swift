@@ -285,5 +285,7 @@ struct ControlDoor: ControlEvents {
 
     func linkFailed(toMasterOf pool: Int) { mailbox.post { $0.pools.all[pool].linkFailed() } }
 
+    func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void) { mailbox.post { $0.pools.all[pool].watch.checkMap(done) } }
+
     func linksRefused(byMasterOf pool: Int, _ words: String?) { mailbox.post { $0.pools.all[pool].linksRefused(words) } }
 }

@@ -12,6 +12,8 @@ protocol ControlEvents: Sendable {
     func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int)
     /// A link to the master was lost, or could not be opened.
     func linkFailed(toMasterOf pool: Int)
+    /// Asks the masters of a cluster now. `done` is called on the control loop, after a new map has been sent to the workers.
+    func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(byMasterOf pool: Int, _ words: String?)
 }

@@ -359,5 +359,9 @@ extension Worker: LoopEvents {
 
     func linkFailed(_ pool: UpstreamPool) { control.linkFailed(toMasterOf: pool.index) }
 
+    func checkMap(of pool: UpstreamPool) {
+        control.checkMap(of: pool.index) { [post = context.post, index = pool.index] in post { $0.pools[index].cluster?.mapWasChecked() } }
+    }
+
     func linksRefused(_ pool: UpstreamPool, _ words: String?) { control.linksRefused(byMasterOf: pool.index, words) }
 }

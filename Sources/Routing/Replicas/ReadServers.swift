@@ -77,10 +77,10 @@ public struct ReadServers: Sendable, Equatable {
     ///
     /// - Parameters:
     ///   - turn: returns the next number each time, so that clients spread evenly.
-    ///   - gainedAt: see ``ClusterMap/gainedAt(_:)``.
+    ///   - reshardedAt: see ``ClusterMap/reshardedAt(_:)``.
     ///   - isServing: whether links to a node can be expected to work.
     public func choose(
-        _ history: inout History, turn: @autoclosure () -> Int, now: Int, gainedAt: Int = 0, isMasterServing: Bool,
+        _ history: inout History, turn: @autoclosure () -> Int, now: Int, reshardedAt: Int = 0, isMasterServing: Bool,
         isServing: (ClusterMap.Node) -> Bool
     ) -> Choice {
         let hasMaster = isMasterServing && !isMasterSilent
@@ -88,8 +88,8 @@ public struct ReadServers: Sendable, Equatable {
         if !isComplete, replicas.isEmpty { return .later }
         if history.server == History.master, hasMaster { return .master }
         let needed = neededCoverage(history, hasMaster: hasMaster)
-        // Keys that have come from another shard would not be old there, but missing.
-        func lacksKeys(_ replica: Replica) -> Bool { replica.coveredUntil < gainedAt && hasMaster }
+        // Keys that move between shards would not be old there, but missing.
+        func lacksKeys(_ replica: Replica) -> Bool { replica.coveredUntil < reshardedAt && hasMaster }
         // A client keeps its server, so that it does not see what another one is behind.
         for replica in replicas where replica.node == history.server && isServing(replica.node) {
             guard replica.isConnected || mayAskCutOff(hasMaster: hasMaster) else { break }

@@ -26,7 +26,7 @@ extension ServerGroup {
         guard plan.replicaReads == .all, onlyReads, !(servers.isConsistent && awaitsWrite) else { return nil }
         let history = context.reads[client.owner]
         let choice = servers.choose(
-            &history[plan.master], turn: master.nextReadTurn(), now: context.loop.nowMilliseconds, gainedAt: map.gainedAt(plan.master),
+            &history[plan.master], turn: master.nextReadTurn(), now: context.loop.nowMilliseconds, reshardedAt: map.reshardedAt(plan.master),
             isMasterServing: master.isServing
         ) { [context] in context.pools.indices.contains($0) && context.pools[$0].isServing }
         let server: ClusterMap.Node? =

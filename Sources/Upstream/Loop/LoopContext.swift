@@ -17,6 +17,8 @@ package protocol LoopEvents: AnyObject {
     func ask(_ request: ConfirmationRequest, about pool: UpstreamPool)
     /// A link was lost, or could not be opened.
     func linkFailed(_ pool: UpstreamPool)
+    /// Lets the watch of a cluster ask its masters now. It answers by ``ServerGroup/mapWasChecked()``.
+    func checkMap(of pool: UpstreamPool)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(_ pool: UpstreamPool, _ words: String?)
 }

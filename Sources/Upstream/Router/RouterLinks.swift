@@ -260,6 +260,13 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted() { router.group.mapIsDoubted() }
+    func checkMap(_ done: @escaping () -> Void) {
+        router.group.checkMap { [weak router] in
+            guard let router, !router.isClosed else { return }
+            done()
+            router.repliesArrived()
+        }
+    }
     /// A replica does not track keys for the client.
     var mayAskReplicas: Bool { tracking == nil }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }

@@ -28,6 +28,8 @@ public final class ServerGroup: MasterWaiter {
     private var seenScripts = ScriptCache(bytesMax: 8 << 20)
     /// Those of all loops that the other masters may not have.
     var evaluatedScripts = EvaluatedScripts()
+    /// Who waits for the check of the map that is under way, and who came too late for that one.
+    private var mapChecks: (running: [() -> Void], next: [() -> Void]) = ([], [])
 
     init(_ pool: UpstreamPool, _ context: LoopContext) {
         self.pool = pool
@@ -201,4 +203,17 @@ public final class ServerGroup: MasterWaiter {
 
     /// Asks for a new map, because a node has refused what the current one gives it.
     public func mapIsDoubted() { context.events?.linkFailed(pool) }
+
+    /// Calls `done` once the masters have been asked anew, and the map has their answers.
+    func checkMap(_ done: @escaping () -> Void) {
+        mapChecks.next.append(done)
+        if mapChecks.running.isEmpty { mapWasChecked() }
+    }
+
+    /// Ends the check that is under way, and begins the next one.
+    public func mapWasChecked() {
+        let finished = exchange(&mapChecks, with: (mapChecks.next, [])).running
+        if !mapChecks.running.isEmpty { context.events?.checkMap(of: pool) }
+        for done in finished { done() }
+    }
 }
