@@ -52,6 +52,7 @@ run() {
         # The simulations take every thread for so long that a test with servers beside them would count as hanging.
         "${test[@]}" --no-parallel --skip IntegrationTests || status=$?
         "${test[@]}" --filter IntegrationTests || status=$?
+        timeout "$run_seconds_max" pytest-3 -q -n 3 Tests/Promises --ignore Tests/Promises/test_memory.py --program="$scratch/debug/mastergate" || status=$?
     fi
     if [ -n "$(ls -A "$reports")" ]; then
         head -n 60 "$reports"/*
