@@ -15,11 +15,7 @@ import Routing
 /// Source: https://redis.io/docs/latest/develop/interact/pubsub/
 final class ClusterSubscriptions {
     typealias Kind = SubscriptionKind
-
-    struct Topic: Hashable {
-        let kind: Kind
-        let name: [UInt8]
-    }
+    typealias Topic = SubscriptionTable.Topic
 
     /// A request that the masters have not confirmed.
     private struct Request {
@@ -31,14 +27,8 @@ final class ClusterSubscriptions {
         let isNew: Bool
         /// When it came, in monotonic milliseconds.
         let since: Int
-    }
-
-    private struct Subscription {
-        let topic: Topic
-        /// The masters that have confirmed it.
-        var confirmed: Set<ClusterMap.Node> = []
-        /// The masters that have not confirmed its end.
-        var leaving: Set<ClusterMap.Node> = []
+        /// How many of the first topics were confirmed when it was last looked at.
+        var confirmedCount = 0
     }
 
     /// How long a request waits for masters that it can do without.
@@ -47,8 +37,7 @@ final class ClusterSubscriptions {
     private unowned let router: Router
     private var context: LoopContext { router.context }
     private var map: ClusterMap { router.group.map }
-    /// In the order in which the client has asked for them.
-    private var topics: [Subscription] = []
+    private var table: SubscriptionTable
     private var listeners: [ClusterMap.Node: PersistentLink] = [:]
     private var requests: [Request] = [] {
         didSet {
@@ -57,7 +46,7 @@ final class ClusterSubscriptions {
         }
     }
     /// The topics of refused requests that each master has still to answer, in that order.
-    private var abandoned: [ClusterMap.Node: [Topic]] = [:]
+    private var abandoned: [ClusterMap.Node: ArraySlice<Topic>] = [:]
     /// Let the nodes' pools hide the proxy's own commands from MONITOR; empty if the client does not use it.
     private var monitors: [Monitor] = []
     private lazy var ownTraffic = context.ownTraffic.view()
@@ -70,18 +59,14 @@ final class ClusterSubscriptions {
 
     /// Since when subscriptions may be missing at their masters, in monotonic milliseconds; nil if all stand.
     private var doubtedSince: Int?
+    private var isFollowingDue = false
 
-    /// The routes for which the subscriptions were made.
-    private var routes: KeyRoutes?
+    init(_ router: Router) { (self.router, table) = (router, SubscriptionTable(router.group.map.routes)) }
 
-    init(_ router: Router) { (self.router, routes) = (router, router.group.map.routes) }
-
-    var isActive: Bool { !topics.isEmpty || isMonitoring || !requests.isEmpty }
-    var count: Int { topics.count }
+    var isActive: Bool { count > 0 || isMonitoring || !requests.isEmpty }
+    var count: Int { table.count }
     /// Whether the masters have not confirmed the last request.
     var awaitsConfirmation: Bool { !requests.isEmpty }
-
-    private func count(like kind: Kind) -> Int { topics.count { ($0.topic.kind == .shard) == (kind == .shard) } }
 
     /// Returns whether the client's next command must wait, because its subscriptions are being restored. Only a PING, which asks about just
     /// that, waits for a master that is gone.
@@ -95,7 +80,7 @@ final class ClusterSubscriptions {
 
     /// The masters that have still to confirm a subscription; nil for one that is not known.
     private var missingNodes: [ClusterMap.Node?] {
-        topics.flatMap { known -> [ClusterMap.Node?] in
+        table.all.flatMap { known -> [ClusterMap.Node?] in
             let needed = neededNodes(for: known.topic)
             return needed.isEmpty ? [nil] : needed.filter { !known.confirmed.contains($0) && (needed.count == 1 || isPresent($0)) }
         }
@@ -107,9 +92,7 @@ final class ClusterSubscriptions {
     /// Adds what the client listens to.
     func describe(_ client: inout ListedClient) {
         client.isMonitor = isMonitoring
-        client.channels = topics.count { $0.topic.kind == .channel }
-        client.patterns = topics.count { $0.topic.kind == .pattern }
-        client.shardChannels = count(like: .shard)
+        (client.channels, client.patterns, client.shardChannels) = (table.count(of: .channel), table.count(of: .pattern), table.count(of: .shard))
     }
 
     // MARK: Requests
@@ -118,9 +101,8 @@ final class ClusterSubscriptions {
         let wanted = names.map { Topic(kind: kind, name: $0) }
         if home == nil { home = router.session.channelMaster }
         var added: [Topic] = []
-        for topic in wanted where !topics.contains(where: { $0.topic == topic }) {
+        for topic in wanted where table.insert(topic) {
             added.append(topic)
-            topics.append(Subscription(topic: topic))
             for node in nodes(for: topic) { listener(at: node).send(request(topic, at: node, isNew: true)) }
         }
         requests.append(Request(place: place, topics: wanted, added: added, isNew: true, since: context.loop.nowMilliseconds))
@@ -128,21 +110,21 @@ final class ClusterSubscriptions {
     }
 
     func unsubscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {
-        let gone = names.isEmpty ? topics.map(\.topic).filter { $0.kind == kind } : names.map { Topic(kind: kind, name: $0) }
+        let gone = names.isEmpty ? table.inOrder.map(\.topic).filter { $0.kind == kind } : names.map { Topic(kind: kind, name: $0) }
         guard !gone.isEmpty else {
-            return router.session.complete(place, reply(Topic(kind: kind, name: []), isNew: false, isNameless: true))
+            return router.session.complete(place, reply(Topic(kind: kind, name: []), isNew: false, count: table.count(like: kind), isNameless: true))
         }
         var ended: [ClusterMap.Node: Set<Topic>] = [:]
-        for index in topics.indices where gone.contains(topics[index].topic) {
+        let unwanted = Set(gone)
+        for known in gone.compactMap({ table[$0] }) {
             // A slow master may have a subscription that it has not confirmed.
-            for node in topics[index].confirmed.union(nodes(for: topics[index].topic)) where listeners[node]?.isReady == true {
+            for node in known.confirmed.union(nodes(for: known.topic)) where listeners[node]?.isReady == true {
                 // Where keys have other names, one subscription may serve several of the client's.
-                let heard = serverTopic(topics[index].topic, at: node)
-                if keyNames(at: node) != nil, topics.contains(where: { !gone.contains($0.topic) && serverTopic($0.topic, at: node) == heard }) {
-                    continue
-                }
-                if ended[node, default: []].insert(heard).inserted { listeners[node]?.send(request(topics[index].topic, at: node, isNew: false)) }
-                topics[index].leaving.insert(node)
+                let heard = table.serverTopic(known.topic, at: node)
+                let served = table.topics(heardAs: heard, at: node)
+                guard ended[node, default: []].insert(heard).inserted, served.isSubset(of: unwanted) else { continue }
+                listeners[node]?.send(request(known.topic, at: node, isNew: false))
+                for topic in served { table.leave(topic, at: node) }
             }
         }
         requests.append(Request(place: place, topics: gone, isNew: false, since: context.loop.nowMilliseconds))
@@ -160,26 +142,18 @@ final class ClusterSubscriptions {
     func stop() {
         for listener in listeners.values { listener.stop() }
         (listeners, abandoned) = ([:], [:])
-        (topics, requests, monitors) = ([], [], [])
+        (table, requests, monitors) = (SubscriptionTable(table.routes), [], [])
         (home, nextHome) = (nil, nil)
     }
 
     private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
-        return CommandWriter.encode([Array(topic.kind.command(isNew: isNew).utf8), serverTopic(topic, at: node).name])
+        return CommandWriter.encode([Array(topic.kind.command(isNew: isNew).utf8), table.serverTopic(topic, at: node).name])
     }
 
-    private func keyNames(at node: ClusterMap.Node) -> KeyEventNames? { KeyEventNames(routes, pool: node) }
-
-    /// Returns what `node` is asked for, so that the client hears `topic`.
-    private func serverTopic(_ topic: Topic, at node: ClusterMap.Node) -> Topic {
-        guard topic.kind != .shard, let names = keyNames(at: node) else { return topic }
-        return Topic(kind: topic.kind, name: topic.kind == .pattern ? names.serverPattern(for: topic.name) : names.serverChannel(for: topic.name))
-    }
-
-    private func reply(_ topic: Topic, isNew: Bool, isNameless: Bool = false) -> [UInt8] {
+    private func reply(_ topic: Topic, isNew: Bool, count: Int, isNameless: Bool = false) -> [UInt8] {
         var output = Array((router.session.protocolVersion == 3 ? ">3\r\n" : "*3\r\n").utf8)
         let word = ReplyValue.bulkString(Array(topic.kind.command(isNew: isNew).utf8))
-        for value in [word, isNameless ? .null : .bulkString(topic.name), .integer(Int64(count(like: topic.kind)))] {
+        for value in [word, isNameless ? .null : .bulkString(topic.name), .integer(Int64(count))] {
             ReplyWriter.append(value, protocolVersion: router.session.protocolVersion, to: &output)
         }
         return output
@@ -226,14 +200,14 @@ final class ClusterSubscriptions {
         listeners[node] = link
         link.greeting = { [unowned self] in
             if isMonitoring { return CommandWriter.encode("MONITOR") }
-            return topics.filter { nodes(for: $0.topic).contains(node) }.flatMap { request($0.topic, at: node, isNew: true) }
+            return table.inOrder.filter { nodes(for: $0.topic).contains(node) }.flatMap { request($0.topic, at: node, isNew: true) }
         }
         link.received = { [unowned self] in heard($0, node) }
         link.lost = { [unowned self] in
             if home == node { (home, nextHome) = (nextHome, nil) }
             forgetAnswers(of: node)
             answerConfirmed()
-            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+            followSoon()
         }
         // A subscription lasts, however long there is no master.
         link.gaveUp = { [unowned link] in link.start() }
@@ -244,10 +218,7 @@ final class ClusterSubscriptions {
     /// Notes that the link to `node` has ended, and with it all subscriptions there.
     private func forgetAnswers(of node: ClusterMap.Node) {
         abandoned[node] = nil
-        for index in topics.indices {
-            topics[index].confirmed.remove(node)
-            topics[index].leaving.remove(node)
-        }
+        for topic in table.all.map(\.topic) { table.ended(topic, at: node) }
     }
 
     private func stopListening(at node: ClusterMap.Node) {
@@ -255,17 +226,26 @@ final class ClusterSubscriptions {
         forgetAnswers(of: node)
     }
 
+    /// Calls ``mapChanged()`` at the end of the turn, once for however many channels have lost their master.
+    private func followSoon() {
+        guard !exchange(&isFollowingDue, with: true) else { return }
+        context.loop.atTurnEnd { [weak self] in
+            self?.isFollowingDue = false
+            self?.mapChanged()
+        }
+    }
+
     /// Follows channels to the masters that have taken over.
     func mapChanged() {
-        if routes != map.routes { routesChanged() }
+        if table.routes != map.routes { routesChanged() }
         guard isActive else { return }
         doubtedSince = doubtedSince ?? context.loop.nowMilliseconds
         let master = router.session.channelMaster
         if home == nil { home = master } else if master != home, master != nil { nextHome = master }
-        let wanted = isMonitoring ? Set(map.masters) : Set(topics.flatMap { nodes(for: $0.topic) })
+        let wanted = isMonitoring ? Set(map.masters) : Set(table.all.flatMap { nodes(for: $0.topic) })
         for node in listeners.keys where !wanted.contains(node) && node != home { stopListening(at: node) }
         for node in wanted { _ = listener(at: node) }
-        for known in topics {
+        for known in table.inOrder {
             for node in nodes(for: known.topic) where !known.confirmed.contains(node) {
                 listeners[node]?.send(request(known.topic, at: node, isNew: true))
             }
@@ -274,9 +254,12 @@ final class ClusterSubscriptions {
 
     /// Subscribes anew at the pools that are asked for other topics now.
     private func routesChanged() {
-        let former = listeners.keys.map { node in (node, topics.map { serverTopic($0.topic, at: node) }) }
-        routes = map.routes
-        for (node, heard) in former where heard != topics.map({ serverTopic($0.topic, at: node) }) { stopListening(at: node) }
+        let former = table
+        table.use(map.routes)
+        for node in listeners.keys
+        where former.all.contains(where: { former.serverTopic($0.topic, at: node) != table.serverTopic($0.topic, at: node) }) {
+            stopListening(at: node)
+        }
     }
 
     // MARK: Messages
@@ -310,16 +293,16 @@ final class ClusterSubscriptions {
         let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
         let isEvent = Self.eventPrefixes.contains { message.extracting(channel).begins(with: $0) }
         guard isOrdinary || isEvent else { return }
-        if !message.extracting(word).spells("smessage"), let names = keyNames(at: node), case .bulkString(let payload)? = reader.next(in: message) {
+        if !message.extracting(word).spells("smessage"), let names = table.keyNames[node], case .bulkString(let payload)? = reader.next(in: message) {
             let heard = Topic(kind: isPattern ? .pattern : .channel, name: [UInt8](message.extracting(name)))
             let messages = names.clientMessages(channel: [UInt8](message.extracting(channel)), payload: [UInt8](message.extracting(payload)))
-            for known in topics where serverTopic(known.topic, at: node) == heard { pass(messages, on: known.topic, marker: message[0]) }
+            for topic in table.topics(heardAs: heard, at: node) { pass(messages, on: topic, marker: message[0]) }
             return
         }
         // The client may have been told of the end of its subscription without waiting for this pool.
         if node != home, map.isAcrossPools {
             let kind: Kind = isPattern ? .pattern : message.extracting(word).spells("smessage") ? .shard : .channel
-            guard topics.contains(where: { $0.topic.kind == kind && $0.topic.name.span.isEqual(to: message.extracting(name)) }) else { return }
+            guard table[Topic(kind: kind, name: [UInt8](message.extracting(name)))] != nil else { return }
         }
         router.session.push(message)
     }
@@ -339,26 +322,24 @@ final class ClusterSubscriptions {
         let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         guard let kind = Kind.allCases.first(where: { $0.command(isNew: true) == said || $0.command(isNew: false) == said }) else { return }
         let heard = Topic(kind: kind, name: [UInt8](name))
-        if kind.command(isNew: true) == said, abandoned[node]?.first.map({ serverTopic($0, at: node) }) == heard {
+        if kind.command(isNew: true) == said, abandoned[node]?.first.map({ table.serverTopic($0, at: node) }) == heard {
             abandoned[node]?.removeFirst()
             return
         }
-        let indices = topics.indices.filter { serverTopic(topics[$0].topic, at: node) == heard }
-        guard !indices.isEmpty else { return }
-        for index in indices {
-            if kind.command(isNew: true) == said {
-                topics[index].confirmed.insert(node)
-            } else {
-                topics[index].confirmed.remove(node)
+        let (topics, isNew) = (table.topics(heardAs: heard, at: node), kind.command(isNew: true) == said)
+        guard !topics.isEmpty else { return }
+        for topic in topics {
+            if isNew {
+                table.confirmed(topic, by: node)
+            } else if !table.ended(topic, at: node) {
                 // A shard channel also leaves with its slot, unasked.
-                guard topics[index].leaving.remove(node) == nil else { continue }
-                router.group.mapIsDoubted()
-                context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+                if !isFollowingDue { router.group.mapIsDoubted() }
+                followSoon()
             }
         }
-        if let nextHome, topics.allSatisfy({ !nodes(for: $0.topic).contains(nextHome) || $0.confirmed.contains(nextHome) }) {
+        if let nextHome, table.all.allSatisfy({ !nodes(for: $0.topic).contains(nextHome) || $0.confirmed.contains(nextHome) }) {
             (home, self.nextHome) = (nextHome, nil)
-            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+            followSoon()
         }
         answerConfirmed()
     }
@@ -378,32 +359,34 @@ final class ClusterSubscriptions {
 
     private func answerConfirmed() {
         while let request = requests.first {
-            guard request.topics.allSatisfy({ isConfirmed($0, for: request) }) else { return }
+            // The first ones are looked at again only in the end: their link may have been lost since.
+            let open = { (start: Int) in request.topics[start...].firstIndex { !self.isConfirmed($0, for: request) } }
+            if let index = open(request.confirmedCount) ?? open(0) {
+                requests[0].confirmedCount = index
+                return
+            }
             requests.removeFirst()
             guard request.isNew else {
                 let output = request.topics.flatMap { topic in
-                    topics.removeAll { $0.topic == topic }
-                    return reply(topic, isNew: false)
+                    table.remove(topic)
+                    return reply(topic, isNew: false, count: table.count(like: topic.kind))
                 }
                 router.session.complete(request.place, output)
                 if !isActive { stop() }
                 continue
             }
             // Each confirmation counts the subscriptions up to its own.
-            let all = topics
-            var output: [UInt8] = []
-            for (index, topic) in request.topics.enumerated() {
-                let later = Set(request.topics[(index + 1)...]).subtracting(request.topics[...index])
-                topics = all.filter { !later.contains($0.topic) }
-                output += reply(topic, isNew: true)
+            var later = Set(request.added)
+            let output = request.topics.flatMap { topic in
+                later.remove(topic)
+                return reply(topic, isNew: true, count: table.count(like: topic.kind) - later.count)
             }
-            topics = all
             router.session.complete(request.place, output)
         }
     }
 
     private func isConfirmed(_ topic: Topic, for request: Request) -> Bool {
-        guard let known = topics.first(where: { $0.topic == topic }) else { return true }
+        guard let known = table[topic] else { return true }
         let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
         var needed = neededNodes(for: topic)
         // A master that is gone has no events to tell, and the next one is asked as soon as it is there.
@@ -425,7 +408,7 @@ final class ClusterSubscriptions {
         if map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
         // A node that does not own the slot of a shard channel.
         guard Redirection(error) == nil else {
-            context.loop.atTurnEnd { [weak self] in self?.mapChanged() }
+            followSoon()
             return
         }
         requests.removeFirst()
@@ -435,13 +418,12 @@ final class ClusterSubscriptions {
 
     /// Ends what the masters have taken of a refused request, or are about to. Redis takes all of its topics, or none.
     private func abandon(_ added: [Topic], refusedBy refuser: ClusterMap.Node?) {
-        let gone = topics.filter { added.contains($0.topic) }
-        topics.removeAll { added.contains($0.topic) }
+        let gone = added.compactMap { table.remove($0) }
         guard isActive else { return stop() }
         for known in gone {
             for node in nodes(for: known.topic) where listeners[node]?.isReady == true {
                 if !known.confirmed.contains(node) { abandoned[node, default: []].append(known.topic) }
-                guard !topics.contains(where: { serverTopic($0.topic, at: node) == serverTopic(known.topic, at: node) }) else { continue }
+                guard table.topics(heardAs: table.serverTopic(known.topic, at: node), at: node).isEmpty else { continue }
                 listeners[node]?.send(request(known.topic, at: node, isNew: false))
             }
         }
