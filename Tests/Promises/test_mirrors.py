@@ -2,7 +2,7 @@
 
 import re
 
-from clients import RESP2, is_error
+from clients import RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from shards import Shard
@@ -78,14 +78,11 @@ def test_renamed_keys_in_a_reply_are_no_difference(cell):
     gate = cell.own_gate({"routes": [{"pool": "home", "hash_tag": "t", "mirrors": [{"pool": "copy", "compare": True}]}]})
     client, key = cell.connect(gate), cell.key()
 
-    def count(result):
-        return sum(map(int, re.findall(rf'^mastergate_mirror_replies_total\S*"{result}"\S* (\d+)', gate.admin("GET", "/metrics"), re.M)))
-
     client.must("XADD", key, "1-1", "field", 1)
     wait_until(lambda: cell.layout.mirror.master.direct.must("EXISTS", "{t}" + key), "the mirror gets copies")
     assert client.must("XREAD", "STREAMS", key, 0)[0][0] == key
-    wait_until(lambda: count("same") + count("differing"), "the replies are compared")
-    expect_equal([count("same"), count("differing")], [1, 0], "the same and the differing replies")
+    wait_until(lambda: sum(compared(gate)), "the replies are compared")
+    expect_equal(compared(gate), [1, 0], "the same and the differing replies")
     client.must("DEL", key)
 
 
@@ -99,6 +96,27 @@ def test_cluster_as_a_mirror_gets_transactions_of_several_slots(cell):
     assert client.transaction(*(["INCR", cell.key(shard=shard)] for shard in shards)) == [1, 1]
     expect(eventually(lambda: all(cell.stored(cell.key(shard=shard), shard) == "1" for shard in shards)), "the mirror lacks a key")
     source.master.kill()
+
+
+@promise(CALM, RESP, where=lambda layout: layout.has_mirror)
+def test_only_other_values_are_a_difference(cell):
+    gate = cell.own_gate({"routes": [{"pool": "home", "mirrors": [{"pool": "copy", "compare": True}]}]})
+    client, mirror, (fields, scores, stream) = cell.connect(gate), cell.layout.mirror.master.direct, map(cell.key, "hzx")
+    client.must("XADD", stream, "1-1", "field", 1)
+    wait_until(lambda: mirror.must("EXISTS", stream), "the mirror gets copies")
+    client.pipeline(["HSET", fields, "a", 1], ["HGETALL", fields], ["GET", cell.key()], ["XREAD", "STREAMS", stream, 0])
+    client.pipeline(["ZADD", scores, 1.5, "a"], ["ZRANGE", scores, 0, -1, "WITHSCORES"])
+    wait_until(lambda: sum(compared(gate)) == 6, "the replies are compared")
+    mirror.pipeline(["HSET", fields, "a", 2], ["SET", cell.key(), ""])
+    client.pipeline(["HGETALL", fields], ["GET", cell.key()])
+    wait_until(lambda: sum(compared(gate)) == 8, "the others are compared")
+    expect_equal(compared(gate), [6, 2], "the same and the differing replies")
+
+
+def compared(gate):
+    """How many replies of the mirror were the same, and how many differed."""
+    text = gate.admin("GET", "/metrics")
+    return [sum(map(int, re.findall(rf'^mastergate_mirror_replies_total\S*"{result}"\S* (\d+)', text, re.M))) for result in ("same", "differing")]
 
 
 def seen(monitor, last):

@@ -28,7 +28,9 @@ extension ClusterSession {
         guard !mirrors.isEmpty else { return }
         let unblocked = Self.withoutBlocking(request, name)
         let sent = unblocked ?? [UInt8](request)
-        let isCompared = pools.comparesReplies && !ReplyComparison.hasIncomparableOption(request)
+        // Modules give other values in RESP3 than the mirror gives in RESP2.
+        let hasOtherValues = protocolVersion == 3 && ByteSearch.firstIndex(of: UInt8(ascii: "."), in: name) != nil
+        let isCompared = pools.comparesReplies && !hasOtherValues && !ReplyComparison.hasIncomparableOption(request)
         keep(
             kind.callsScript ? .script(sent) : .command(sent), for: mirrors, comparedName: isCompared ? [UInt8](name) : [],
             mayBlock: unblocked != nil)
@@ -84,6 +86,7 @@ extension ClusterSession {
             for mirror in copy.mirrors {
                 let isCompared = mirror.comparesReplies && !copy.comparedName.isEmpty
                 let comparison = isCompared ? links.comparison(of: copy.comparedName.span, at: mirror.pool) : nil
+                comparison?.isAcrossProtocols = protocolVersion == 3
                 comparison?.answered(answer.serverReply)
                 links.mirror(short ?? requests, count: count, of: copy.sender, to: mirror.pool, comparison)
             }

@@ -23,6 +23,8 @@ public final class ReplyComparison {
     /// The command's name.
     public let name: String
     private let isOrdered: Bool
+    /// Whether the client speaks RESP3. The link to a mirror speaks RESP2, so only the values count, not their types or nesting.
+    var isAcrossProtocols = false
     private var own: (UInt64, UInt64)?
     private var mirrored: (UInt64, UInt64)?
     /// Called once both have answered.
@@ -50,13 +52,27 @@ public final class ReplyComparison {
     }
 
     private func hash(_ reply: [UInt8]) -> (UInt64, UInt64) {
-        guard !isOrdered else { return reply.withUnsafeBytes(SipHash.hash) }
-        return ReplyMerge.elements(reply).map(Array.init).sorted { $0.lexicographicallyPrecedes($1) }.joined().withContiguousStorage(SipHash.hash)
+        guard !isOrdered || isAcrossProtocols else { return reply.withUnsafeBytes(SipHash.hash) }
+        let values = Self.values(in: reply.span)
+        return CommandWriter.encode(isOrdered ? values : values.sorted { $0.lexicographicallyPrecedes($1) }).withUnsafeBytes(SipHash.hash)
+    }
+
+    /// Returns the strings, numbers and nulls of a reply, each with its marker in RESP2.
+    private static func values(in reply: Span<UInt8>) -> [[UInt8]] {
+        var (reader, values) = (ReplyReader(), [[UInt8]]())
+        while let token = reader.next(in: reply) {
+            switch token {
+            case .simpleString(let text), .bulkString(let text), .double(let text), .bigNumber(let text), .verbatimString(_, let text):
+                values.append([UInt8(ascii: "$")] + [UInt8](reply.extracting(text)))
+            case .simpleError(let text), .bulkError(let text): values.append([UInt8(ascii: "-")] + [UInt8](reply.extracting(text)))
+            case .integer(let number): values.append(Array(":\(number)".utf8))
+            case .boolean(let isTrue): values.append(Array((isTrue ? ":1" : ":0").utf8))
+            case .null, .nullBulkString, .nullArray: values.append([])
+            default: break
+            }
+        }
+        return values
     }
 
     private func compare() { if let own, let mirrored { compared(own == mirrored, self) } }
-}
-
-extension Sequence<UInt8> {
-    fileprivate func withContiguousStorage<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R { Array(self).withUnsafeBytes(body) }
 }
