@@ -15,6 +15,8 @@ public enum GreetingReply {
             case "proto": pairs[index + 1] = .integer(Int64(protocolVersion))
             case "id": if let clientID { pairs[index + 1] = .integer(clientID) }
             case "mode" where presentsCluster: pairs[index + 1] = .bulkString(Array("cluster".utf8))
+            // In version 2, each of them is a flat list.
+            case "modules": pairs[index + 1] = .array((pairs[index + 1].elements ?? []).map { $0.elements.map(ReplyValue.map) ?? $0 })
             default: break
             }
             index += 2

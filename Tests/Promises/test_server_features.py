@@ -119,3 +119,13 @@ def test_members_of_several_masters_are_counted_as_by_one(cell, command):
     for weights in ([], ["WEIGHTS", 2, 0.5], ["WEIGHTS", 0, -1]):
         options = [*weights, "AGGREGATE", "COUNT", "WITHSCORES"]
         expect_equal(client.call(command, 2, cell.key(), far, *options), client.call(command, 2, cell.key(), near, *options), str(options))
+
+
+@promise(CALM, RESP)
+def test_hello_describes_modules_as_the_server_does(cell):
+    def modules(client):
+        reply = client.must("HELLO", 3 if cell.protocol == RESP3 else 2)
+        client.close()
+        return reply["modules"] if cell.protocol == RESP3 else reply[reply.index("modules") + 1]
+
+    expect_equal(modules(cell.open()), modules(cell.home.master.connect()), "the modules")
