@@ -128,7 +128,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.countBytes(bytes.count, from: owner)
-        guard !hasPendingRequests else {
+        guard !hasPendingRequests, !session.needsRestoration else {
             begunSlowPath.input.append(bytes)
             return processPending()
         }
