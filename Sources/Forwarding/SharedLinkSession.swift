@@ -20,7 +20,7 @@ public struct SharedLinkSession: ~Copyable {
         /// A node of a cluster ran nothing of its owner's next request, for this reason.
         case refused(RequestLedger.Owner, request: [UInt8], error: [UInt8], next: Int)
         /// A message that answers nothing. Only reported if ``reportsPushes``.
-        case push(Range<Int>)
+        case push([UInt8], next: Int)
         /// The server denied being a usable master, by `-READONLY` or another error. Nothing more must be sent to it.
         case denied(isReadOnly: Bool, next: Int)
         /// All bytes were read. The server had already denied being a master.
@@ -76,6 +76,10 @@ public struct SharedLinkSession: ~Copyable {
     private var isPush = false
     /// Whether messages that answer nothing are for the only user of the link.
     public var reportsPushes = false
+    /// What has arrived of such a message.
+    private var partialPush: [UInt8] = []
+    /// A larger one ends the link, so that its user is told to forget all keys.
+    private static let pushBytesMax = 16 << 20
     /// Whether everything was answered although more bytes had arrived: they answer nothing that was sent since.
     private var hasSurplus = false
     /// Whether any request was answered with an error.
@@ -153,8 +157,8 @@ public struct SharedLinkSession: ~Copyable {
             case .reply(let marker, let end):
                 if marker == UInt8(ascii: "-"), let event = readError(bytes, start..<end, after: count, trust()) { return event }
                 if partialBytes &+ end &- start >= notableReplyBytes, marker != UInt8(ascii: ">") { reportLarge(partialBytes + end - start) }
-                if marker == UInt8(ascii: ">"), reportsPushes, partialBytes == 0 {
-                    return count > 0 ? .replies(count: count, end: start, next: start) : .push(start..<end)
+                if marker == UInt8(ascii: ">"), reportsPushes, partialBytes == partialPush.count {
+                    return count > 0 ? .replies(count: count, end: start, next: start) : endPush(bytes, start..<end)
                 }
                 partialBytes = 0
                 isPush = false
@@ -170,6 +174,12 @@ public struct SharedLinkSession: ~Copyable {
                 }
             }
         }
+    }
+
+    @inline(never) private mutating func endPush(_ bytes: Span<UInt8>, _ rest: Range<Int>) -> Event {
+        (partialBytes, isPush) = (0, false)
+        partialPush.append(bytes.extracting(rest))
+        return .push(exchange(&partialPush, with: []), next: rest.upperBound)
     }
 
     /// Judges the error that ends with `range`, behind `count` replies. Returns nil if its owner gets it like any reply.
@@ -216,6 +226,10 @@ public struct SharedLinkSession: ~Copyable {
                 return .replies(count: count, end: start, next: bytes.count)
             }
             isPush = rest[0] == UInt8(ascii: ">")
+        }
+        if isPush, reportsPushes, partialBytes == partialPush.count {
+            guard partialBytes <= Self.pushBytesMax else { return .failed("a message of more than \(Self.pushBytesMax >> 20) MB") }
+            partialPush.append(rest)
         }
         partialBytes &+= rest.count
         return .replies(count: count, end: isPush ? start : bytes.count, next: bytes.count)
@@ -408,7 +422,7 @@ public struct SharedLinkSession: ~Copyable {
         beginning = ReplyBeginning()
         framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
         partialBytes = 0
-        isPush = false
+        (isPush, partialPush) = (false, [])
         return all
     }
 }

@@ -9,6 +9,8 @@ public final class ClusterMap: Sendable {
     public struct MasterState: Sendable, Equatable {
         /// Stands for one process of a server.
         public var identity = ""
+        /// Its config epoch, which shows a slot that has left and come back.
+        public var epoch: UInt64 = 0
         public var (migrating, importing): ([Int], [Int]) = ([], [])
         public var isAnswering = true
         /// A time after it has last got slots from another shard, in monotonic milliseconds; 0 for never.
@@ -81,7 +83,7 @@ public final class ClusterMap: Sendable {
         movingSlots = Set(states.values.flatMap { $0.migrating + $0.importing })
         reshardings = states.map { ($0.key, $0.value.givesSlots ? .max : $0.value.gainedAt) }.filter { $0.1 > 0 }
         scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
-        self.layout = layout + scanOrder.map { states[$0]?.identity ?? "" }.joined(separator: " ")
+        self.layout = layout + scanOrder.map { "\(states[$0]?.identity ?? "") \(states[$0]?.epoch ?? 0)" }.joined(separator: " ")
         nodes = masters + replicas
         (routes, isAcrossPools, commands, faults) = (nil, false, .standard, nil)
         self.owners = owners.map { $0.flatMap { UInt16(exactly: $0) } ?? Self.nobody }
@@ -97,6 +99,15 @@ public final class ClusterMap: Sendable {
         (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
         (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
         (channelMaster, states, movingSlots, reshardings, scanOrder, layout) = (routes.pools.first, [:], [], [], routes.pools, "")
+    }
+
+    /// Whether keys may move to a master that comes earlier in ``scanOrder``, as when two masters give each other slots.
+    public var movesAgainstScans: Bool {
+        var imported: Set<Int> = []
+        return scanOrder.compactMap { states[$0] }.contains { state in
+            defer { imported.formUnion(state.importing) }
+            return !imported.isDisjoint(with: state.migrating)
+        }
     }
 
     public var hasFaults: Bool { faults != nil }

@@ -299,7 +299,7 @@ final class ClusterWatch: PoolWatch {
         guard !node.isShared else { return false }
         var state = ClusterMap.MasterState()
         state.identity = myself.id + (node.connection?.questions.processID ?? "")
-        (state.migrating, state.importing) = (myself.migrating, myself.importing)
+        (state.epoch, state.migrating, state.importing) = (myself.epoch, myself.migrating, myself.importing)
         // Most slots move between two questions, so only their number shows it.
         let slotCount = myself.slots.reduce(0) { $0 + $1.count }
         let hasLostSlots = slotCount < exchange(&node.slotCount, with: slotCount) && myself.isMaster

@@ -35,6 +35,20 @@ import Testing
         #expect(links.sent == [1: String(decoding: request, as: UTF8.self)])
     }
 
+    @Test("nodes that name each other are asked with pauses") func circle() {
+        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("INCR", "a"))
+        session.submit(request, now: 1)
+        session.flush()
+        var hops = 0
+        while hops < 100, let node = exchange(&links.sent, with: [:]).keys.first {
+            let error = Array("-MOVED 15495 h:\(1 - node)\r\n".utf8)
+            session.refused(request, by: error.span, from: node, now: 2)
+            hops += 1
+        }
+        session.pump(now: 20)
+        #expect(hops == 6 && links.sent.count == 1)
+    }
+
     @Test("one that only prepares a link is done") func preparation() {
         let session = ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000)
         links.closed = [1]

@@ -29,9 +29,9 @@ import Testing
             case .refused(let owner, let request, _, let next):
                 events.append("\(owner.slot) is refused \(self.text(request).split(separator: "\r\n")[2])")
                 start = next
-            case .push(let range):
-                events.append("push: \(self.text(Array(all[range])))")
-                start = range.upperBound
+            case .push(let message, let next):
+                events.append("push: \(self.text(message))")
+                start = next
             case .denied(let isReadOnly, let next):
                 events.append(isReadOnly ? "read only" : "denied")
                 start = next
@@ -40,6 +40,16 @@ import Testing
             }
         }
         return events
+    }
+
+    @Test("a message in several chunks reaches its listener whole, up to a bound") func largePush() {
+        var session = SharedLinkSession()
+        session.reportsPushes = true
+        let part = String(repeating: "k", count: 2000)
+        #expect(read(&session, ">1\r\n$4000\r\n" + part) + read(&session, part) == [])
+        #expect(read(&session, "\r\n>1\r\n_\r\n") == ["push: >1\r\n$4000\r\n\(part)\(part)\r\n", "push: >1\r\n_\r\n"])
+        #expect(read(&session, ">1\r\n$99999999\r\n" + String(repeating: "k", count: 16 << 20)) == [])
+        #expect(read(&session, part) == ["failed: a message of more than 16 MB"])
     }
 
     private func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }

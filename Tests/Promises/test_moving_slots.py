@@ -192,6 +192,37 @@ def test_scan_misses_no_key_that_moves_to_an_earlier_master(cell, state, mode, w
     expect(set(found) == keys or (mode == "plain" and is_error(reply) and "cursor" in reply.text), f"{len(set(found))} keys, then {reply}")
 
 
+@on_a_cluster(moves=["there_and_back", "crossing"])
+def test_scan_is_refused_if_keys_move_and_the_owners_stay(cell, moves):
+    client, first, last = cell.connect(), Slot(cell, cell.home), Slot(cell, cell.layout.bare)
+    client.must("SET", last.tag, 1)
+
+    def pages(cursor, count):
+        for _ in range(count):
+            if is_error(reply := client.call("SCAN", cursor, "COUNT", 10_000)):
+                return reply
+            cursor = reply[0]
+        return cursor
+
+    if moves == "crossing":
+        begun = [first.begin(last.master), last.begin(first.master)]
+        # After a whole scan, the moves are known.
+        pages(0, 3)
+        cursor = pages(0, 2)
+        begun[1].carry()
+        reply = pages(cursor, 1)
+        for move in begun:
+            move.finish(first.masters)
+    else:
+        pages(0, 3)
+        cursor = pages(0, 2)
+        last.begin(first.master).finish(first.masters)
+        Move(last.number, first.master, last.master).finish(first.masters)
+        # A refusal comes with the last page, or right after it.
+        reply = pages(cursor, 2)
+    expect(is_error(reply) and "cursor" in reply.text, f"the end of the scan: {reply}")
+
+
 @on_a_cluster()
 def test_master_without_slots_belongs_to_the_cluster(cell):
     client, slot = cell.connect(), Slot(cell, cell.home)
@@ -310,6 +341,7 @@ def test_shard_that_is_gone_delays_no_greeting(cell):
         client = cell.connect(gate, RESP3)
         expect("redis_version" in client.call("INFO", "server"), "INFO fails")
         expect_equal(client.call("CLIENT", "TRACKING", "ON"), "OK", "CLIENT TRACKING")
+        expect_equal(cell.connect(gate).call("CLIENT", "TRACKING", "ON", "REDIRECT", client.must("CLIENT", "ID")), "OK", "the same with REDIRECT")
         digest = client.must("SCRIPT", "LOAD", f"return 1 -- {cell.name}")
         expect_equal(cell.connect(gate).call("PSUBSCRIBE", "__key*"), ["psubscribe", "__key*", 1], "a subscription to events about keys")
     finally:

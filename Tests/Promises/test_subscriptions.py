@@ -3,7 +3,7 @@
 import select
 
 import pytest
-from clients import CLOSED, HTTP, RESP, RESP2, NoReply, is_error
+from clients import CLOSED, HTTP, RESP, RESP2, RESP3, NoReply, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
@@ -222,3 +222,47 @@ def test_shard_channel_returns_to_a_former_master(cell):
     other.settle()
     move(home, other)
     expect(eventually(lambda: publisher.call("SPUBLISH", moves, "last") == 1), "nobody listens")
+
+
+@promise(CALM, RESP)
+def test_many_channels_are_counted_as_by_one_server(cell):
+    client, names = cell.connect(), [cell.key(str(number)) for number in range(3000)]
+    subscribe(client, "SUBSCRIBE", names[-1])
+    client.send("SUBSCRIBE", *names, names[0])
+    counts = [client.message()[-1] for _ in range(3001)]
+    expect(counts == [*range(2, 3001), 3000, 3000], f"the counts: {counts[:3]} … {counts[-3:]}")
+    cell.connect().must("PUBLISH", names[1500], "news")
+    expect_equal(client.message(), ["message", names[1500], "news"], "the message")
+    client.send("UNSUBSCRIBE")
+    ends = [client.message() for _ in names]
+    expect({end[1] for end in ends} == set(names) and [end[2] for end in ends] == list(range(3000))[::-1], f"the ends: {ends[:3]}")
+
+
+@promise(CALM, [RESP3])
+def test_large_invalidation_names_every_key(cell):
+    client, keys = cell.connect(), [cell.key(f"{number:0200}") for number in range(3000)]
+    client.must("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", cell.key(""))
+    cell.home.master.direct.must("MSET", *(word for key in keys for word in (key, 1)))
+    message = client.message()
+    cell.home.master.direct.must("DEL", *keys)
+    expect(not isinstance(message, NoReply) and sorted(message[1]) == keys, f"the message: {message}"[:200])
+
+
+@promise(CALM, [RESP2], where=lambda layout: not layout.has_shards)
+def test_command_does_not_overtake_a_subscription_that_waits_for_its_link(cell):
+    gate, master = cell.own_gate({"redis.warm_links": 0}), cell.home.master
+    subscriber, publisher = cell.connect(gate), cell.connect(gate)
+    publisher.must("PUBLISH", cell.key(), "early")
+    subscribe(subscriber, "SUBSCRIBE", cell.key())
+    limit, refused = master.direct.must("CONFIG", "GET", "maxclients")[1], master.info("stats")["rejected_connections"]
+    master.direct.pipeline(["CONFIG", "SET", "maxclients", 1], ["CLIENT", "KILL", "TYPE", "pubsub"])
+    try:
+        wait_until(lambda: master.info("stats")["rejected_connections"] != refused, "a new link is refused")
+        gate.catch_up()
+        subscriber.send("PING")
+        gate.catch_up()
+    finally:
+        master.direct.must("CONFIG", "SET", "maxclients", limit)
+    expect_equal(subscriber.receive(), ["pong", ""], "PING")
+    publisher.must("PUBLISH", cell.key(), "news")
+    expect_equal(subscriber.message(), ["message", cell.key(), "news"], "the message")

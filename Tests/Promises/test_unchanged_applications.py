@@ -175,3 +175,13 @@ def test_event_names_a_key_without_its_tag(cell, command, flag):
         expect_equal(subscriber.message()[-2:], [channel, payload], "the event")
     finally:
         master.must("CONFIG", "SET", "notify-keyspace-events", "")
+
+
+@promise(CALM, [RESP2], where=is_cluster, mode=["refuse", "split"])
+def test_transaction_with_keys_that_only_the_server_finds_runs_whole_or_not_at_all(cell, mode):
+    """Redis 8.8 finds a key in an XREAD that lacks an id. Other servers find none, and run the rest."""
+    client, (a, b, c, _) = cell.connect(cell.gate({"redis.cross_slot_transactions": mode})), keys_of_all_masters(cell)
+    last = c if mode == "split" else cell.key("near")
+    reply = client.transaction(["INCR", a], ["XREAD", "STREAMS", b, b, 0], ["INCR", last])
+    expect(isinstance(reply, list) or is_error(reply, "CROSSSLOT", "EXECABORT"), f"EXEC: {reply}")
+    expect_equal(client.call("MGET", a, last), [None, None] if is_error(reply) else ["1", "1"], "the counters")

@@ -1,5 +1,6 @@
 """Nothing runs twice, and NOMASTER (503) and UNKNOWN (504) are true."""
 
+import pytest
 from clients import CLOSED, RESP2, RESP3, is_error, verdict
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
@@ -106,6 +107,22 @@ def test_write_without_a_reply_runs_once(cell, write):
     reply = client.receive()
     expect(verdict(reply) == "UNKNOWN", f"the write: {reply}")
     expect_equal(client.call("INCR", key), 3, "the next INCR")
+
+
+@promise(CRASH)
+def test_lone_read_is_not_tried_on_the_next_master(cell):
+    """It may be what has crashed the last one."""
+    if cell.scene.topology.name in ("single", "replica_reads", "cache"):
+        pytest.skip("there is no next master, or the read does not go to the master alone")
+    client, key = cell.connect(cell.own_gate()), cell.long_key()
+    client.must("GET", key)
+    yield Moment.FROZEN
+    with cell.delivery():
+        client.send("GET", key)
+    yield Moment.REPLACED
+    reply = client.receive()
+    expect(verdict(reply) == "UNKNOWN", f"GET: {reply}")
+    expect_equal(client.call("GET", key), None, "the next GET")
 
 
 @promise(CALM, word=SCRIPT_ERRORS)

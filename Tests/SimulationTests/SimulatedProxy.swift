@@ -165,7 +165,7 @@ final class SimulatedProxy {
                 if count > 0, let client { process(client) }
                 start = next
             case .lacksReplicas(_, _, let next), .refused(_, _, _, let next), .denied(_, let next): start = next
-            case .push(let range): start = range.upperBound
+            case .push(_, let next): start = next
             case .disownedRead: start = bytes.count
             case .failed: return lose(link)
             }

@@ -120,6 +120,15 @@ import Testing
         #expect(client.failures == [.unknown] && client.replies.isEmpty)
     }
 
+    @Test("behind routes too, a read that has lost its link runs again alone") func aloneBehindRoutes() throws {
+        let loop = try MemoryLoop()
+        let (client, other) = (loop.client(of: loop.routed), loop.client(of: loop.routed))
+        #expect(client.send("GET b:1", dedicated: DedicatedUse(isRerun: true)) == "router")
+        other.send("INCR b:2")
+        loop.settle()
+        #expect(Set(loop.servers[1].busy.map(\.requests)) == [["GET b:1"], ["INCR b:2"]])
+    }
+
     @Test("a router tells a lost write from a reply with the same words, each in its place") func typedFailure() throws {
         let loop = try MemoryLoop()
         let client = loop.client(of: loop.routed)

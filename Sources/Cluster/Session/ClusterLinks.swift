@@ -36,6 +36,10 @@ public protocol ClusterLinks: AnyObject {
     func transactionRan(at node: ClusterMap.Node)
     /// The next requests, and all until the session is idle, need links that nobody else uses.
     func useOwnLinks()
+    /// Prepares for a read that may have caused the loss of its link. Returns false if it must not run at `node`.
+    ///
+    /// - Parameter node: nil if replicas may answer it, and so stand in for any server that is lost.
+    func prepareRerun(of request: [UInt8], at node: ClusterMap.Node?) -> Bool
     /// `node` has queued a command and discarded it.
     func trialPassed(at node: ClusterMap.Node)
     /// Returns whether it can be relied on to do so again, so that a trial may share a link.

@@ -19,6 +19,8 @@ public enum ClusterReply {
     static let crossSlot = Array("-CROSSSLOT Keys in request don't hash to the same slot\r\n".utf8)
     static let crossRoute = Array("-CROSSROUTE Keys of this command are in different pools; it was not executed\r\n".utf8)
     static let beyondHashTag = Array("-ERR this command would change more than the keys with the hash_tag; it was not executed\r\n".utf8)
+    static let crossingMoves = Array(
+        "-ERR cursor may have missed keys: masters both give and get slots; start again at 0 when they are done\r\n".utf8)
     static let syntaxError = Array("-ERR syntax error\r\n".utf8)
     public static let noRoute = Array("-ERR no route leads this key to a pool; the command was not executed\r\n".utf8)
     static let noReplica = Array("-NOREPLICA no replica can answer, and reads may not go to the master; the command was not executed\r\n".utf8)

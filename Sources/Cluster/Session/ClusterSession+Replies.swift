@@ -202,7 +202,8 @@ extension ClusterSession {
         again.isWatch = next.isWatch
         again.mayAskReplica = next.isRead
         if next.isWatch { watchWasRefused() }
-        again.redirect(Redirection(error), map, by: node, now: now)
+        answer.refusalCounts[again.part, default: 0] += 1
+        again.redirect(Redirection(error), map, by: node, count: answer.refusalCounts[again.part] ?? 0, now: now)
         if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted() }
         refusedScripts[next.place]?.target = again.target
         insert(again)

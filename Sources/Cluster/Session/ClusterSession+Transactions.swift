@@ -54,6 +54,9 @@ struct SentTransaction {
     var triedFor: Int?
     /// Why a node refused a command of it.
     var refusal: [UInt8]?
+    var refusalCount = 0
+    /// The slot that a node has named in a redirection. It may find keys where the table has none.
+    var namedSlot: Int?
     /// What becomes of the answer.
     var merge: ReplyMerge { names.isEmpty ? .by(.succeeded) : .transaction(names) }
 }
@@ -277,7 +280,11 @@ extension ClusterSession {
     /// Handles a refusal of EXEC itself.
     func transactionRefused(_ place: Int, _ error: Span<UInt8>, by node: ClusterMap.Node) {
         guard let unit = units[place] else { return }
-        if unit.isTrial { return acceptTrial(place) }
+        if unit.isTrial {
+            // As a part of a split transaction, it would fail after the others have run.
+            let isMisplaced = observers[place] != nil && unit.slot >= 0 && Redirection(error)?.slot ?? unit.slot != unit.slot
+            return isMisplaced ? complete(place, ClusterReply.crossSlot) : acceptTrial(place)
+        }
         repeatTransaction(place, error, by: node)
         pump(now: now)
     }
@@ -311,6 +318,13 @@ extension ClusterSession {
     func repeatTransaction(_ place: Int, _ error: Span<UInt8> = Span(), by node: ClusterMap.Node = -1) {
         guard let unit = units[place] else { return }
         guard unit.watch == nil else { return answerLostWatch(place) }
+        if let named = Redirection(error)?.slot {
+            guard unit.namedSlot ?? named == named else {
+                (units[place], gathered[place]) = (nil, GatheredAnswer(place: place))
+                return complete(place, ClusterReply.crossSlot)
+            }
+            units[place]?.namedSlot = named
+        }
         if unit.slot >= 0 { refusedSlots.insert(unit.slot) }
         let since = gathered[place]?.refusedSince ?? 0
         let answer = GatheredAnswer(place: place, unit.merge)
@@ -319,7 +333,8 @@ extension ClusterSession {
         var again = WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction)
         again.since = answer.refusedSince
         if error.count > 0 {
-            again.redirect(Redirection(error), map, by: node, now: now)
+            units[place]?.refusalCount += 1
+            again.redirect(Redirection(error), map, by: node, count: unit.refusalCount + 1, now: now)
             links.mapIsDoubted()
         }
         insert(again)

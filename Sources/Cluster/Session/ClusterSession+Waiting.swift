@@ -55,8 +55,14 @@ struct WaitingRequest {
     /// How long to wait where nothing tells when the slot is ready, in milliseconds.
     static let pauseMilliseconds = 10
 
+    /// How many redirections are followed without a pause. Two nodes can name each other.
+    private static let quickRedirectionsMax = 5
+
     /// Decides where to try next.
-    mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, now: Int) {
+    ///
+    /// - Parameter count: how often it has been refused.
+    mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, count: Int, now: Int) {
+        if count > Self.quickRedirectionsMax { notBefore = now + Self.pauseMilliseconds }
         // The node knows keys that we did not.
         if slot < 0, part < 0, let named = redirection?.slot { slot = named }
         switch redirection {
@@ -225,6 +231,10 @@ extension ClusterSession {
         if case .every = request.target, case .met(let node)? = request.precondition?.state { return spread(request, .everyServing(except: node)) }
         if case .every(let route) = request.target { return spread(request, route) }
         if case .written = request.target { return startWait(request) }
+        if request.isRerun, !links.prepareRerun(of: request.request, at: request.mayAskReplica ? nil : node(for: request)) {
+            failed(request.place, request.part, .unknown)
+            return true
+        }
         if request.mayAskReplica, let isSent = startRead(request) { return isSent }
         if request.slot == ReplyLane.bound, case .node(let node) = request.target, !map.masters.contains(node) {
             complete(request.place, ClusterReply.ok, part: request.part)

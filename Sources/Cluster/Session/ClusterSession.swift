@@ -237,9 +237,9 @@ public final class ClusterSession {
 
     /// Sends a request of one slot, or lets it wait.
     func send(_ request: Span<UInt8>, slot: Int) {
-        if companion.isEmpty, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
+        if companion.isEmpty, !isRerun, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
             let index = laneIndex(of: node)
-            let awaited = ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRerun: isRerun, isRead: mayAskReplica)
+            let awaited = ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRead: mayAskReplica)
             lanes[index].append(request, awaited)
             places.append(Int16(index))
         } else {
@@ -301,8 +301,11 @@ public final class ClusterSession {
         guard ClusterScan.isLastPage(answer.reply) else { return }
         answer.awaitsMap = true
         links.checkMap { [weak self, place = answer.place] in
-            self?.gathered[place]?.awaitsMap = false
-            self?.passOnReady()
+            guard let self else { return }
+            gathered[place]?.awaitsMap = false
+            guard map.movesAgainstScans else { return passOnReady() }
+            gathered[place]?.reopen()
+            complete(place, ClusterReply.crossingMoves)
         }
     }
 

@@ -9,6 +9,8 @@ final class GatheredAnswer {
     var node: ClusterMap.Node = -1
     /// Since when a node has refused the request, in monotonic milliseconds; 0 if none has.
     var refusedSince = 0
+    /// How often each part was refused.
+    var refusalCounts: [Int: Int] = [:]
     /// If not, the replies of the masters that are left will do.
     var needsEveryPart = true
     private var skipped: Set<Int> = []

@@ -311,9 +311,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
                 let returned = request.isEmpty ? ReturnedRequest.notExecuted : .resend(request)
                 clients[owner]?.requestsReturned([returned], replyHasBegun: false, from: self)
                 start = next
-            case .push(let message):
-                listener.flatMap { clients[$0] }?.receivedPush(span.extracting(message), from: self)
-                start = message.upperBound
+            case .push(let message, let next):
+                listener.flatMap { clients[$0] }?.receivedPush(message.span, from: self)
+                start = next
             case .refused(let owner, let request, let error, let next):
                 noteAnswered(1)
                 clients[owner]?.requestRefused(context.kinds.resumed(request, after: loop.nowMilliseconds - busySince), by: error, from: self)
@@ -441,6 +441,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             busyMilliseconds: loop.nowMilliseconds - busySince)
         if let closedByServer {
             pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer)
+        } else if !all.isEmpty {
+            pool.dedicatedLinks.forgetLosses()
         }
         if !writes.isEmpty { writes.lost(.shared) }
         (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)

@@ -16,6 +16,8 @@ public final class DedicatedLinks {
     private var rerunLinkCount = 0
     private var namedLinkCount = 0
     private var lostRequests = LostRequests()
+    /// Those of the node of a cluster whose place this one has taken, until it loses requests itself.
+    weak var predecessor: DedicatedLinks?
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
@@ -35,11 +37,24 @@ public final class DedicatedLinks {
     public func lost(_ count: Int, isBlocked: Bool, generation: UInt64) {
         if lostRequests.generation != generation { lostRequests = LostRequests(generation: generation) }
         lostRequests.count += isBlocked ? count + 1 : count
+        if count > 0 { predecessor = nil }
     }
 
     /// Whether a read that lost its link may run on the current server. Not if it was the only request lost with the previous
     /// server, because it may have crashed that one.
-    public var mayRerun: Bool { !pool.hasRoute || lostRequests.count != 1 || lostRequests.generation == pool.route?.generation }
+    public var mayRerun: Bool {
+        !pool.hasRoute || predecessor?.lostRequests.count != 1 && (lostRequests.count != 1 || lostRequests.generation == pool.route?.generation)
+    }
+
+    /// Notes that requests were lost without the server's doing. An earlier crash says nothing of them.
+    func forgetLosses() { (lostRequests, predecessor) = (LostRequests(), nil) }
+
+    /// Counts a router that runs a read again on links of its own. Returns false if too many do.
+    func beginRerun() -> Bool {
+        guard rerunLinkCount < Self.rerunLinksMax else { return false }
+        rerunLinkCount += 1
+        return true
+    }
 
     func rerunLinkEnded() {
         rerunLinkCount -= 1

@@ -21,8 +21,11 @@ final class InvalidationRelay {
         follow()
     }
 
-    /// Whether every master can be told where to send its messages.
-    var isReady: Bool { !listeners.isEmpty && listeners.values.allSatisfy { $0.serverID != nil } }
+    /// Returns whether these masters can be told where to send their messages.
+    func isReady(at masters: [ClusterMap.Node]) -> Bool {
+        follow()
+        return masters.allSatisfy { listeners[$0]?.serverID != nil }
+    }
 
     func stop() {
         for listener in listeners.values { listener.stop() }

@@ -49,7 +49,7 @@ final class RoutedTracking {
         let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
         redirect(to: isOn ? TrackingRequest.target(of: arguments) : nil)
         links.useOwn(leavingTraces: true)
-        guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady != false else { return false }
+        guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady(at: masters) != false else { return false }
         session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
         former = exchange(&accepted, with: isOn ? accepted.filter { $0 != arguments } + [arguments] : [])
         links.setTracking(false)

@@ -34,6 +34,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var usesOwn = false
     /// Whether the next own link must be a new one: idle links may have ended together with the one that was lost.
     private var hasLostLink = false
+    /// Whether it has own links because a read runs again.
+    private var isRerunning = false
     /// Whether commands may have left something on the own links, which nobody gets afterwards.
     private var leavesTraces = false
     /// Whether scripts were sent over them, and whether in a transaction.
@@ -79,7 +81,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         for entry in entries where entry.isOwn { release(entry) }
         entries.removeAll(where: \.isOwn)
         (usesOwn, leavesTraces, sentScripts) = (false, false, (false, false))
+        endRerun()
     }
+
+    private func endRerun() { if exchange(&isRerunning, with: false) { pool.dedicatedLinks.rerunLinkEnded() } }
 
     /// Takes over another state. Own links of the same user stay, because they may watch or track keys.
     func adopt(_ next: SessionState) {
@@ -131,6 +136,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func end() -> Bool {
         guard context.clients.remove(owner) else { return false }
         for entry in exchange(&entries, with: []) { release(entry) }
+        endRerun()
         return true
     }
 
@@ -169,7 +175,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             server.waiters.add(router)
             return false
         }
-        server.waiters.remove(router)
+        if link.isReady { server.waiters.remove(router) } else { server.waiters.add(router) }
         lastNumber += 1
         entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber))
         return link.isReady && canSend(to: node)
@@ -271,6 +277,16 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var mayAskReplicas: Bool { tracking == nil }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }
     func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }
+
+    func prepareRerun(of request: [UInt8], at node: ClusterMap.Node?) -> Bool {
+        guard node.flatMap(server)?.dedicatedLinks.mayRerun != false else {
+            context.traffic.failed(request.span, .unknown, of: router.client)
+            return false
+        }
+        // The read that has ended a link was the first one there. Those beyond the bound share: they could wait for each other's links.
+        if !isRerunning, pool.dedicatedLinks.beginRerun() { (isRerunning, usesOwn, hasLostLink) = (true, true, true) }
+        return true
+    }
 
     func useOwnLinks() { useOwn(leavingTraces: false) }
     func trialPassed(at node: ClusterMap.Node) {

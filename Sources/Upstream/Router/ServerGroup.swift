@@ -186,7 +186,12 @@ public final class ServerGroup: MasterWaiter {
     public func mapChanged(_ map: ClusterMap) {
         let former = Set(self.map.masters)
         let mirrored = map.routes?.mirrors ?? []
-        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) { context.pools[node].links.term.masterChanged() }
+        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) {
+            context.pools[node].links.term.masterChanged()
+            guard let successor = map.successor(of: node, in: self.map), context.pools.indices.contains(successor) else { continue }
+            context.pools[successor].dedicatedLinks.forgetLosses()
+            context.pools[successor].dedicatedLinks.predecessor = context.pools[node].dedicatedLinks
+        }
         for (node, links) in mirrors where !mirrored.contains(node) {
             for link in links.values { link.stop() }
             mirrors[node] = nil
