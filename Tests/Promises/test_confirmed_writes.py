@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from clients import HTTP, RESP, RESP2, RESP3, NoReply, is_error, verdict
 from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, eventually, wait_until
-from servers import SETTER, Server
+from servers import SETTER, WATCHER, Server
 from shards import Shard
 from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, FAILBACK, HANDOVER, STRICT_MASTER, Moment
 from topologies import Cluster, Layout, OneServer, Routed
@@ -51,6 +51,11 @@ def await_replicas(cell, gate):
         return any(master["master"] == cell.home.master.address and len(master["replicas_in_step"]) == 2 for master in masters)
 
     wait_until(is_in_step, "both replicas are in step")
+
+
+def concerns(cell, gate):
+    masters = [master for pool in status(gate) for master in pool["confirmed_writes"]]
+    return "; ".join(words for master in masters if master["master"] == cell.home.master.address for words in master["concerns"])
 
 
 def confirming(cell, settings=None, **options):
@@ -151,6 +156,20 @@ def test_user_without_rights_for_markers_is_protected(cell):
     for value in range(5):
         expect_equal(client.call("SET", key, value), "OK", "SET")
         expect_equal(replicated(cell, key), [str(value)] * 2, "the replicas' values")
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout in (OneServer, Routed, Cluster))
+def test_rights_that_the_watch_lacks_are_named_until_they_are_granted(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    master = cell.home.master.direct
+    master.must("ACL", "SETUSER", WATCHER[0], "-pexpiretime", "-select", "-client|kill")
+    try:
+        gate = cell.own_gate(CONFIRM | {"redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]})
+        expect(eventually(lambda: "Redis refuses PEXPIRETIME" in gate.log()), "the log has no word of it")
+        expect_equal(re.findall(r"refuses ([A-Z ]+) to the watch", concerns(cell, gate)), ["CLIENT KILL", "PEXPIRETIME", "SELECT"], "the refusals")
+    finally:
+        master.must("ACL", "SETUSER", WATCHER[0], "+@all")
+    expect(eventually(lambda: "refuses" not in concerns(cell, gate)), "a right that is granted is still missed")
 
 
 @promise(CONFIRMED, [RESP3])

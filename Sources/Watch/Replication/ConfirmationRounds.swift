@@ -25,6 +25,8 @@ final class ConfirmationRounds {
     private static let waitMilliseconds = 100
     /// How long a replica is behind before anybody is asked about it.
     private static let suspicionMilliseconds = 200
+    /// How often refused rights are tried again, so that a grant ends their report.
+    private static let retrialMilliseconds = 2000
     private static let askedMax = 1 << 16
 
     private unowned let context: WatchContext
@@ -40,6 +42,7 @@ final class ConfirmationRounds {
     private var probes: [Endpoint: (connection: ServerConnection<ReplicationQuestions>, isMaster: Bool)] = [:]
     /// What the master has last refused for good, by command.
     private(set) var refusals: [String: String] = [:]
+    private var triedAt = 0
     private(set) var isMaster = false
 
     init(_ context: WatchContext) { self.context = context }
@@ -66,7 +69,7 @@ final class ConfirmationRounds {
     }
 
     func forgetReplicas() {
-        (replicas, listedCount, hasKey, refusals) = (ReplicasInStep(), 0, false, [:])
+        (replicas, listedCount, hasKey) = (ReplicasInStep(), 0, false)
         closeProbes { _ in true }
     }
 
@@ -75,7 +78,7 @@ final class ConfirmationRounds {
     /// - Parameter isSameProcess: whether a link of that generation was to the present server; nil if that is not known.
     func script(markerTag: String?, isSameProcess: (Asked, UInt64) -> Bool?) -> ScriptedQuestions.Script {
         (takenCount, goal, offsets) = (asked.count, nil, nil)
-        var script: ScriptedQuestions.Script = []
+        var script: ScriptedQuestions.Script = !refusals.isEmpty && now - triedAt >= Self.retrialMilliseconds ? trial(markerTag: markerTag) : []
         for (index, one) in asked.enumerated() where one.goal == nil {
             guard case .settle(_, let marker, let linkID, let generation) = one.request, let isSame = isSameProcess(one, generation) else { continue }
             // What the lost link has sent could still run here.
@@ -119,6 +122,7 @@ final class ConfirmationRounds {
 
     /// Commands that change nothing, and show whether the watch may settle lost links.
     func trial(markerTag: String?) -> ScriptedQuestions.Script {
+        triedAt = now
         let key = markerTag.map { Marker(name: name, tag: $0, database: 0).key }
         let commands = [["CLIENT", "KILL", "ID", "\(Int64.max)"], ["SELECT", "0"]] + (key.map { [["PEXPIRETIME", $0]] } ?? [])
         return commands.map { command in
