@@ -16,6 +16,8 @@ package struct Incident: Sendable, Equatable {
     package var atMilliseconds: Int
     /// How long a slow one took.
     package var microseconds: Int
+    /// The address that the server's SLOWLOG gives for it.
+    package var peer: String?
 
     package init(_ outcome: Outcome, _ command: ShownCommand, client: ClientName, atMilliseconds: Int, microseconds: Int = 0) {
         (self.outcome, self.command, self.client) = (outcome, command, client)
@@ -34,22 +36,29 @@ package enum SlowCommands {
     /// - Parameters:
     ///   - late: the commands whose replies came late.
     ///   - logged: what the servers have logged; nil if they do not tell.
-    package static func causes(late: [Incident], logged: [Incident]?) -> [Incident] {
+    ///   - isLogPartial: whether only some of them tell.
+    ///   - links: the addresses that links have come from.
+    package static func causes(late: [Incident], logged: [Incident]?, isLogPartial: Bool = false, links: Set<String> = []) -> [Incident] {
+        let scripts = Dictionary(grouping: (logged ?? []).filter { $0.command.cost == .script }, by: \.command)
+        // What a transaction or a script has run is logged under its own name. The script is logged too, but EXEC is not.
+        func mayContain(_ outer: Incident, _ entry: Incident) -> Bool {
+            if outer.command.name == "EXEC" { return entry.peer.map(links.contains) == true }
+            return entry.command.cost != .script
+                && scripts[outer.command]?.contains { isNear(outer, $0) && $0.microseconds >= entry.microseconds } == true
+        }
         // A wait explains no more logged time than it has lasted.
         var (unspent, unspentWithin) = (late.map(\.microseconds), late.map(\.microseconds))
         let named = (logged ?? []).map { entry in
             let near = late.indices.filter { isNear(late[$0], entry) }
             let same = near.filter { late[$0].command == entry.command && unspent[$0] >= entry.microseconds * 3 / 4 }
-            // What a transaction or a script has run is logged under its own name.
-            let around = near.filter {
-                (late[$0].command.name == "EXEC" || late[$0].command.cost == .script && entry.command.cost != .script)
-                    && unspentWithin[$0] >= entry.microseconds * 3 / 4
-            }
+            let around = near.filter { unspentWithin[$0] >= entry.microseconds * 3 / 4 && mayContain(late[$0], entry) }
             guard let index = (same.isEmpty ? around : same).min(by: { distance(late[$0], entry) < distance(late[$1], entry) }) else { return entry }
             if same.isEmpty { unspentWithin[index] -= entry.microseconds } else { unspent[index] -= entry.microseconds }
             let sender = late[index]
             return Incident(.slow, entry.command, client: sender.client, atMilliseconds: sender.atMilliseconds, microseconds: entry.microseconds)
         }
+        // What no server has logged has only waited: for a replica, the network, or another command.
+        guard logged == nil || isLogPartial else { return named }
         let costMin: ShownCommand.Cost = logged == nil ? .ordinary : .high
         let unexplained = late.filter { one in
             one.command.cost.rawValue >= costMin.rawValue && !(logged ?? []).contains { isNear(one, $0) && $0.microseconds >= one.microseconds / 4 }

@@ -15,7 +15,8 @@ package struct OperatorReport: Sendable {
     package init(_ traffic: TrafficFindings, nodes: [NodeFacts], pools: [(name: String, counters: PoolCounters)], since: Int) {
         let logs = nodes.compactMap(\.slow)
         let logged = logs.joined().filter { $0.atMilliseconds + 1000 > since && $0.microseconds >= Incident.slowMilliseconds * 1000 }
-        let slow = SlowCommands.causes(late: traffic.late, logged: logs.isEmpty ? nil : logged)
+        let isLogPartial = nodes.contains { $0.master == nil && $0.isAnswering && $0.slow == nil }
+        let slow = SlowCommands.causes(late: traffic.late, logged: logs.isEmpty ? nil : logged, isLogPartial: isLogPartial, links: traffic.links)
         let latest = { (all: [Incident]) in all.sorted { $0.atMilliseconds > $1.atMilliseconds } }
         let recent = Array(latest(slow).prefix(Self.incidentsMax / 2)) + latest(traffic.failures).prefix(Self.incidentsMax)
         tables = [

@@ -20,6 +20,8 @@ package struct TrafficFindings: Sendable {
 
     package var samples = CommandSamples()
     package var ranking = ClientRanking()
+    /// The addresses that the latest links have come from.
+    package var links: Set<String> = []
     /// The commands that may have made replies late, and those that failed. Oldest first.
     package private(set) var late: [Incident] = []
     package private(set) var failures: [Incident] = []
@@ -32,8 +34,11 @@ package struct TrafficFindings: Sendable {
 
     package mutating func note(_ incident: Incident) {
         if incident.outcome == .slow { late.append(incident) } else { failures.append(incident) }
-        // Those that have only waited go first.
-        if late.count > Self.lateMax { late.remove(at: late.prefix(Self.lateMax / 2).firstIndex { $0.command.cost == .constant } ?? 0) }
+        if late.count > Self.lateMax {
+            // Those that have only waited go first. A client that is late again and again, as behind a lagging replica, displaces itself.
+            let older = late.prefix(Self.lateMax / 2)
+            late.remove(at: older.firstIndex { $0.command.cost == .constant } ?? older.firstIndex { $0.client == incident.client } ?? 0)
+        }
         if failures.count > Self.failuresMax { failures.removeFirst() }
     }
 
@@ -54,6 +59,7 @@ package struct TrafficFindings: Sendable {
     package mutating func add(_ other: TrafficFindings) {
         samples.add(other.samples)
         ranking.add(other.ranking)
+        links.formUnion(other.links)
         late += other.late
         failures += other.failures
         for reply in other.largest { note(reply) }

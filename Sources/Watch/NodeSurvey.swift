@@ -105,7 +105,10 @@ package final class NodeSurvey {
             (0..<1 << 40).contains(second), (0..<1 << 40).contains(microseconds),
             let command = ShownCommand(words: (fields[3].elements ?? []).prefix(4).compactMap(\.text))
         else { return nil }
-        let client = ClientName(address: fields.dropFirst(4).first?.text.map { "\($0.prefix(64)) at Redis" } ?? "")
-        return Incident(.slow, command, client: client, atMilliseconds: Int(second) * 1000 + shift, microseconds: Int(microseconds))
+        let peer = fields.dropFirst(4).first?.text.map { String($0.prefix(64)) }
+        let client = ClientName(address: peer.map { "\($0) at Redis" } ?? "")
+        var incident = Incident(.slow, command, client: client, atMilliseconds: Int(second) * 1000 + shift, microseconds: Int(microseconds))
+        incident.peer = peer
+        return incident
     }
 }

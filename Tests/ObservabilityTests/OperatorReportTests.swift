@@ -17,12 +17,32 @@ struct OperatorReportTests {
         let late = try [slow(["GET", "a"], by: "reader"), slow(["SMEMBERS", "small"], by: "other"), slow(["SMEMBERS", "large"], by: "culprit")]
         #expect(try named(SlowCommands.causes(late: late, logged: [slow(["SMEMBERS", "large"], by: "link", at: 10_000)])) == ["SMEMBERS culprit"])
         let logged = try [slow(["KEYS", "*"], by: "link", at: 10_000)]
-        #expect(try named(SlowCommands.causes(late: late + [slow(["EXEC"], by: "culprit")], logged: logged)) == ["KEYS culprit"])
         #expect(named(SlowCommands.causes(late: late, logged: logged)) == ["KEYS link"])
         let foreign = try [slow(["EVAL", "", "1", "theirs"], by: "link", at: 10_000)]
         #expect(try named(SlowCommands.causes(late: [slow(["EVAL", "", "1", "mine"], by: "innocent")], logged: foreign)) == ["EVAL link"])
         let twice = try [slow(["KEYS", "*"], by: "culprit")]
         #expect(named(SlowCommands.causes(late: twice, logged: logged + logged)) == ["KEYS culprit", "KEYS link"])
+    }
+
+    @Test("a transaction or a script is named only for what it can have run")
+    func causeWithin() throws {
+        var keys = try slow(["KEYS", "*"], by: "peer", at: 10_000)
+        keys.peer = "host:1"
+        let (exec, script) = try (slow(["EXEC"], by: "client"), slow(["EVAL", "", "0"], by: "client"))
+        #expect(named(SlowCommands.causes(late: [exec], logged: [keys], links: ["host:1"])) == ["KEYS client"])
+        #expect(named(SlowCommands.causes(late: [exec, script], logged: [keys], links: ["host:2"])) == ["KEYS peer"])
+        let whole = try slow(["EVAL", "", "0"], by: "peer", at: 10_000)
+        #expect(named(SlowCommands.causes(late: [script], logged: [whole, keys])) == ["EVAL client", "KEYS client"])
+    }
+
+    @Test("scripts that only wait are not slow, and do not displace one that is")
+    func waiting() throws {
+        var traffic = TrafficFindings()
+        traffic.note(try slow(["EVAL", "", "1", "costly"], by: "culprit"))
+        for second in 20..<400 { traffic.note(try slow(["EVAL", "", "1", "cheap"], by: "writer", at: second * 1000, milliseconds: 500)) }
+        let logged = try [slow(["EVAL", "", "1", "costly"], by: "link", at: 10_000)]
+        #expect(named(SlowCommands.causes(late: traffic.late, logged: logged)) == ["EVAL culprit"])
+        #expect(named(SlowCommands.causes(late: traffic.late.suffix(1), logged: [], isLogPartial: true)) == ["EVAL writer"])
     }
 
     @Test("without the server's log, the costliest of those that were late together is named")

@@ -19,6 +19,16 @@ def report(gate, table):
     return json.loads(gate.admin("GET", "/?format=json"))[table]
 
 
+def slowest(gate, key, awaited):
+    """A report does not wait for the SLOWLOG of a server that is starved."""
+
+    def listed():
+        return [(entry["command"], entry["client"]) for entry in report(gate, "slowest") if entry["key"] == key]
+
+    eventually(lambda: awaited in listed())
+    return listed()
+
+
 def address_of(client):
     return "{}:{}".format(*client.socket.getsockname())
 
@@ -58,11 +68,21 @@ def test_slow_script_is_named_and_not_the_reads_behind_it(cell, way):
         if not thread.is_alive():
             break
     thread.join()
-    listed = [(entry["command"], entry["client"]) for entry in report(gate, "slowest") if entry["key"] == key]
+    listed = slowest(gate, key, ("EVAL", address_of(culprit)))
     expect(("EVAL", address_of(culprit)) in listed, f"the slowest: {listed}")
     logged = str(cell.home.master.direct.must("SLOWLOG", "GET", 128))
     expect(("GET", address_of(reader)) not in listed or "'GET'" in logged, f"a read is blamed: {listed}")
     expect("secret-value" not in gate.admin("GET", "/"), "a value is shown")
+
+
+@promise(CALM, [RESP2])
+def test_slow_part_of_a_transaction_in_steps_is_named(cell):
+    gate, key = cell.own_gate(), cell.key()
+    client = cell.connect(gate)
+    for command in (["MULTI"], ["EVAL", BUSY, 1, key], ["EXEC"]):
+        client.must(*command)
+    listed = slowest(gate, key, ("EVAL", address_of(client)))
+    expect(("EVAL", address_of(client)) in listed, f"the slowest: {listed}")
 
 
 @promise(CALM)

@@ -269,11 +269,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         tellMonitorsOfSettling()
     }
 
-    /// Hides the commands that set up the link from clients' MONITOR.
+    /// Hides the commands that set up the link from clients' MONITOR, and tells the traffic meter its address.
     func tellMonitorsOfSettling() {
         // Even if nobody runs MONITOR: a client that starts it now would see them as well.
-        guard let address = socket?.localAddress else { return }
-        pool.context.linkSettles(from: Array("\(address)".utf8), count: isForAccessCheck ? nil : session.shownCount)
+        guard let address = socket?.localAddress?.description else { return }
+        pool.context.traffic.linkSettles(from: address)
+        pool.context.linkSettles(from: Array(address.utf8), count: isForAccessCheck ? nil : session.shownCount)
     }
 
     public func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {

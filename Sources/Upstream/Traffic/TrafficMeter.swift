@@ -8,11 +8,13 @@ package final class TrafficMeter: ReplyObserver {
     /// Of the requests on a link whose reply came late, so many are examined, and so many of the costliest are kept.
     package static let examinedMax = 256
     private static let suspectsMax = 8
+    private static let linksMax = 1024
     private static let errorWordBytesMax = 15
 
     /// Set by the loop's context, which owns the meter.
     unowned(unsafe) var context: LoopContext!
     private var found = TrafficFindings()
+    private var links = FirstInFirstOut<String>()
     // Each has a period of one sweep.
     private var latePace = NotePace(countMax: 4, sizeMin: Incident.slowMilliseconds)
     private var largePace = NotePace(countMax: 8, sizeMin: 1024)
@@ -23,6 +25,7 @@ package final class TrafficMeter: ReplyObserver {
     package var findings: TrafficFindings {
         var all = found
         all.ranking = context.accounts.ranking(context.clients)
+        all.links = Set(links.all)
         return all
     }
 
@@ -67,6 +70,12 @@ package final class TrafficMeter: ReplyObserver {
     func sampleAnswered(_ name: String, microseconds: Int) { found.samples.answered(name, microseconds: microseconds) }
 
     // MARK: Slow and failed commands
+
+    /// Remembers the address by which the server's SLOWLOG names a link.
+    func linkSettles(from address: String) {
+        links.append(address)
+        if links.count > Self.linksMax { links.dropFirst() }
+    }
 
     /// Notes that a link was silent for `milliseconds` while it owed replies.
     ///
