@@ -172,6 +172,12 @@ def test_rights_that_the_watch_lacks_are_named_until_they_are_granted(cell):
     expect(eventually(lambda: "refuses" not in concerns(cell, gate)), "a right that is granted is still missed")
 
 
+@promise(CONFIRMED, [RESP2])
+def test_risk_of_an_empty_restart_is_named_with_a_cure_that_applies(cell):
+    gate, cure = cell.gate(CONFIRM), "use appendonly" if isinstance(cell.layout, (OneServer, Cluster)) else "see failover.empty_master"
+    expect(eventually(lambda: f"restarts empty loses everything: {cure}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
+
+
 @promise(CONFIRMED, [RESP3])
 def test_subscriber_that_writes_is_protected(cell):
     client, key = confirming(cell), cell.key()

@@ -2,6 +2,11 @@ import Bytes
 import EventLoop
 import Observability
 
+private let emptyRestart = "a master that restarts empty loses everything"
+/// Only sentinels can be asked to replace it.
+private let emptyRestartWithoutSentinels =
+    "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over"
+
 extension MasterWatch: FailoverArbiter {
     func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool {
         topology.master.map { sightings.back($0.endpoint, since: since, majority: topology.majority) } ?? false
@@ -20,7 +25,7 @@ extension MasterWatch: FailoverArbiter {
         return [
             priorities.count > 1 ? "the replicas differ in replica-priority, so one that has fallen behind can be promoted" : nil,
             priorities.isEmpty && !replicas.isEmpty ? "every replica has replica-priority 0" : nil,
-            context.settings.redis.writes.replacesEmptyMaster ? nil : "a master that restarts empty loses everything: see failover.empty_master",
+            context.settings.redis.writes.replacesEmptyMaster ? nil : "\(emptyRestart): see failover.empty_master",
         ].compactMap(\.self)
     }
 
@@ -34,7 +39,7 @@ extension MasterWatch: FailoverArbiter {
 extension FixedUpstream: FailoverArbiter {
     func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool { true }
     func askArbiters() {}
-    var concerns: [String] { ["without sentinels, a replica that is cut off and then promoted lacks writes"] }
+    var concerns: [String] { ["without sentinels, a replica that is cut off and then promoted lacks writes", emptyRestartWithoutSentinels] }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext) { context.losses.add(loss) }
 }
 
@@ -49,6 +54,7 @@ extension ClusterWatch: FailoverArbiter {
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
     func askArbiters() { linkFailed() }
+    var concerns: [String] { [emptyRestartWithoutSentinels] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)
