@@ -40,10 +40,18 @@ package struct WriteFacts: Sendable {
     /// What the promise needs and does not have, in words.
     package let concerns: [String]
     private let refusesWithoutReplica: Bool
+    /// Whether a replica in step can be promoted.
+    private let hasSuccessor: Bool
 
-    package init(master: String, replicasInStep: [String], concerns: [String], refusesWithoutReplica: Bool = false) {
-        self.refusesWithoutReplica = refusesWithoutReplica
+    package init(master: String, replicasInStep: [String], concerns: [String], refusesWithoutReplica: Bool = false, hasSuccessor: Bool = true) {
+        (self.refusesWithoutReplica, self.hasSuccessor) = (refusesWithoutReplica, hasSuccessor)
         (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
+    }
+
+    /// Why no replica protects the writes; nil if one does.
+    package var problem: String? {
+        if replicasInStep.isEmpty { return "no replica of \(master) is in step" }
+        return hasSuccessor ? nil : "no replica of \(master) that can take over is in step"
     }
 
     package var text: String {

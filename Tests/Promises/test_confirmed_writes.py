@@ -178,6 +178,21 @@ def test_risk_of_an_empty_restart_is_named_with_a_cure_that_applies(cell):
     expect(eventually(lambda: f"restarts empty loses everything: {cure}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
 
 
+@promise(CONFIRMED, [RESP2], where=has_sentinels)
+def test_replica_that_cannot_be_promoted_is_not_shown_as_protection(cell):
+    client, (heir, spare) = confirming(cell), cell.home.replicas
+    gate, words = cell.last_gate, f"replica in step can take over: replica-priority is 0 at {spare.address}"
+    expect(eventually(lambda: f"only one {words}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
+    heir.process.freeze()
+    try:
+        client.must("INCR", cell.key())
+        expect(eventually(lambda: f"no {words}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
+        expect(eventually(lambda: "that can take over is in step" in gate.admin("GET", "/readyz")), "it is not degraded")
+    finally:
+        heir.process.thaw()
+    await_replicas(cell, gate)
+
+
 @promise(CONFIRMED, [RESP3])
 def test_subscriber_that_writes_is_protected(cell):
     client, key = confirming(cell), cell.key()

@@ -62,8 +62,8 @@ enum Readiness {
         if !problems.isEmpty { return problems.joined(separator: "; ") }
         for pool in control.pools.current { if let problem = pool.watch.cluster?.problem { return "\(pool.name): \(problem)" } }
         for pool in control.pools.current {
-            guard let bare = control.pools.writeFacts(of: pool).first(where: \.replicasInStep.isEmpty) else { continue }
-            return "\(pool.name): no replica of \(bare.master) is in step"
+            guard let problem = control.pools.writeFacts(of: pool).compactMap(\.problem).first else { continue }
+            return "\(pool.name): \(problem)"
         }
         if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName): paused" }
         let watched = control.pools.current.filter { $0.settings.source == .sentinels }

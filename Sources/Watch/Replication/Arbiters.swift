@@ -12,6 +12,7 @@ extension MasterWatch: FailoverArbiter {
         topology.master.map { sightings.back($0.endpoint, since: since, majority: topology.majority) } ?? false
     }
 
+    func mayPromote(_ replica: Endpoint) -> Bool { !replicas.contains { $0.endpoint == replica && !$0.mayBePromoted } }
     func askArbiters() { sentinels.askAll() }
     var candidates: [Endpoint]? { replicas.filter(\.mayBePromoted).map(\.endpoint) }
 

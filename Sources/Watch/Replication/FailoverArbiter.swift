@@ -8,6 +8,8 @@ protocol FailoverArbiter: AnyObject {
     func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool
     /// Returns whether the server at the address of `replica` has nothing to do with the master any more, so that its role means nothing.
     func isStranger(_ replica: Endpoint) -> Bool
+    /// Returns false if `replica` is known to be barred from taking over.
+    func mayPromote(_ replica: Endpoint) -> Bool
     /// Brings what ``backsMaster(of:since:against:)`` knows up to date.
     func askArbiters()
     /// The replicas that could be asked to take over; nil if that cannot be asked for.
@@ -21,6 +23,7 @@ protocol FailoverArbiter: AnyObject {
 
 extension FailoverArbiter {
     func isStranger(_ replica: Endpoint) -> Bool { false }
+    func mayPromote(_ replica: Endpoint) -> Bool { true }
     var candidates: [Endpoint]? { nil }
     func replaceMaster(_ done: @escaping (String?) -> Void) { done("there are no sentinels") }
     var concerns: [String] { [] }

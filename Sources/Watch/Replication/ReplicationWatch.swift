@@ -71,10 +71,11 @@ package final class ReplicationWatch {
 
     /// What the status shows; nil unless writes are confirmed.
     package var facts: WriteFacts? {
-        guard confirms, arbiter != nil, let place else { return nil }
+        guard confirms, let arbiter, let place else { return nil }
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.replicas.members.map { "\($0)" }.sorted() : [],
-            concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica)
+            concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
+            hasSuccessor: rounds.replicas.members.contains(where: arbiter.mayPromote))
     }
 
     // MARK: The route
@@ -219,7 +220,7 @@ package final class ReplicationWatch {
             surveyPause = context.settings.redis.probeIntervalMilliseconds
         }
         if confirms, survey != nil || concerns.isBlind {
-            let found = concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, others: arbiter.concerns, now: now)
+            let found = concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, arbiter: arbiter, now: now)
             for words in found {
                 context.log.warning(
                     "writes are not fully protected", metadata: ["master": "\(place.map { "\($0.address)" } ?? "")", "reason": "\(words)"])

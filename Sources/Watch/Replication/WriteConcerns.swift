@@ -1,3 +1,5 @@
+import Bytes
+
 /// What confirmed writes need at one master, and do not have.
 struct WriteConcerns {
     /// How long a refused marker is remembered, and how long replicas may take to show up, in milliseconds.
@@ -16,12 +18,17 @@ struct WriteConcerns {
     }
 
     /// Returns those that are to be logged now.
-    mutating func update(_ rounds: ConfirmationRounds, majorVersion: Int, others: [String], now: Int) -> [String] {
-        all = rounds.refusals.sorted { $0.key < $1.key }.map { "Redis refuses \($0.key) to the watch: \($0.value)" } + others
+    mutating func update(_ rounds: ConfirmationRounds, majorVersion: Int, arbiter: any FailoverArbiter, now: Int) -> [String] {
+        all = rounds.refusals.sorted { $0.key < $1.key }.map { "Redis refuses \($0.key) to the watch: \($0.value)" } + arbiter.concerns
         if isBlind { all.append("Redis refuses INFO to the watch, so losses are not seen and writes in flight end as -UNKNOWN") }
         if !isBlind, majorVersion < 7 { all.append("writes in flight end as -UNKNOWN before Redis 7") }
         if let markerRefusal, now - markerRefusal.at < Self.memoryMilliseconds {
             all.append("Redis refuses a marker key (\(markerRefusal.error)), so those writes in flight end as -UNKNOWN")
+        }
+        let barred = rounds.replicas.members.filter { !arbiter.mayPromote($0) }.map(\.description).sorted()
+        if !barred.isEmpty, rounds.replicas.count - barred.count < 2 {
+            let count = barred.count == rounds.replicas.count ? "no" : "only one"
+            all.insert("\(count) replica in step can take over: replica-priority is 0 at \(barred.joined(separator: ", "))", at: 0)
         }
         if rounds.replicas.count < 2 { all.insert(rounds.replicas.count == 0 ? "no replica is in step" : "only one replica is in step", at: 0) }
         seen = Dictionary(all.map { ($0, seen[$0] ?? (now, false)) }) { first, _ in first }
