@@ -11,6 +11,7 @@ from clients import HTTP, RESP, RESP2, RESPClient, verdict
 from matrix import expect, expect_equal, promise
 from processes import HOST, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
+from topologies import Cluster, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
 
@@ -187,6 +188,14 @@ def test_only_master_needs_no_name(cell):
     gate = cell.own_gate()
     answers = [gate.admin("PUT", path) for path in ("/pause", "/resume")]
     expect("paused" in answers[0] and "resumed" in answers[1], f"the answers: {answers}")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Routed)
+def test_headline_names_every_pool_in_trouble(cell):
+    gate = cell.own_gate({"writes.confirm": "replicas"})
+    gate.admin("PUT", "/pause?pool=home")
+    troubles = ["home: paused", f"bare: no replica of {cell.layout.bare.master.address} is in step"]
+    expect(eventually(lambda: all(words in report(gate, "state_text") for words in troubles)), report(gate, "state_text"))
 
 
 @contextlib.contextmanager

@@ -40,33 +40,35 @@ enum Readiness {
     }
 
     /// Names a master whose replicas are all gone or cut off; nil if there is none. Where nobody has set up replicas, none are missed.
-    static func lackOfReplicas(_ control: ControlPlane, _ nodes: [NodeFacts]) -> String? {
-        for pool in control.pools.current {
-            let replicas = pool.watch.knownReplicas ?? []
-            guard !replicas.isEmpty || pool.failovers.contains(where: { $0.newMaster != nil }) else { continue }
-            let servers = nodes.filter { $0.pool == pool.name && $0.master != nil }
-            let isLinked = { (address: String) in !servers.contains { $0.address == address && $0.isCutOff } }
-            // For a moment after a failover, the sentinels have no connection to the replicas.
-            let hasReplica = replicas.contains { $0.isOnline && isLinked($0.address) } || servers.contains { $0.isAnswering && !$0.isCutOff }
-            let bare =
-                pool.watch.cluster.map { $0.shards.first { !$0.replicas.contains { $0.isAnswering && isLinked($0.address) } }?.address }
-                ?? (hasReplica ? nil : pool.watch.topology.master?.endpoint.description)
-            if let bare { return "\(pool.name): \(bare) has no replica left" }
-        }
-        return nil
+    private static func lackOfReplicas(of pool: WatchedPool, _ nodes: [NodeFacts]) -> String? {
+        let replicas = pool.watch.knownReplicas ?? []
+        guard !replicas.isEmpty || pool.failovers.contains(where: { $0.newMaster != nil }) else { return nil }
+        let servers = nodes.filter { $0.pool == pool.name && $0.master != nil }
+        let isLinked = { (address: String) in !servers.contains { $0.address == address && $0.isCutOff } }
+        // For a moment after a failover, the sentinels have no connection to the replicas.
+        let hasReplica = replicas.contains { $0.isOnline && isLinked($0.address) } || servers.contains { $0.isAnswering && !$0.isCutOff }
+        let bare =
+            pool.watch.cluster.map { $0.shards.first { !$0.replicas.contains { $0.isAnswering && isLinked($0.address) } }?.address }
+            ?? (hasReplica ? nil : pool.watch.topology.master?.endpoint.description)
+        return bare.map { "\($0) has no replica left" }
     }
 
     /// Returns what is wrong although the process is ready; nil if nothing is.
-    static func degradation(_ control: ControlPlane) -> String? {
-        let problems = problems(control) + (control.documents?.refusals ?? [])
-        if !problems.isEmpty { return problems.joined(separator: "; ") }
-        for pool in control.pools.current { if let problem = pool.watch.cluster?.problem { return "\(pool.name): \(problem)" } }
-        for pool in control.pools.current {
-            guard let problem = control.pools.writeFacts(of: pool).compactMap(\.problem).first else { continue }
-            return "\(pool.name): \(problem)"
+    ///
+    /// - Parameter nodes: what the servers say, if they have been asked.
+    static func degradation(_ control: ControlPlane, _ nodes: [NodeFacts]? = nil) -> String? {
+        let ofPools = control.pools.current.compactMap { pool in
+            (problem(of: pool, control) ?? degradation(of: pool, control) ?? nodes.flatMap { lackOfReplicas(of: pool, $0) }).map {
+                "\(pool.name): \($0)"
+            }
         }
-        if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName): paused" }
-        let watched = control.pools.current.filter { $0.settings.source == .sentinels }
-        return watched.first { !$0.watch.topology.hasQuorum }.map { "\($0.name): no majority of sentinels answers" }
+        let problems = ofPools + (control.documents?.refusals ?? [])
+        return problems.isEmpty ? nil : problems.joined(separator: "; ")
+    }
+
+    private static func degradation(of pool: WatchedPool, _ control: ControlPlane) -> String? {
+        if let problem = pool.watch.cluster?.problem ?? control.pools.writeFacts(of: pool).compactMap(\.problem).first { return problem }
+        if pool.watch.topology.isPaused { return "paused" }
+        return pool.settings.source == .sentinels && !pool.watch.topology.hasQuorum ? "no majority of sentinels answers" : nil
     }
 }

@@ -44,7 +44,7 @@ extension StatusFacts {
         uptime = DurationText.text(now - control.startedAtMilliseconds)
         if let problem = Readiness.problem(control) {
             (state, stateText) = (.unavailable, problem)
-        } else if let problem = Readiness.degradation(control) ?? Readiness.lackOfReplicas(control, nodes) {
+        } else if let problem = Readiness.degradation(control, nodes) {
             (state, stateText) = (.degraded, "Serving, but \(problem)")
         } else {
             (state, stateText) = (.serving, "Serving")
