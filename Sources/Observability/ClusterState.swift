@@ -43,6 +43,8 @@ package struct ClusterState: Sendable, Equatable {
     package var isComplete: Bool
     /// Its `cluster-node-timeout`; nil if no node tells.
     package var nodeTimeoutMilliseconds: Int?
+    /// An announced node that has never answered, and why. It may own the slots that seem to have no master.
+    package var unreachedNode: String?
 
     package init(shards: [Shard], unownedSlots: [ClosedRange<Int>] = [], isComplete: Bool = true) {
         self.shards = shards
@@ -58,7 +60,7 @@ package struct ClusterState: Sendable, Equatable {
     /// Says which slots have no master that answers; nil if there are none.
     package var problem: String? {
         var problems = shards.filter { !$0.isAnswering }.map { "\($0.address) does not answer (slots \(Self.text($0.slots)))" }
-        if !unownedSlots.isEmpty { problems.append("no master for slots \(Self.text(unownedSlots))") }
+        if !unownedSlots.isEmpty { problems.append("no master for slots \(Self.text(unownedSlots))" + (unreachedNode.map { "; \($0)" } ?? "")) }
         return problems.isEmpty ? nil : problems.joined(separator: ", ")
     }
 

@@ -58,14 +58,16 @@ package enum TroubleCause {
         }
     }
 
+    package static let announcedAddressCure =
+        "if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
+        + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"
     package static let sentinelAsServer = "this is a sentinel and no Redis server: name it in sentinel.addresses"
 
     private static func unreachable(_ text: String, _ manner: Manner) -> String? {
         let signs = ["refused", "timed out", "no answer in time", "unreachable", "no route", "not known", "no address", "name resolution"]
         guard manner.isAnnounced, signs.contains(where: { text.contains($0) }) else { return nil }
         let what = text.contains("refused") ? "nobody listens there" : text.contains("resol") ? "the name is not known here" : "it does not answer"
-        return "\(what); if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
-            + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"
+        return "\(what); \(announcedAddressCure)"
     }
 
     private static func handshake(_ text: String, _ who: String, _ group: String, _ manner: Manner) -> String? {

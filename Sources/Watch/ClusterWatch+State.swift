@@ -1,4 +1,5 @@
 import Observability
+import Sentinel
 
 extension ClusterWatch {
     /// Each node once, without the addresses that it had before.
@@ -37,6 +38,8 @@ extension ClusterWatch {
         var state = ClusterState(
             shards: shards, unownedSlots: slots[nil] ?? [], isComplete: nodes.values.allSatisfy { $0.isAnswering || $0.trouble != nil })
         state.nodeTimeoutMilliseconds = nodeTimeoutMilliseconds
+        let unreached = nodes.values.filter { $0.address == nil && $0.trouble?.hasSuffix(TroubleCause.announcedAddressCure) == true }
+        state.unreachedNode = unreached.map { "\(context.tried($0.endpoint)): \($0.trouble ?? "")" }.min()
         return state
     }
 }

@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Observability
 import RESP
+import Sentinel
 
 /// Asks the servers of a pool for their load and their slow commands, but only while an operator looks.
 package final class NodeSurvey {
@@ -18,6 +19,7 @@ package final class NodeSurvey {
         /// When the last round ended, in milliseconds since 1970, and why it failed.
         var answeredAt = 0
         var isAnswering = false
+        var hasEverAnswered = false
         var problem: String? = "has not answered yet"
     }
 
@@ -54,6 +56,7 @@ package final class NodeSurvey {
         node.connection = ServerConnection(context, endpoint, questions) { [unowned self, unowned node] answer in
             node.answeredAt = MonotonicClock.wallMilliseconds()
             node.isAnswering = if case .lost = answer { false } else { true }
+            if node.isAnswering { node.hasEverAnswered = true }
             node.problem = node.isAnswering ? node.information.refusal.map { _ in "refuses INFO" } : "does not answer"
             finishIfAnswered()
         }
@@ -76,6 +79,9 @@ package final class NodeSurvey {
         let replicas = group.replicas.filter { $0 != group.master }.map { endpoint in
             var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
             if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
+            if context.areReplicasAnnounced, nodes[endpoint]?.hasEverAnswered == false {
+                replica.problem = "does not answer; \(TroubleCause.announcedAddressCure)"
+            }
             return replica
         }
         return [master].compactMap(\.self) + replicas.sorted { $0.address < $1.address }

@@ -152,6 +152,11 @@ final class ReplicaWatch {
             group.progress.interrupted(endpoint)
             // Sentinels cut the connections of every server that they reconfigure.
             guard server.lossCount > 1 else { return server.connection?.ask() ?? () }
+            if server.lossCount == 2, server.answeredAt == 0, endpoint != group.master {
+                let manner = context.mannerTowardsServers.unproven(true, isAnnounced: context.areReplicasAnnounced)
+                let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
+                context.log.warning("a replica cannot be used for reads", metadata: ["replica": "\(context.tried(endpoint))", "error": "\(words)"])
+            }
             leave(endpoint, server, group, reason)
         }
     }

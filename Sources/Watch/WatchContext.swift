@@ -116,6 +116,8 @@ package final class WatchContext {
     var servesDespiteRefusedPassword: Bool { !settings.source.verifiesRole && settings.http.gateway.isWebdis }
     /// Whether servers that require a password are used although none is configured, because clients bring their own.
     var clientsBringPassword: Bool { hasSentinels && redisPassword == nil }
+    /// Whether the addresses of replicas come from other servers, not from a setting.
+    var areReplicasAnnounced: Bool { if case .fixed(let servers) = settings.source { servers.count == 1 } else { true } }
     private var hasSentinels: Bool { settings.source == .sentinels }
     private var redisPassword: [UInt8]? { redisLogin.shown.password }
 

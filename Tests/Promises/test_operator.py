@@ -237,3 +237,25 @@ def test_master_is_reached_at_its_mapped_address(cell):
         gate = cell.own_gate({"redis.address_map": [f"{master.address}={HOST}:{port}"]})
         expect_equal(cell.connect(gate).call("SET", key, "by the relay"), "OK", "SET")
         expect(b"by the relay" in seen, "the command took another way")
+
+
+def leading_nowhere(cell, server):
+    return {"redis.address_map": [f"{server.address}={HOST}:{cell.home.workspace.port()}"]}
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: layout.has_shards)
+def test_replica_that_cannot_be_reached_is_shown_with_the_cure(cell):
+    replica = cell.home.replicas[0]
+    gate = cell.own_gate(leading_nowhere(cell, replica) | {"redis.read_policy": "prefer_replica"})
+    expect(eventually(lambda: any(replica.address in line and "announce-ip" in line for line in gate.log().splitlines())), "it is not logged")
+    if isinstance(cell.layout, Routed):
+        hinted = lambda: [node["address"] for node in report(gate, "nodes") if "redis.address_map" in (node["problem"] or "")]  # noqa: E731
+        expect(eventually(lambda: hinted() == [replica.address]), f"the servers with the cure: {hinted()}")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is Cluster)
+def test_readiness_names_the_cure_for_a_node_that_cannot_be_reached(cell):
+    master = cell.layout.bare.master
+    gate = cell.own_gate(leading_nowhere(cell, master) | {"cluster": [cell.home.master.address]})
+    parts = [f"no master for slots 10922-16383; {master.address}", "set redis.address_map", "announce-ip"]
+    expect(eventually(lambda: all(words in gate.admin("GET", "/readyz") for words in parts)), gate.admin("GET", "/readyz"))
