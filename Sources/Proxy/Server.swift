@@ -195,13 +195,7 @@ private final class ServerLife {
 
     /// Logs what is risky or ineffective about the settings.
     private func warnOfSettings() {
-        let exposures = [
-            settings.listen.exposure, settings.listen.tlsExposure, settings.http.exposure, settings.http.tlsExposure,
-            settings.admin.exposure, settings.listen.sentinelExposure,
-        ]
-        for exposure in exposures {
-            if case .loopbackOnly(let reason) = exposure { log.warning("\(reason)") }
-        }
+        for (reason, isDefault) in configuration.current.confinements { log.log(level: isDefault ? .notice : .warning, "\(reason)") }
         if let openness = settings.http.openness { log.warning("\(openness)") }
         for warning in configuration.current.allWarnings { log.warning("\(warning)") }
     }

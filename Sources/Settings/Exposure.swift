@@ -32,6 +32,19 @@ extension Settings.HTTP {
     }
 }
 
+extension LoadedSettings {
+    /// Why listeners are kept on loopback, and whether their address is the default, so that nobody has asked for more.
+    package var confinements: [(reason: String, isDefault: Bool)] {
+        let (listen, http) = (settings.listen, settings.http)
+        let exposures: [(Exposure, Bool)] = [
+            (listen.exposure, resolved.source(of: .listenAddress) == .standard), (listen.tlsExposure, false),
+            (http.exposure, resolved.source(of: .httpAddress) == .standard), (http.tlsExposure, false),
+            (settings.admin.exposure, false), (listen.sentinelExposure, false),
+        ]
+        return exposures.compactMap { if case .loopbackOnly(let reason) = $0 { (reason, $1) } else { nil } }
+    }
+}
+
 extension ListenAddress {
     /// Whether only this machine can reach it. Access to a Unix socket depends on its file mode.
     fileprivate var isLocal: Bool { endpoint.unixPath != nil || endpoint.host == "localhost" || endpoint.address?.isLoopback == true }

@@ -155,7 +155,7 @@ extension RealServers {
             defer { process.kill9() }
             func text() -> String { (try? String(contentsOfFile: log, encoding: .utf8)) ?? "" }
             try Patience.wait("the listener") { text().contains("listening address=127.0.0.1:\(port)") }
-            #expect(text().contains("listens on loopback only"))
+            #expect(text().contains("warning the Redis front end listens on loopback only"))
             #expect(!text().contains("0.0.0.0:\(port)"))
         }
     }

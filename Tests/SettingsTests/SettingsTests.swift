@@ -125,6 +125,11 @@ import Testing
         #expect(settings.listen.effectiveAddresses == settings.listen.addresses)
     }
 
+    @Test("staying on loopback is worth a warning only where an address was asked for") func confinements() throws {
+        #expect(try SettingsFixture("upstream: r").load().confinements.map(\.isDefault) == [true, true])
+        #expect(try SettingsFixture("upstream: r\nlisten.address: ':6379'").load().confinements.map(\.isDefault) == [false, true])
+    }
+
     @Test("a listener without protection is restricted to loopback") func aListenerWithoutProtectionIsRestrictedToLoopback() throws {
         let settings = try SettingsFixture("upstream: r\nlisten.address: ':1,10.0.0.1:2,127.0.0.9:3'\nhttp.address: localhost:4").load().settings
         guard case .loopbackOnly(let reason) = settings.listen.exposure else {
