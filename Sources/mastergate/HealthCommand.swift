@@ -29,9 +29,11 @@ struct StatusCommand: ParsableCommand {
     @OptionGroup var admin: AdminOptions
 
     func run() throws {
-        let answer = try admin.ask("GET", json ? "/status" : "/status?format=text", timeoutMilliseconds: 5000)
-        guard answer.status == 200 else {
-            StandardStreams.writeError(answer.text)
+        let answer = try admin.ask("GET", json ? "/?format=json" : "/status?format=text", timeoutMilliseconds: 5000)
+        guard answer.status == 200, answer.text.hasPrefix(json ? "{\"ready\":" : "mastergate: ") else {
+            // The admin port refuses in plain text, the gateway in JSON.
+            let isOurs = answer.status != 200 && !answer.text.hasPrefix("{")
+            StandardStreams.writeError(isOurs ? answer.text : "\(admin.admin) is not an admin port of Mastergate\n")
             throw ExitCode.failure
         }
         StandardStreams.writeOutput(answer.text)

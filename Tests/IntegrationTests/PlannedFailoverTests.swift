@@ -158,11 +158,13 @@ extension RealServers {
             #expect(status.components(separatedBy: "agrees").count == 4, "\(status)")
             #expect(status.components(separatedBy: "  replica ").count == 3, "\(status)")
             // Offsets grow and sentinels report between two questions.
-            try Patience.wait("both to say the same") { try run("status", "--json").output == proxy.admin("/status").text }
+            try Patience.wait("both to begin the same") { try run("status", "--json").output.hasPrefix(proxy.admin("/status").text.dropLast(2)) }
+            #expect(try run("status", "--json").output.contains(#""nodes":[{"address":"127.0.0.1:\#(cluster.servers[0].port)""#))
             #expect(try run("health", "--live").output == "ok\n")
-            let elsewhere = try Program.run(["health", "--admin", "127.0.0.1:\(proxy.httpPort)"], in: cluster.folder)
-            #expect(elsewhere.code == 1)
-            #expect(elsewhere.output.contains("is not an admin port"))
+            for command in [["health"], ["status"], ["status", "--json"]] {
+                let elsewhere = try Program.run(command + ["--admin", "127.0.0.1:\(proxy.httpPort)"], in: cluster.folder)
+                #expect(elsewhere.code == 1 && elsewhere.output.contains("is not an admin port"), "\(elsewhere.output)")
+            }
             let nowhere = try Program.run(["health", "--admin", "127.0.0.1:1"], in: cluster.folder)
             #expect(nowhere.code == 1)
             #expect(nowhere.output.contains("is Mastergate running"))
