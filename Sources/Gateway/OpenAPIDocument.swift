@@ -92,6 +92,9 @@ public enum OpenAPIDocument {
             "/SUBSCRIBE/{channels}": \(stream("subscribe", "Listen to channels", "channels")),
             "/PSUBSCRIBE/{channels}": \(stream("subscribeToPatterns", "Listen to the channels that match patterns", "channels")),
             "/XREAD/STREAMS/{streams}": \(stream("follow", "Read streams; with text/event-stream, follow them without end", "streams")),
+            "/subscribe/{channels}": \(upstashStream("upstashSubscribe", "Listen to channels", ["channels", "lastEventID"])),
+            "/psubscribe/{channels}": \(upstashStream("upstashSubscribeToPatterns", "Listen to patterns", ["channels", "lastEventID"])),
+            "/monitor": \(upstashStream("upstashMonitor", "Listen to the commands of all clients", [])),
             "/.json": \(webSocket("webSocket", "JSON arrays")),
             "/.raw": \(webSocket("rawWebSocket", "Redis's protocol"))
           },
@@ -126,6 +129,12 @@ public enum OpenAPIDocument {
               "range": {"name": "Range", "in": "header", "schema": {"type": "string"}, "description": "A part of a string in a text format"},
               "ifNoneMatch": {"name": "If-None-Match", "in": "header", "schema": {"type": "string"}, "description": "ETags that the client has"},
               "upstashEncoding": {"name": "Upstash-Encoding", "in": "header", "schema": {"type": "string", "enum": ["base64"]}},
+              "responseFormat": {
+                "name": "Upstash-Response-Format",
+                "in": "header",
+                "schema": {"type": "string", "enum": ["json", "resp2"]},
+                "description": "In Upstash's dialect, resp2 gives the replies in Redis's protocol"
+              },
               "syncToken": {
                 "name": "Upstash-Sync-Token",
                 "in": "header",
@@ -157,6 +166,7 @@ public enum OpenAPIDocument {
                 "content": {
                   "application/json": {"schema": {"type": "object"}, "example": {"GET": "value"}},
                   "binary/octet-stream": {},
+                  "application/octet-stream": {},
                   "text/plain": {},
                   "text/html": {},
                   "text/xml": {},
@@ -244,6 +254,23 @@ public enum OpenAPIDocument {
         """
     }
 
+    /// A token chooses Upstash's dialect, in which a stream is always one of events.
+    private static func upstashStream(_ id: String, _ summary: String, _ parameters: [String]) -> String {
+        let references = parameters.map { ##"{"$ref": "#/components/parameters/\##($0)"}"## }.joined(separator: ", ")
+        let operations = [("post", id), ("get", id + "ByGet")].map { method, id in
+            """
+            "\(method)": {
+              "operationId": "\(id)",
+              "summary": "\(summary), in Upstash's dialect",
+              "security": [{"bearer": []}, {"queryToken": []}],
+              "parameters": [\(references)],
+              "responses": {"200": {"description": "Server-Sent Events.", "content": {"text/event-stream": {}}}, \(errorReferences)}
+            }
+            """
+        }
+        return "{\(operations.joined(separator: ",\n"))}"
+    }
+
     private static func webSocket(_ id: String, _ format: String) -> String {
         """
         {"get": {
@@ -265,6 +292,7 @@ public enum OpenAPIDocument {
         {"$ref": "#/components/parameters/range"},
         {"$ref": "#/components/parameters/ifNoneMatch"},
         {"$ref": "#/components/parameters/upstashEncoding"},
+        {"$ref": "#/components/parameters/responseFormat"},
         {"$ref": "#/components/parameters/syncToken"}
         """
 
@@ -280,7 +308,8 @@ public enum OpenAPIDocument {
 
     /// The body and the responses of a request with several commands.
     private static let batch = """
-        "parameters": [{"$ref": "#/components/parameters/upstashEncoding"}, {"$ref": "#/components/parameters/syncToken"}],
+        "parameters": [{"$ref": "#/components/parameters/upstashEncoding"}, {"$ref": "#/components/parameters/responseFormat"},
+          {"$ref": "#/components/parameters/syncToken"}],
         "requestBody": {
           "required": true,
           "content": {
@@ -294,6 +323,7 @@ public enum OpenAPIDocument {
           "200": {
             "description": "An answer for each command.",
             "content": {
+              "application/octet-stream": {},
               "application/json": {
                 "schema": {
                   "type": "array",

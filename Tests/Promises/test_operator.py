@@ -1,6 +1,7 @@
 """The admin port answers an operator's questions, and names the cause of a mistake."""
 
 import contextlib
+import http.client
 import json
 import select
 import socket
@@ -11,7 +12,7 @@ from clients import HTTP, RESP, RESP2, RESPClient, verdict
 from matrix import expect, expect_equal, promise
 from processes import HOST, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
-from topologies import Cluster, Routed
+from topologies import Cluster, OneServer, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
 
@@ -196,6 +197,19 @@ def test_headline_names_every_pool_in_trouble(cell):
     gate.admin("PUT", "/pause?pool=home")
     troubles = ["home: paused", f"bare: no replica of {cell.layout.bare.master.address} is in step"]
     expect(eventually(lambda: all(words in report(gate, "state_text") for words in troubles)), report(gate, "state_text"))
+
+
+@promise(CALM, [HTTP], where=lambda layout: layout is OneServer)
+def test_openapi_has_the_streams_and_formats_of_the_upstash_dialect(cell):
+    gate = cell.own_gate({"http.token": "secret"})
+    document = json.loads(gate.admin("GET", "/openapi.json"))
+    resp2 = {document["components"]["parameters"]["responseFormat"]["name"]: "resp2"}
+    streams = [(path, {}, "text/event-stream") for path in ("/monitor", "/subscribe/{channels}", "/psubscribe/{channels}")]
+    for path, headers, kind in [*streams, ("/pipeline", resp2, "application/octet-stream")]:
+        expect(kind in document["paths"][path]["post"]["responses"]["200"]["content"], f"{path} lacks {kind}")
+        with contextlib.closing(http.client.HTTPConnection(HOST, gate.http_port, timeout=60)) as connection:
+            connection.request("POST", path.format(channels="news"), '[["PING"]]', headers | {"Authorization": "Bearer secret"})
+            expect_equal(connection.getresponse().headers.get_content_type(), kind, path)
 
 
 @contextlib.contextmanager
