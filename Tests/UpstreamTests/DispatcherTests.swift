@@ -50,7 +50,10 @@ import Testing
         client.dispatcher.wait(for: .link, at: pool, client)
         let end = loop.context.loop.nowMilliseconds + pool.holdMilliseconds
         #expect([end - 1, end].map { client.dispatcher.isOverdue(at: pool, now: $0) } == [false, true])
-        #expect(pool.counters.clientsHeld == 1)
+        let listener = PersistentLink(pool, loop.context)
+        listener.start()
+        #expect(pool.counters.clientsHeld == 1 && pool.snapshot.clientsWaiting == 1)
+        listener.stop()
         try loop.open(pool, generation: 2)
         #expect(client.wakeCount == 1)
         client.dispatcher.stopWaiting(at: pool, client)

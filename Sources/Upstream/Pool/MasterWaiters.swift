@@ -15,6 +15,8 @@ public final class MasterWaiters {
     init(_ pool: UpstreamPool) { self.pool = pool }
 
     var count: Int { waiters.count }
+    /// Without the proxy's own tasks, such as the cache's listener.
+    var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup) } }
     public func add(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = waiter }
     public func remove(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = nil }
 

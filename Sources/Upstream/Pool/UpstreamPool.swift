@@ -172,7 +172,7 @@ public final class UpstreamPool {
         counters.linksIdle = idle.count + access.probe.settledCount
         counters.linksSettling = links.settlingCount
         counters.linkBufferBytes = links.all.values.reduce(0) { $0 + $1.unsentBytes }
-        counters.clientsWaiting = waiters.count
+        counters.clientsWaiting = waiters.clientCount
         counters.commandsByClass = tally.byClass
         counters.errorsByClass = tally.errorsByClass
         counters.latencies = latencies.counts
@@ -227,7 +227,7 @@ public final class UpstreamPool {
     }
 
     /// Counts the clients that are already waiting. Those that begin to wait while there is no route count themselves.
-    private func countHeldClients() { if hasRoute { counters.clientsHeld += waiters.count } }
+    private func countHeldClients() { if hasRoute { counters.clientsHeld += waiters.clientCount } }
 
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.
     public func suspend(_ reason: Hold) {
