@@ -10,11 +10,16 @@ extension StatusDocument {
         func spark(_ values: [Int?], _ label: String, _ text: (Int) -> String = { "\($0)" }) -> String {
             Sparkline.svg(values, label: label) + "<p class=\"scale\">most: \(text(values.compactMap { $0 }.max() ?? 0))</p>"
         }
+        // A few errors in a step must not be rounded to none.
+        func rate(_ count: Int) -> String {
+            let tenths = count * 10 / seconds
+            return tenths < 100 && tenths % 10 != 0 ? "\(tenths / 10).\(tenths % 10)" : "\(tenths / 10)"
+        }
         let pools = facts.counters.allPools
         let waiting = pools.clientsWaiting
         return "<section><h1 class=\"minor\">Traffic, last 15 minutes</h1><div class=\"cards\">"
-            + card("commands/s", "\((steps.last?.commands ?? 0) / seconds)", spark(steps.map { $0.commands / seconds }, "commands per second"))
-            + card("errors/s", "\((steps.last?.errors ?? 0) / seconds)", spark(steps.map { $0.errors / seconds }, "errors per second"))
+            + card("commands/s", rate(steps.last?.commands ?? 0), spark(steps.map { $0.commands }, "commands per second", rate))
+            + card("errors/s", rate(steps.last?.errors ?? 0), spark(steps.map { $0.errors }, "errors per second", rate))
             + card(
                 "latency of Redis", latency,
                 spark(steps.map(\.latencyMicroseconds), "microseconds to a reply") { DurationText.short(microseconds: $0) })

@@ -43,6 +43,16 @@ import Testing
         ] { #expect(page.contains(part), "\(part)") }
     }
 
+    @Test("a low rate is not rounded to none", arguments: [(0, "0"), (1, "0.2"), (12, "2.4"), (62, "12")])
+    func rates(errors: Int, shown: String) {
+        var (facts, counters) = (facts(), LoopCounters())
+        counters.pools = [PoolCounters()]
+        facts.history.add(counters)
+        counters.pools[0].refusedNoMaster = errors
+        facts.history.add(counters)
+        #expect(StatusDocument.body(facts).contains("errors/s</h2><p class=\"number\">\(shown)</p>"))
+    }
+
     @Test("faults can be switched only where there are some")
     func faults() {
         var facts = facts()
