@@ -154,6 +154,7 @@ extension RealServers {
             let place = try folder.makeFolder("demo")
             let result = try Tool.run(["env", "TMPDIR=\(place)", Program.path, "demo", "--cluster", "--once"], in: folder, seconds: 90)
             #expect(result.code == 0, "\(result.output)")
+            #expect(result.output.contains(/Lost: \d+ of the acknowledged writes/), "\(result.output)")
             let waits = result.output.matches(of: /node-\d\t(\d+) ms/).compactMap { Int($0.output.1) }
             #expect(waits.count == 3 && waits[1] > 1000 && waits[0] < 1000 && waits[2] < 1000, "\(result.output)")
             #expect(try FileManager.default.contentsOfDirectory(atPath: place).isEmpty)

@@ -23,7 +23,7 @@ extension LocalCluster {
 
             Outage: \(watch.outageMilliseconds) ms between the last write acknowledged before and the first one after it.
             Writes: \(watch.acknowledged) acknowledged, \(watch.refused) refused as not executed, \(watch.unknown) with unknown outcome.
-            Lost: \(watch.lost) of the acknowledged writes.\(watch.lost > 0 ? " Try again with --writes-confirm replicas." : "")
+            \(LostWrites.line(watch.lost.count))
             """)
     }
 }
@@ -39,8 +39,6 @@ struct FailoverWatch {
     private let sentinels: [(name: String, client: RESPClient)]
     private var writer: RESPClient?
     private var isAwaiting = false
-    /// The counter's value in the last reply.
-    private var sequence = 0
     private var startedAt = 0
     private var lastAcknowledgedAt = 0
     private var printed: Set<String> = []
@@ -48,8 +46,7 @@ struct FailoverWatch {
     private(set) var acknowledged = 0
     private(set) var refused = 0
     private(set) var unknown = 0
-    /// By how much the counter has fallen back.
-    private(set) var lost = 0
+    private(set) var lost = LostWrites()
     /// Longest time without an acknowledged write.
     private(set) var outageMilliseconds = 0
 
@@ -118,10 +115,7 @@ struct FailoverWatch {
                 if text.hasPrefix("NOMASTER") || text.hasPrefix("READONLY") { refused += 1 } else { unknown += 1 }
                 return
             }
-            if case .integer(let value) = reply {
-                lost += max(0, sequence + 1 - Int(value))
-                sequence = Int(value)
-            }
+            lost.note(reply)
             noteAcknowledged()
         } catch {
             // The connection was lost with a write in flight.

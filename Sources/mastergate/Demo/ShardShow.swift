@@ -19,6 +19,7 @@ extension LocalShards {
             Demo.say("  \(nodes[index].name)\t\(wait) ms\(index == 1 ? "\tkilled" : "")")
         }
         Demo.say("Writes: \(watch.acknowledged) acknowledged, \(watch.unknown) with unknown outcome, \(watch.refused) refused.")
+        Demo.say(LostWrites.line(watch.lost))
     }
 }
 
@@ -29,6 +30,7 @@ struct ShardWatch {
         let client: RESPClient
         var sentAt = 0
         var longestWait = 0
+        var lost = LostWrites()
     }
 
     private var writers: [Writer]
@@ -42,6 +44,8 @@ struct ShardWatch {
         writers = try keys.map { Writer(key: $0, client: try RESPClient(port: respPort)) }
         for index in writers.indices { try send(index) }
     }
+
+    var lost: Int { writers.reduce(0) { $0 + $1.lost.count } }
 
     /// The time since ``begin()``.
     var milliseconds: Int { (MonotonicClock.nowMicroseconds() - startedAt) / 1000 }
@@ -82,6 +86,7 @@ struct ShardWatch {
             case .error: refused += 1
             default:
                 acknowledged += 1
+                writers[index].lost.note(reply)
                 writers[index].longestWait = max(writers[index].longestWait, MonotonicClock.nowMicroseconds() - writers[index].sentAt)
             }
             try send(index)
