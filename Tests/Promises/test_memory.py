@@ -126,3 +126,16 @@ def test_large_result_of_a_transaction_needs_little_memory(cell):
     expect(results[0] == 1 and is_error(results[1], "ERR"), f"the first results: {results[:2]}"[:200])
     expect_equal([len(result) for result in results[2:]], [size] * count, "the lengths of the values")
     expect(growth < size * count / 2, f"memory has grown by {growth // MEGABYTE} MB for a result of {size * count // MEGABYTE} MB")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout.has_shards or layout.has_mirror)
+def test_open_transaction_counts_towards_the_limit(cell):
+    """Before one master, the server holds it."""
+    gate = cell.own_gate({"memory.max": "32mb"})
+    client = cell.connect(gate)
+    client.must("MULTI")
+    for _ in range(100):
+        if CLOSED in client.pipeline(*[["SET", cell.key(), b"x" * 30_000]] * 20):
+            break
+    expect_equal(client.receive(), CLOSED, "the connection")
+    expect_equal(cell.connect(gate).call("SET", cell.key(), b"x" * MEGABYTE), "OK", "SET of another client")

@@ -28,6 +28,7 @@ public enum ClusterReply {
     static let watchInMulti = Array("-ERR WATCH inside MULTI is not allowed\r\n".utf8)
     static let aborted = Array("-EXECABORT Transaction discarded because of previous errors.\r\n".utf8)
     static let abortedByExec = Array("-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command\r\n".utf8)
+    static let transactionTooLarge = Array("-ERR the commands of this transaction take more than 1 GB\r\n".utf8)
     static let notInMulti = Array("-ERR Command not allowed inside a transaction\r\n".utf8)
     static let wholeInMulti = Array("-ERR this command concerns all masters of the cluster, and a transaction runs on one\r\n".utf8)
 

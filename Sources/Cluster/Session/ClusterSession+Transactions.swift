@@ -5,6 +5,9 @@ import Routing
 
 /// An open transaction. Its commands are kept until EXEC, because only they tell which node must run them.
 struct ClusterTransaction {
+    /// The default of Redis's `client-query-buffer-limit`.
+    static let bytesMax = 1 << 30
+
     /// The place of its MULTI among the client's requests.
     let number: Int
     /// The slot of all keys so far; nil while there is none.
@@ -88,6 +91,7 @@ extension ClusterSession {
     /// Handles a request between MULTI and EXEC.
     func queue(_ request: Span<UInt8>, _ known: Request) {
         let frame = known.frame
+        defer { queuedMemory.change(to: queuedBytes) }
         switch known.kind {
         case .exec where frame.argumentCount == 1: return execute(request)
         case .discard where frame.argumentCount == 1, .exec:
@@ -108,6 +112,7 @@ extension ClusterSession {
             return abort(ClusterReply.connectionInMulti)
         default: break
         }
+        guard queuedBytes + request.count <= ClusterTransaction.bytesMax else { return abort(ClusterReply.transactionTooLarge) }
         let (route, traits) = commands.route(at: known.row)
         let fits = traits.accepts(argumentCount: frame.argumentCount)
         guard traits.isKnown, fits || route.followsKeys && frame.argumentCount > abs(traits.arity) else {

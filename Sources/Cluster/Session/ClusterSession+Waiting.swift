@@ -257,7 +257,11 @@ extension ClusterSession {
             answerLostWatch(request.place)
             return true
         }
-        let lane = lane(of: node)
+        put(request, into: lane(of: node))
+        return true
+    }
+
+    private func put(_ request: WaitingRequest, into lane: ReplyLane) {
         var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
         awaited.isRerun = request.isRerun
         awaited.isWatch = request.isWatch
@@ -273,9 +277,8 @@ extension ClusterSession {
         let answer = gathered[request.place]
         answer?.sentAt = now
         let bytes = answer?.streamEnds?.inserted(into: request.request) ?? request.request
-        if request.isWatch { watchBegins(request, at: node) }
+        if request.isWatch { watchBegins(request, at: lane.node) }
         if let unit = units[request.place] { send(unit, awaited, lane) } else { lane.append(bytes.span, awaited) }
-        return true
     }
 
     /// Sends a request whose pool is gone to the one that has its key now.

@@ -73,6 +73,9 @@ public final class ClusterSession {
     /// The place of the last request about all keys that was sent.
     var lonePlace = -1
     var transaction: ClusterTransaction?
+    var queuedMemory = HeldBytes()
+    /// Bytes of the open transaction, in whole steps: all threads share the count.
+    public var queuedBytes: Int { (transaction?.requests.count ?? 0) & ~0x3FFF }
     /// A transaction that is being tried out, whose answer has no place yet.
     var spreading: SpreadCommands?
     var watch: WatchedSlot?

@@ -93,7 +93,7 @@ public final class Router: MasterWaiter {
     public var isListening: Bool { connection?.isListening == true }
     /// Bytes of requests that no link has taken yet.
     var backlogBytes: Int { session.waitingBytes + postponedBytes }
-    var heldBytes: Int { backlogBytes + session.heldReplyBytes + output.byteCount }
+    var heldBytes: Int { backlogBytes + session.queuedBytes + session.heldReplyBytes + output.byteCount }
     var awaitsNothing: Bool { output.isIdle && postponed.isEmpty }
     var lastAnswerWasError: Bool { output.lastWasError }
     var receiver: (any RouterClient)? { output.receiver }
