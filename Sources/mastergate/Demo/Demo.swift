@@ -11,14 +11,16 @@ final class Demo {
     private let pidFile: String
 
     /// Starts Mastergate in front of `servers`, and waits until it is ready.
-    init(_ servers: any DemoServers, options: [String]) throws {
+    ///
+    /// - Parameter isInteractive: whether somebody will connect. Only then are the usual ports taken, for which two demos would race.
+    init(_ servers: any DemoServers, options: [String], isInteractive: Bool) throws {
         self.servers = servers
         do {
             try Self.checkInterrupted()
             pidFile = "\(servers.folder.path)/mastergate.pid"
             proxy = try MastergateProcess(
                 executable: "/proc/self/exe",
-                servers.arguments + options + ["--pidfile", pidFile], in: servers.folder, preferringUsualPorts: true)
+                servers.arguments + options + ["--pidfile", pidFile], in: servers.folder, preferringUsualPorts: isInteractive)
             serviceID = proxy.process.processID
             try proxy.awaitReady()
         } catch {

@@ -40,7 +40,7 @@ struct DemoCommand: ParsableCommand {
         do {
             let demo = try Demo(
                 cluster ? LocalShards.forDemo(replicasPerMaster: replicaCount) : LocalCluster.forDemo(),
-                options: ["--writes-confirm", writesConfirm.rawValue] + replacement)
+                options: ["--writes-confirm", writesConfirm.rawValue] + replacement, isInteractive: !once && !failover)
             defer { demo.stop() }
             if once || failover {
                 try demo.showFailover()
