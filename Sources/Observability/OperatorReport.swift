@@ -12,11 +12,12 @@ package struct OperatorReport: Sendable {
     /// - Parameters:
     ///   - pools: the counters of each, by name.
     ///   - since: when the process began, in milliseconds since 1970.
-    package init(_ traffic: TrafficFindings, nodes: [NodeFacts], pools: [(name: String, counters: PoolCounters)], since: Int) {
+    package init(_ traffic: TrafficFindings, nodes: [NodeFacts], pools: [(name: String, counters: PoolCounters)], since: Int, awaitsReplicas: Bool) {
         let logs = nodes.compactMap(\.slow)
         let logged = logs.joined().filter { $0.atMilliseconds + 1000 > since && $0.microseconds >= Incident.slowMilliseconds * 1000 }
         let isLogPartial = nodes.contains { $0.master == nil && $0.isAnswering && $0.slow == nil }
-        let slow = SlowCommands.causes(late: traffic.late, logged: logs.isEmpty ? nil : logged, isLogPartial: isLogPartial, links: traffic.links)
+        let slow = SlowCommands.causes(
+            late: traffic.late, logged: logs.isEmpty ? nil : logged, isLogPartial: isLogPartial, awaitsReplicas: awaitsReplicas, links: traffic.links)
         let latest = { (all: [Incident]) in all.sorted { $0.atMilliseconds > $1.atMilliseconds } }
         let recent = Array(latest(slow).prefix(Self.incidentsMax / 2)) + latest(traffic.failures).prefix(Self.incidentsMax)
         tables = [

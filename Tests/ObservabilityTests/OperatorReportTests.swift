@@ -35,6 +35,13 @@ struct OperatorReportTests {
         #expect(named(SlowCommands.causes(late: [script], logged: [whole, keys])) == ["EVAL client", "KEYS client"])
     }
 
+    @Test("a late transaction of quick commands is named, unless it may have waited for replicas")
+    func longTransaction() throws {
+        let late = try [slow(["GET", "a"], by: "reader"), slow(["EXEC"], by: "culprit")]
+        #expect(named(SlowCommands.causes(late: late, logged: [])) == ["EXEC culprit"])
+        #expect(SlowCommands.causes(late: late, logged: [], awaitsReplicas: true).isEmpty)
+    }
+
     @Test("scripts that only wait are not slow, and do not displace one that is")
     func waiting() throws {
         var traffic = TrafficFindings()

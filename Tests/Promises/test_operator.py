@@ -176,6 +176,24 @@ def test_outage_is_shown_as_it_is(cell):
         expect(eventually(lambda: 1 in counts()), "no failover counts the refused command")
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout is Routed)
+def test_client_that_waits_for_one_pool_is_counted(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+
+    def held():
+        return int(gate.admin("GET", "/metrics").partition('mastergate_held_clients_total{pool="home"} ')[2].split()[0])
+
+    gate.admin("PUT", "/pause?pool=home")
+    gate.catch_up()
+    before = held()
+    client.send("INCR", cell.key())
+    gate.catch_up()
+    gate.admin("PUT", "/resume?pool=home")
+    assert client.receive() == 1
+    expect(held() > before, "no client has waited")
+
+
 @promise(CRASH, [RESP2], where=lambda layout: layout.has_shards)
 def test_replicas_that_are_cut_off_are_missed(cell):
     gate = cell.own_gate()

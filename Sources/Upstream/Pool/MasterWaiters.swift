@@ -18,6 +18,7 @@ public final class MasterWaiters {
     /// Without the proxy's own tasks, such as the cache's listener.
     var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup) } }
     public func add(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = waiter }
+    func contains(_ waiter: any MasterWaiter) -> Bool { waiters[ObjectIdentifier(waiter)] != nil }
     public func remove(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = nil }
 
     /// Lets them try again.

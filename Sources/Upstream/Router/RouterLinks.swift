@@ -172,6 +172,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             release(entries.remove(at: index))
         }
         guard let link = newLink(to: server) else {
+            if !server.hasRoute, router.client != nil, !server.waiters.contains(router) { server.counters.clientsHeld += 1 }
             server.waiters.add(router)
             return false
         }
