@@ -132,6 +132,15 @@ import Testing
         #expect(Set(loop.servers[1].busy.map(\.requests)) == [["GET b:1"], ["INCR b:2"]])
     }
 
+    @Test("where links are scarce, it shares one instead of waiting") func scarceBehindRoutes() throws {
+        let loop = try MemoryLoop()
+        loop.context.pools[1].settings.linksMax = 1
+        let client = loop.client(of: loop.routed)
+        #expect(client.send("GET b:1", dedicated: DedicatedUse(isRerun: true)) == "router")
+        loop.settle()
+        #expect(loop.servers[1].busy.map(\.requests) == [["GET b:1"]])
+    }
+
     @Test("a router tells a lost write from a reply with the same words, each in its place") func typedFailure() throws {
         let loop = try MemoryLoop()
         let client = loop.client(of: loop.routed)

@@ -49,9 +49,12 @@ public final class DedicatedLinks {
     /// Notes that requests were lost without the server's doing. An earlier crash says nothing of them.
     func forgetLosses() { (lostRequests, predecessor) = (LostRequests(), nil) }
 
-    /// Counts a router that runs a read again on links of its own. Returns false if too many do.
-    func beginRerun() -> Bool {
-        guard rerunLinkCount < Self.rerunLinksMax else { return false }
+    /// Counts a router that runs a read again on links of its own. Returns false if too many do, or if not all of them
+    /// could have a link to each of `servers`: they would wait for each other's.
+    func beginRerun(at servers: @autoclosure () -> [UpstreamPool]) -> Bool {
+        guard rerunLinkCount < Self.rerunLinksMax, servers().allSatisfy({ $0.links.all.count + Self.rerunLinksMax <= $0.settings.linksMax }) else {
+            return false
+        }
         rerunLinkCount += 1
         return true
     }

@@ -284,8 +284,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             context.traffic.failed(request.span, .unknown, of: router.client)
             return false
         }
-        // The read that has ended a link was the first one there. Those beyond the bound share: they could wait for each other's links.
-        if !isRerunning, pool.dedicatedLinks.beginRerun() { (isRerunning, usesOwn, hasLostLink) = (true, true, true) }
+        // The read that has ended a link was the first one there, so those beyond the bound can share.
+        if !isRerunning, pool.dedicatedLinks.beginRerun(at: router.group.servers) { (isRerunning, usesOwn, hasLostLink) = (true, true, true) }
         return true
     }
 
