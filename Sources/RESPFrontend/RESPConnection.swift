@@ -128,13 +128,18 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.countBytes(bytes.count, from: owner)
-        guard !hasPendingRequests, !session.needsRestoration else {
+        guard !hasPendingRequests, !session.needsRestoration || endsState(bytes) else {
             begunSlowPath.input.append(bytes)
             return processPending()
         }
         let used = process(bytes)
         if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         balanceReading()
+    }
+
+    /// Returns whether the next request discards the client's state, and so need not wait until that is restored.
+    private func endsState(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        [.quit, .reset].contains(KeptRequest.kind(of: bytes.bindMemory(to: UInt8.self).span, context.kinds))
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
