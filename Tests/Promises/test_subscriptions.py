@@ -266,3 +266,24 @@ def test_command_does_not_overtake_a_subscription_that_waits_for_its_link(cell):
     expect_equal(subscriber.receive(), ["pong", ""], "PING")
     publisher.must("PUBLISH", cell.key(), "news")
     expect_equal(subscriber.message(), ["message", cell.key(), "news"], "the message")
+
+
+@promise(CRASH, [RESP2], command=["QUIT", "RESET"])
+def test_subscriber_leaves_without_a_master(cell, command):
+    client = cell.connect()
+    subscribe(client, "SUBSCRIBE", cell.key())
+    yield Moment.DEAD
+    expect_equal(client.call(command), "OK" if command == "QUIT" else "RESET", command)
+
+
+@promise(CALM, [RESP2])
+def test_refusals_leave_later_subscriptions_alone(cell):
+    event = "__keyevent@0__:set"
+    for server in (server for shard in cell.layout.shards for server in shard.servers):
+        server.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "+@all", "resetchannels", "&kept", f"&{event}")
+    client = cell.connect(login=(cell.name, "secret"))
+    subscribe(client, "SUBSCRIBE", "kept")
+    for _ in range(20):
+        replies = client.pipeline(["SUBSCRIBE", "no"], ["SUBSCRIBE", event, "no"], ["SUBSCRIBE", event], ["UNSUBSCRIBE", event])
+        expect(all(is_error(reply, "NOPERM") for reply in replies[:2]), f"the refusals: {replies[:2]}")
+        expect_equal(replies[2:], [["subscribe", event, 2], ["unsubscribe", event, 1]], "the other replies")

@@ -45,8 +45,7 @@ final class ClusterSubscriptions {
             if requests.isEmpty, !oldValue.isEmpty { context.loop.atTurnEnd { [weak router] in router?.proceed() } }
         }
     }
-    /// The topics of refused requests that each master has still to answer, in that order.
-    private var abandoned: [ClusterMap.Node: ArraySlice<Topic>] = [:]
+    private var asked: [ClusterMap.Node: AskedTopics] = [:]
     /// Let the nodes' pools hide the proxy's own commands from MONITOR; empty if the client does not use it.
     private var monitors: [Monitor] = []
     private lazy var ownTraffic = context.ownTraffic.view()
@@ -73,14 +72,17 @@ final class ClusterSubscriptions {
     func delays(isPing: Bool) -> Bool {
         guard let doubtedSince else { return false }
         let (waited, missing) = (context.loop.nowMilliseconds - doubtedSince, missingNodes)
-        if missing.isEmpty { self.doubtedSince = nil }
-        guard waited < holdMilliseconds, !missing.isEmpty else { return false }
+        guard waited < holdMilliseconds else { return false }
+        guard !missing.isEmpty else {
+            self.doubtedSince = nil
+            return false
+        }
         return isPing || missing.allSatisfy { $0.map(isPresent) == true }
     }
 
     /// The masters that have still to confirm a subscription; nil for one that is not known.
-    private var missingNodes: [ClusterMap.Node?] {
-        table.all.flatMap { known -> [ClusterMap.Node?] in
+    private var missingNodes: some Collection<ClusterMap.Node?> {
+        table.all.lazy.flatMap { [self] known -> [ClusterMap.Node?] in
             let needed = neededNodes(for: known.topic)
             return needed.isEmpty ? [nil] : needed.filter { !known.confirmed.contains($0) && (needed.count == 1 || isPresent($0)) }
         }
@@ -103,7 +105,7 @@ final class ClusterSubscriptions {
         var added: [Topic] = []
         for topic in wanted where table.insert(topic) {
             added.append(topic)
-            for node in nodes(for: topic) { listener(at: node).send(request(topic, at: node, isNew: true)) }
+            for node in nodes(for: topic) where listener(at: node).isReady { send(topic, to: node, isNew: true) }
         }
         requests.append(Request(place: place, topics: wanted, added: added, isNew: true, since: context.loop.nowMilliseconds))
         answerConfirmed()
@@ -123,7 +125,7 @@ final class ClusterSubscriptions {
                 let heard = table.serverTopic(known.topic, at: node)
                 let served = table.topics(heardAs: heard, at: node)
                 guard ended[node, default: []].insert(heard).inserted, served.isSubset(of: unwanted) else { continue }
-                listeners[node]?.send(request(known.topic, at: node, isNew: false))
+                send(known.topic, to: node, isNew: false)
                 for topic in served { table.leave(topic, at: node) }
             }
         }
@@ -141,13 +143,24 @@ final class ClusterSubscriptions {
 
     func stop() {
         for listener in listeners.values { listener.stop() }
-        (listeners, abandoned) = ([:], [:])
+        (listeners, asked) = ([:], [:])
         (table, requests, monitors) = (SubscriptionTable(table.routes), [], [])
         (home, nextHome) = (nil, nil)
     }
 
-    private func request(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
-        return CommandWriter.encode([Array(topic.kind.command(isNew: isNew).utf8), table.serverTopic(topic, at: node).name])
+    /// A link that is not ready is greeted with all topics later.
+    private func send(_ topic: Topic, to node: ClusterMap.Node, isNew: Bool) {
+        guard let listener = listeners[node], listener.isReady, case let request = ask(topic, at: node, isNew: isNew), !request.isEmpty else {
+            return
+        }
+        listener.send(request)
+    }
+
+    /// Returns the request, which must be sent; empty if it is on its way already.
+    private func ask(_ topic: Topic, at node: ClusterMap.Node, isNew: Bool) -> [UInt8] {
+        let heard = table.serverTopic(topic, at: node)
+        guard asked[node, default: AskedTopics()].ask(heard, isNew: isNew) else { return [] }
+        return CommandWriter.encode([Array(topic.kind.command(isNew: isNew).utf8), heard.name])
     }
 
     private func reply(_ topic: Topic, isNew: Bool, count: Int, isNameless: Bool = false) -> [UInt8] {
@@ -200,7 +213,7 @@ final class ClusterSubscriptions {
         listeners[node] = link
         link.greeting = { [unowned self] in
             if isMonitoring { return CommandWriter.encode("MONITOR") }
-            return table.inOrder.filter { nodes(for: $0.topic).contains(node) }.flatMap { request($0.topic, at: node, isNew: true) }
+            return table.inOrder.filter { nodes(for: $0.topic).contains(node) }.flatMap { ask($0.topic, at: node, isNew: true) }
         }
         link.received = { [unowned self] in heard($0, node) }
         link.lost = { [unowned self] in
@@ -217,7 +230,7 @@ final class ClusterSubscriptions {
 
     /// Notes that the link to `node` has ended, and with it all subscriptions there.
     private func forgetAnswers(of node: ClusterMap.Node) {
-        abandoned[node] = nil
+        asked[node] = nil
         for topic in table.all.map(\.topic) { table.ended(topic, at: node) }
     }
 
@@ -246,8 +259,8 @@ final class ClusterSubscriptions {
         for node in listeners.keys where !wanted.contains(node) && node != home { stopListening(at: node) }
         for node in wanted { _ = listener(at: node) }
         for known in table.inOrder {
-            for node in nodes(for: known.topic) where !known.confirmed.contains(node) {
-                listeners[node]?.send(request(known.topic, at: node, isNew: true))
+            for node in nodes(for: known.topic) where !known.confirmed.contains(node) && !known.leaving.contains(node) {
+                send(known.topic, to: node, isNew: true)
             }
         }
     }
@@ -322,12 +335,8 @@ final class ClusterSubscriptions {
         let said = word.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         guard let kind = Kind.allCases.first(where: { $0.command(isNew: true) == said || $0.command(isNew: false) == said }) else { return }
         let heard = Topic(kind: kind, name: [UInt8](name))
-        if kind.command(isNew: true) == said, abandoned[node]?.first.map({ table.serverTopic($0, at: node) }) == heard {
-            abandoned[node]?.removeFirst()
-            return
-        }
         let (topics, isNew) = (table.topics(heardAs: heard, at: node), kind.command(isNew: true) == said)
-        guard !topics.isEmpty else { return }
+        guard asked[node]?.confirmed(heard, isNew: isNew) != false, !topics.isEmpty else { return }
         for topic in topics {
             if isNew {
                 table.confirmed(topic, by: node)
@@ -353,7 +362,7 @@ final class ClusterSubscriptions {
             context.loop.nowMilliseconds - request.since > holdMilliseconds
         else { return }
         requests.removeFirst()
-        abandon(request.added, refusedBy: nil)
+        abandon(request.added)
         router.session.fail(request.place, router.session.noMaster)
     }
 
@@ -399,34 +408,29 @@ final class ClusterSubscriptions {
     }
 
     private func refused(_ error: Span<UInt8>, by node: ClusterMap.Node) {
-        guard abandoned[node]?.isEmpty != false else {
-            _ = abandoned[node]?.removeFirst()
-            return
-        }
-        if Redirection(error) != nil { router.group.mapIsDoubted() }
-        guard let request = requests.first else { return }
-        if map.isAcrossPools, !request.topics.contains(where: { neededNodes(for: $0).contains(node) }) { return }
+        guard let (heard, isNew) = asked[node]?.answered() else { return }
+        let (topics, isRedirection) = (table.topics(heardAs: heard, at: node), Redirection(error) != nil)
+        if isRedirection { router.group.mapIsDoubted() }
+        guard let request = requests.first, request.isNew == isNew else { return }
         // A node that does not own the slot of a shard channel.
-        guard Redirection(error) == nil else {
-            followSoon()
-            return
+        guard !isRedirection else {
+            for topic in topics { table.ended(topic, at: node) }
+            return isNew ? followSoon() : answerConfirmed()
         }
+        guard topics.contains(where: { (!map.isAcrossPools || neededNodes(for: $0).contains(node)) && request.topics.contains($0) }) else { return }
         requests.removeFirst()
-        abandon(request.added, refusedBy: node)
+        abandon(request.added)
         router.session.complete(request.place, [UInt8](error))
     }
 
     /// Ends what the masters have taken of a refused request, or are about to. Redis takes all of its topics, or none.
-    private func abandon(_ added: [Topic], refusedBy refuser: ClusterMap.Node?) {
+    private func abandon(_ added: [Topic]) {
         let gone = added.compactMap { table.remove($0) }
         guard isActive else { return stop() }
         for known in gone {
-            for node in nodes(for: known.topic) where listeners[node]?.isReady == true {
-                if !known.confirmed.contains(node) { abandoned[node, default: []].append(known.topic) }
-                guard table.topics(heardAs: table.serverTopic(known.topic, at: node), at: node).isEmpty else { continue }
-                listeners[node]?.send(request(known.topic, at: node, isNew: false))
+            for node in nodes(for: known.topic) where table.topics(heardAs: table.serverTopic(known.topic, at: node), at: node).isEmpty {
+                send(known.topic, to: node, isNew: false)
             }
         }
-        if let refuser, abandoned[refuser]?.isEmpty == false { abandoned[refuser]?.removeFirst() }
     }
 }
