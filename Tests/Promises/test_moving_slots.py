@@ -82,7 +82,8 @@ def test_next_slot_of_a_resharding_is_read_at_its_master(cell):
 
     def replica_answers():
         reads = replica.calls().get("get", 0)
-        client.must("GET", cell.key())
+        # It is refused until the replica has answered the watch.
+        client.call("GET", cell.key())
         return replica.calls().get("get", 0) > reads
 
     wait_until(replica_answers, "the replica answers reads")
