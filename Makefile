@@ -10,7 +10,7 @@
 # make image        the container image, by docker or podman (IMAGE=name:tag)
 # make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
-# make sanitize     every test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
+# make sanitize     every Swift test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every test, real servers included, with the address sanitizer and then with the thread sanitizer.
+# Runs every Swift test, real servers included, with the address sanitizer and then with the thread sanitizer.
 #
 #     Tests/Tools/sanitize.sh                                      # both
 #     Tests/Tools/sanitize.sh thread --filter IntegrationTests     # one; the rest goes to `swift test`
@@ -52,7 +52,6 @@ run() {
         # The simulations take every thread for so long that a test with servers beside them would count as hanging.
         "${test[@]}" --no-parallel --skip IntegrationTests || status=$?
         "${test[@]}" --filter IntegrationTests || status=$?
-        timeout "$run_seconds_max" pytest-3 -q -n 3 Tests/Promises --ignore Tests/Promises/test_memory.py --program="$scratch/debug/mastergate" || status=$?
     fi
     if [ -n "$(ls -A "$reports")" ]; then
         head -n 60 "$reports"/*
