@@ -8,6 +8,7 @@ Tests/Tools/costs.py routes replicas  # against the same program without these s
 import argparse
 import contextlib
 import json
+import statistics
 import subprocess
 import tempfile
 import time
@@ -115,6 +116,20 @@ def master_time(load: str, redis: int, confirming: str, rounds: int) -> str:
     return f"{'master':11} {direct:7.2f} |{confirmed:7.2f} = {confirmed / direct:.3f}"
 
 
+def two_loads(load: str, names: list[str], command: str, rounds: int) -> str:
+    """Compares two loads on one proxy. They take turns too, or the ratio would be that of the machine's speeds."""
+    with contextlib.ExitStack() as stack:
+        port = free_port()
+        target = f"{port}:{turns.start(stack, command.format(port=port, http=free_port()), port)}"
+
+        def cost(name: str) -> float:
+            return float(statistics.median(cpu / count / 1000 for _, count, cpu, _ in turns.turns(load, turns.MEASURES[name], [target], 3)))
+
+        pairs = [(cost(names[0]), cost(names[1])) for _ in range(rounds)]
+    first, second = (statistics.median(costs) for costs in zip(*pairs, strict=True))
+    return f"{names[0]} {first:.2f} | {names[1]} {second:.2f} = {statistics.median(b / a for a, b in pairs):.3f}"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("tables", nargs="+", choices=MEASURES)
@@ -130,6 +145,9 @@ def main() -> None:
             bench = Bench(stack, folder, str(options.program), turns.start_redis(stack, folder))
             commands = bench.commands(table)
             print(table)
+            if table == "split":
+                print(two_loads(load, MEASURES[table].split(","), commands[0], options.rounds))
+                continue
             for name in MEASURES[table].split(","):
                 print(measure(load, name, commands, options.rounds), flush=True)
             if table == "confirm":
