@@ -128,18 +128,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.countBytes(bytes.count, from: owner)
-        guard !hasPendingRequests, !session.needsRestoration || endsState(bytes) else {
+        guard !hasPendingRequests, !session.needsRestoration else {
             begunSlowPath.input.append(bytes)
             return processPending()
         }
         let used = process(bytes)
         if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         balanceReading()
-    }
-
-    /// Returns whether the next request discards the client's state, and so need not wait until that is restored.
-    private func endsState(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        [.quit, .reset].contains(KeptRequest.kind(of: bytes.bindMemory(to: UInt8.self).span, context.kinds))
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
@@ -194,7 +189,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func processPending() {
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
-        if session.needsRestoration, !isRefusing, !OwnLink.restore(for: self) { return }
+        if session.needsRestoration, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
         let used = process(slowPath.input.readable)
@@ -205,6 +200,17 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func proceed() {
         processPending()
         closeWhenSettled()
+    }
+
+    /// Stops waiting for a link if the next request discards the state that it would restore. Returns whether it does.
+    private func givesUpRestoration() -> Bool {
+        guard !hasReturnedRequests, own?.isReady != true, let input = slowPath?.input.readable, !input.isEmpty,
+            let next = Request(in: input.bindMemory(to: UInt8.self).span, context.kinds), next.frame.argumentCount == 1,
+            next.kind == .quit || next.kind == .reset
+        else { return false }
+        own?.drop()
+        session.unpinned()
+        return true
     }
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
