@@ -115,6 +115,16 @@ package struct ResolvedSettings: Sendable {
     /// Returns the source of the value of `key`.
     package func source(of key: SettingKey) -> SettingSource { self[entryOf: key]?.source ?? .standard }
 
+    /// Returns whether the user has given `key` a value, even if that equals the default.
+    func isSet(_ key: SettingKey) -> Bool { source(of: key) != .standard }
+
+    /// Returns whether writing out the default of `key` would change what the proxy does.
+    func hasImplicitDefault(_ key: SettingKey) -> Bool {
+        guard !isSet(key) else { return false }
+        if key.path == SettingKey.httpHTTP2.path { return self[.httpDialect].text == "webdis" }
+        return key.path == SettingKey.failoverHold.path || key.path == SettingKey.redisTCPUserTimeout.path
+    }
+
     /// Returns the secret that `key` contains or refers to; nil if there is none.
     func secret(_ key: SettingKey) -> Secret? { self[entryOf: key]?.secrets.first }
 
@@ -147,7 +157,8 @@ package struct ResolvedSettings: Sendable {
             let name = key.path.split(separator: ".").last.map(String.init) ?? key.path
             let source = source(of: key)
             let origin = source == .standard ? "" : "  # " + QuotedText.singleLine(source.description)
-            text += "\(key.section == nil ? "" : "  ")\(name): \(self[key].yaml(as: key.type, showsSecrets: showsSecrets))\(origin)\n"
+            let prefix = (key.section == nil ? "" : "  ") + (hasImplicitDefault(key) ? "# " : "")
+            text += "\(prefix)\(name): \(self[key].yaml(as: key.type, showsSecrets: showsSecrets))\(origin)\n"
         }
         for key in SettingKey.fileKeys where source(of: key) != .standard {
             text += "\(key.path): \(self[key].yaml(as: key.type))  # \(QuotedText.singleLine(source(of: key).description))\n"

@@ -129,8 +129,10 @@ package struct Settings: Sendable, Equatable {
         package var sharedScriptMicroseconds: Int
         /// For shared links; 0 for no limit.
         package var commandTimeoutMilliseconds: Int
-        /// 0 for the system's default.
+        /// For the connections of the watch; 0 for the system's default.
         package var tcpUserTimeoutMilliseconds: Int
+        /// The same for the links of clients: 0 unless the user has set `redis.tcp_user_timeout`.
+        package var linkUserTimeoutMilliseconds: Int
         /// 0 for the system's default.
         package var tcpKeepAliveMilliseconds: Int
         /// Per loop.
@@ -350,8 +352,8 @@ package struct Settings: Sendable, Equatable {
     package struct Failover: Sendable, Equatable {
         /// How long requests wait for a new master; 0 not to wait.
         package var holdMilliseconds: Int
-        /// Whether the hold time is the default, which a cluster may replace by one that fits its own timeout.
-        package var isHoldDefault: Bool { holdMilliseconds == Quantity.duration.parse(SettingKey.failoverHold.defaultText) }
+        /// Whether nobody has set the hold time, so that it grows to what a failover of the servers may take.
+        package var isHoldDefault: Bool
         /// Whether clients stay connected if their commands were in flight when the master was lost.
         package var keepsConnections: Bool
         /// Whether a client that was blocked in a command when the master was lost is disconnected, instead of being told that

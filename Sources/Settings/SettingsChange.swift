@@ -11,6 +11,9 @@ package struct SettingsChange: Sendable {
         let changed = (SettingKey.all + SettingKey.fileKeys + Self.scopedKeys(old, new)).filter {
             // The content of the token file counts as part of the setting.
             if $0.path == SettingKey.httpTokens.path, old.settings.http.gateway.tokens != new.settings.http.gateway.tokens { return true }
+            if old.resolved.isSet($0) != new.resolved.isSet($0), old.resolved.hasImplicitDefault($0) || new.resolved.hasImplicitDefault($0) {
+                return true
+            }
             return $0.type == .secret || $0.type == .secrets
                 ? old.resolved.secrets($0) != new.resolved.secrets($0) : old.resolved.value(of: $0) != new.resolved.value(of: $0)
         }

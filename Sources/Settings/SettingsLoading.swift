@@ -87,6 +87,7 @@ extension Settings {
             maxBytes: values[.memoryMax].number, unfinishedBytes: values[.memoryUnfinished].number, waitMilliseconds: values[.memoryWait].number)
         failover = Failover(
             holdMilliseconds: values[.failoverHold].number,
+            isHoldDefault: !values.isSet(.failoverHold),
             keepsConnections: values[.failoverConnections].text == "keep",
             closesBlocked: values[.failoverBlocking].text == "close",
             restartsScans: values[.scanRestart].boolean,
@@ -210,6 +211,7 @@ extension Settings.Redis {
             sharedScriptMicroseconds: values[.scriptsSharedBelow].number,
             commandTimeoutMilliseconds: values[.redisCommandTimeout].number,
             tcpUserTimeoutMilliseconds: values[.redisTCPUserTimeout].number,
+            linkUserTimeoutMilliseconds: values.isSet(.redisTCPUserTimeout) ? values[.redisTCPUserTimeout].number : 0,
             tcpKeepAliveMilliseconds: values[.redisTCPKeepAlive].number,
             dedicatedLinksMax: values[.redisDedicatedLinksMax].number,
             clientName: values.text(.redisClientName) ?? "",
