@@ -28,7 +28,8 @@ SETTINGS = {
 class Gate:
     def __init__(self, workspace, program, settings):
         self.resp_port, self.http_port, self.admin_port = workspace.port(), workspace.port(), workspace.port()
-        self.settings = SETTINGS | settings
+        # None stands for Mastergate's default.
+        self.settings = {name: value for name, value in (SETTINGS | settings).items() if value is not None}
         for name, port in [("listen", self.resp_port), ("http", self.http_port), ("admin", self.admin_port)]:
             self.settings[f"{name}.address"] = f"{HOST}:{port}"
         self.settings["readiness"] = "all"

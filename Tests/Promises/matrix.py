@@ -10,9 +10,10 @@ from dataclasses import dataclass
 import known_issues
 import pytest
 import servers
-from clients import HTTP, PROTOCOLS, RESP3, HTTPClient, RESPClient
+from clients import HTTP, PROTOCOLS, RESP2, RESP3, Error, HTTPClient, NoReply, RESPClient
 from gate import Gate
 from processes import PATIENCE, backed_up, wait_until
+from sides import ProxiedSide, Side
 from stages import Stage
 from topologies import TOPOLOGIES, Topology
 
@@ -24,6 +25,10 @@ class Broken(Exception):
     """The promise is not kept. A known issue excuses only this, never the failed `assert` of a set-up."""
 
 
+class Starved(Exception):
+    """Mastergate has stood still, so the cell proves nothing. It runs again, and fails if that happens each time."""
+
+
 def expect(condition, complaint):
     __tracebackhide__ = True
     if not condition:
@@ -33,6 +38,14 @@ def expect(condition, complaint):
 def expect_equal(actual, expected, what):
     __tracebackhide__ = True
     expect(actual == expected, f"{what}: {str(actual)[:500]}, expected {expected}")
+
+
+def expect_as_direct(replies, direct):
+    __tracebackhide__ = True
+    assert not any(isinstance(reply, Error | NoReply) for reply in direct), f"the direct client has failed: {str(direct)[:500]}"
+    wrong = [(reply, wanted) for reply, wanted in itertools.zip_longest(replies, direct, fillvalue="nothing") if reply != wanted]
+    if wrong:
+        raise Broken(f"{len(wrong)} of {len(direct)} replies differ: {str(wrong[0][0])[:300]}, directly {str(wrong[0][1])[:100]}")
 
 
 def needs_version(*version, feature):
@@ -80,7 +93,7 @@ def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
         @pytest.mark.parametrize("case", parameters)
         def test(case, theatre):
             try:
-                theatre.scene_for(case).judge(case)
+                theatre.judge(case)
             except Broken as broken:
                 assert not case.issue or re.search(case.issue.symptom, str(broken)), f"this is not the known issue: {broken}"
                 raise
@@ -102,6 +115,7 @@ class Cell:
         self.protocol = case.protocol
         self.name = f"cell{next(self.numbers)}"
         self.clients = []
+        self.own_sides = []
         # For the reply that a known issue withholds. With --runxfail, it is given the full time.
         self.patience = 0.3 if case.issue and case.issue.hangs and not scene.run_xfail else PATIENCE
 
@@ -121,7 +135,28 @@ class Cell:
         gate = self.last_gate
         wait_until(lambda: backed_up(port, PADDING) - before or gate.is_held_by_stall(), "the command has reached the frozen master")
         if gate.is_held_by_stall():
-            pytest.skip("the machine has starved Mastergate, which then sends nothing to a frozen master")
+            raise Starved("after a stall of its own, Mastergate sends nothing to a frozen master")
+
+    @contextlib.contextmanager
+    def unless_starved(self):
+        """For promises that do not hold while Mastergate confirms its master after a stall of its own."""
+        try:
+            yield
+        except Broken as broken:
+            if self.last_gate.has_stalled():
+                raise Starved(f"Mastergate has stood still, and then: {broken}") from broken
+            raise
+
+    def sides(self, settings=None, relayed=True):
+        """The direct side, and one with a Mastergate of its own."""
+        name = f"{self.name}.{len(self.own_sides)}"
+        direct = Side(self.layout, f"{name}.direct", RESP2 if self.protocol == HTTP else self.protocol)
+        proxied = ProxiedSide(self.layout, f"{name}.proxied", self.protocol)
+        self.own_sides += [direct, proxied]
+        self.scene.sides += [direct, proxied]
+        self.last_gate = self.own_gate((settings or {}) | ({"redis.address_map": proxied.network.address_map()} if relayed else {}))
+        proxied.use(self.last_gate)
+        return direct, proxied
 
     def stored(self, key, shard=None):
         """The value that the master really has."""
@@ -154,6 +189,9 @@ class Cell:
         for client in self.clients:
             client.close()
         self.scene.stop_gates(self.name)
+        for side in self.own_sides:
+            self.scene.sides.remove(side)
+            side.close()
 
 
 class Scene:
@@ -166,6 +204,7 @@ class Scene:
         self.cases = cases
         self.run_xfail = run_xfail
         self.gates = {}
+        self.sides = []
         self.outcomes = {}
         self.layout = case.topology.layout(workspace, case.stage.replicas, **case.stage.options)
         for shard in self.layout.shards:

@@ -2,6 +2,7 @@
 
 import ctypes
 import os
+import resource
 import signal
 import socket
 import struct
@@ -20,6 +21,24 @@ prctl = ctypes.CDLL(None).prctl
 
 def die_with_parent():
     prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))
+
+
+def allow_many_sockets():
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+
+
+def threads_of(process):
+    return os.listdir(f"/proc/{process.child.pid}/task")
+
+
+def is_asleep(thread):
+    """Whether the thread neither runs, nor waits for the CPU or a disk."""
+    try:
+        with open(f"/proc/{thread}/task/{thread}/stat", "rb", buffering=0) as file:
+            return file.read().rpartition(b") ")[2][:1] not in (b"R", b"D")
+    except (FileNotFoundError, ProcessLookupError):
+        return True
 
 
 def eventually(condition, patience=PATIENCE):
@@ -116,6 +135,10 @@ class Process:
     def status(self, field):
         lines = Path(f"/proc/{self.child.pid}/status").read_text().splitlines()
         return next(line.split()[1] for line in lines if line.startswith(f"{field}:"))
+
+    def cpu_seconds(self):
+        user, system = Path(f"/proc/{self.child.pid}/stat").read_text().rpartition(") ")[2].split()[11:13]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
     def freeze(self):
         self.child.send_signal(signal.SIGSTOP)

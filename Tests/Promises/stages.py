@@ -7,6 +7,7 @@ import enum
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+import conditions
 import servers
 from clients import is_error
 from processes import wait_until
@@ -118,7 +119,15 @@ RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN"
 SMALL_VALUES = Stage("calm", limit_values)
 # As before Redis 6.
 WITHOUT_HELLO = Stage("without_hello", options={"renamed": [("HELLO", "")]})
+# The conditions. A direct client runs beside the proxied one, and is the judge.
+FAR = Stage("conditions")
+SLOW = Stage("conditions", conditions.overload)
+VERY_SLOW = Stage("conditions", conditions.delay_replies)
+SLOW_TO_CONNECT = Stage("conditions", conditions.delay_handshakes)
+GAP = Stage("conditions", conditions.lose_packets)
+STALLED = Stage("conditions", conditions.stall)
 
 # The slowest come first, so that the workers finish together.
-STAGES = [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
+STAGES = [FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
+STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

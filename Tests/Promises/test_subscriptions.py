@@ -2,9 +2,8 @@
 
 import select
 
-import pytest
 from clients import CLOSED, HTTP, RESP, RESP2, RESP3, NoReply, is_error
-from matrix import expect, expect_equal, needs_version, promise
+from matrix import Starved, expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
 from slots import Move, slot_of
@@ -171,7 +170,7 @@ def test_tracking_is_restored(cell):
     yield Moment.REPLACED
     reply = client.call("PING")
     if reply == CLOSED and redirection and cell.last_gate.has_stalled():
-        pytest.skip("the machine has starved Mastergate, so the listener has come back too late")
+        raise Starved("Mastergate has stood still, so the listener has come back too late")
     expect_equal(reply, "PONG", "PING")
     listener.patience = cell.patience
     # The new master does not know what the client has read before.

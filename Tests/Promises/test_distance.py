@@ -1,0 +1,111 @@
+"""A Redis that is far away costs about as many round trips, connections and commands as on a direct connection."""
+
+import workloads
+from clients import HTTP, RESP2, RESP3
+from matrix import expect, expect_as_direct, promise
+from stages import FAR
+from topologies import Cluster
+from workloads import SHORT_SCRIPT, all_at_once, replies_of
+
+ATTEMPTS = 4
+
+
+def expect_cost_as_direct(cell, workload):
+    direct, proxied = cell.sides()
+    wanted, limit = direct.measure(workload(direct))
+    assert limit.round_trips and limit.commands, f"the network has missed something: {limit}"
+    operation = workload(proxied)
+    expect_as_direct(operation(), wanted)
+    proxied.settle()
+    # Links that are opened once are no cost of the workload.
+    for _ in range(ATTEMPTS):
+        replies, cost = proxied.measure(operation)
+        expect_as_direct(replies, wanted)
+        # The cache asks for the lifetime of each key that it fetches.
+        commands_max = limit.commands * (2 if "cache.keys" in proxied.gate.settings else 1)
+        if cost.round_trips <= 2 * limit.round_trips and cost.connections <= limit.connections and cost.commands <= commands_max:
+            return
+    expect(False, f"{cost}, directly {limit}")
+
+
+@promise(FAR, [RESP2, HTTP], workload=["reads_and_writes", "large_replies", "scans"])
+def test_far_pipeline_stays_a_pipeline(cell, workload):
+    expect_cost_as_direct(cell, getattr(workloads, workload))
+
+
+@promise(FAR, [RESP3])
+def test_far_tracked_reads_stay_a_pipeline(cell):
+    expect_cost_as_direct(cell, workloads.tracked_reads)
+
+
+@promise(FAR, [RESP2], workload=["own_user", "own_user_and_database"])
+def test_far_handshake_takes_one_connection(cell, workload):
+    expect_cost_as_direct(cell, getattr(workloads, workload))
+
+
+@promise(FAR, [RESP2, HTTP])
+def test_far_short_script_shares_links(cell):
+    # The limit is below the distance, and far above what a busy machine usually adds.
+    direct, proxied = cell.sides({"scripts.shared_below": "50ms"})
+    wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
+    proxied.network.latency_seconds = 0.06
+    clients = [proxied.open() for _ in range(100)]
+    all_at_once(clients, lambda _: ["EXISTS", proxied.key()])
+    call = ["EVAL", SHORT_SCRIPT, 1, proxied.key()]
+    for _ in range(16):
+        clients[0].must(*call)
+    before = proxied.network.opened
+    expect_as_direct(all_at_once(clients, lambda _: call), [wanted] * len(clients))
+    opened = proxied.network.opened - before
+    expect(opened <= 10, f"{opened} connections were opened for {len(clients)} clients")
+
+
+@promise(FAR, [RESP2])
+def test_far_300_users_are_served(cell):
+    direct, proxied = cell.sides()
+    names = [f"tenant{number}" for number in range(300)]
+    for server in direct.servers:
+        assert set(server.direct.pipeline(*(["ACL", "SETUSER", name, "on", ">secret", "~*", "+@all"] for name in names))) == {"OK"}
+
+    def serve(side):
+        clients = [side.open() for _ in names]
+        logins = all_at_once(clients, lambda number: ["AUTH", names[number], "secret"])
+        return logins + all_at_once(clients, lambda number: ["INCR", side.key(number)])
+
+    for side in (direct, proxied):
+        side.network.latency_seconds = 0.002
+    expect_as_direct(serve(proxied), serve(direct))
+    held = proxied.network.open_at(cell.home.master)
+    expect(held <= 2 * direct.network.opened, f"{held} connections, directly {direct.network.opened}")
+
+
+@promise(FAR, [RESP2], where=lambda layout: layout is Cluster)
+def test_far_clients_wait_for_links_without_work(cell):
+    """A script needs a link of its own at first. Clients must not try again whenever the link of another client is ready."""
+
+    def cpu_seconds(with_script):
+        _, proxied = cell.sides()
+        keys = [f"{proxied.name}:{number}" for number in range(30)]
+        commands = [["EVAL", SHORT_SCRIPT, 1, proxied.key()] if with_script else ["EXISTS", proxied.key()], ["MGET", *keys]]
+        clients = [proxied.connect() for _ in range(120)]
+        proxied.network.handshake_seconds = 0.002
+        before = proxied.gate.process.cpu_seconds()
+        for client in clients:
+            client.send_all(commands)
+        expect_as_direct(replies_of(client for client in clients for _ in commands), [0, [None] * len(keys)] * len(clients))
+        return proxied.gate.process.cpu_seconds() - before
+
+    ratio = cpu_seconds(with_script=True) / cpu_seconds(with_script=False)
+    expect(ratio <= 10, f"{ratio:.0f} times the CPU time of clients that share links")
+
+
+@promise(FAR, [RESP2], where=lambda layout: layout is Cluster)
+def test_far_idle_master_gets_no_spare_links(cell):
+    threads = 8
+    _, proxied = cell.sides({"threads": threads})
+    for _ in range(threads):
+        proxied.connect().must("BLPOP", proxied.key(), 0.001)
+    proxied.settle()
+    held = proxied.network.open_at(cell.layout.bare.master)
+    # One shared link for each thread, and the connections that watch the server.
+    expect(held <= threads + 3, f"{held} connections at a master that no client uses")
