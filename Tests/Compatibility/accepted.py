@@ -68,6 +68,8 @@ IN_THE_PROGRAM = [
     ),
 ]
 
+IN_THE_CONFIGURATIONS: list[Accepted] = []
+
 IN_THE_MANIFESTS = [
     Accepted(
         "25c6b35",

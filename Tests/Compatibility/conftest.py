@@ -10,8 +10,13 @@ def pytest_addoption(parser):
 
 
 @pytest.fixture(scope="session")
-def surface_now(request):
+def program(request):
     program = request.config.getoption("--program")
     if not program.is_file():
         pytest.fail(f"there is no {program}: build it, or name another with --program", pytrace=False)
-    return surface.observe(program.resolve())
+    return program.resolve()
+
+
+@pytest.fixture(scope="session")
+def surface_now(program):
+    return surface.observe(program)

@@ -4,8 +4,10 @@
 import argparse
 from pathlib import Path
 
+import configurations
 import manifests
 import records
+import stored_keys
 import surface
 
 RUNS = 3
@@ -34,6 +36,10 @@ def main() -> None:
     for variant, recipe in manifests.recipes(arguments.k8s).items():
         objects = manifests.fixed_fields(manifests.lasting(manifests.render(arguments.k8s, recipe)))
         variants[variant] = {"recipe": recipe, "objects": {name: fields for name, fields in objects.items() if fields}}
+    meanings = configurations.observe(arguments.program.resolve())
+    keys = stored_keys.observe(arguments.program.resolve())
+    records.save(arguments.release, "configurations", meanings)
+    records.save(arguments.release, "keys", keys)
     records.save(arguments.release, "surface", first)
     records.save(arguments.release, "manifests", variants)
     print(f"recorded {sum(map(len, first.values()))} items of the program and {len(variants)} variants of the manifests")

@@ -23,6 +23,10 @@ class Change:
         return f"{self.part}: {self.name} " + ("is gone" if self.after is None else f"was {self.before!r}, is {self.after!r}")
 
 
+def releases_with(name: str) -> list[str]:
+    return [release for release in RELEASES if (FOLDER / release / f"{name}.json").exists()]
+
+
 def load(release: str, name: str) -> Any:
     return json.loads((FOLDER / release / f"{name}.json").read_text())
 

@@ -4,9 +4,11 @@ import functools
 import json
 
 import accepted
+import configurations
 import manifests
 import pytest
 import records
+import stored_keys
 import surface
 
 ADVICE = "Bring it back, or give the upgrade step in .github/CHANGELOG.md and list the change in Tests/Compatibility/accepted.py."
@@ -29,6 +31,22 @@ def test_the_program_keeps_what_the_release_had(release, surface_now):
     expect_only(accepted.since(release, accepted.IN_THE_PROGRAM), found, release)
 
 
+@pytest.mark.parametrize("release", records.releases_with("configurations"))
+def test_configurations_mean_what_they_meant(release, program):
+    found = []
+    for name, record in records.load(release, "configurations").items():
+        now = configurations.values(program, record["file"])
+        found += [records.Change(name, key, value, now.get(key)) for key, value in record["values"].items() if now.get(key) != value]
+    expect_only(accepted.since(release, accepted.IN_THE_CONFIGURATIONS), found, release)
+
+
+@pytest.mark.parametrize("release", records.releases_with("keys"))
+def test_keys_are_stored_where_the_release_stored_them(release, program):
+    before = records.load(release, "keys")
+    now = stored_keys.observe(program)
+    assert {key: now.get(key) for key in before} == before
+
+
 @pytest.mark.parametrize(("release", "variant"), VARIANTS)
 def test_the_manifests_can_be_applied_over_the_release(release, variant):
     record = records.load(release, "manifests")[variant]
@@ -40,11 +58,11 @@ def test_the_manifests_can_be_applied_over_the_release(release, variant):
     expect_only(meant, manifests.changes(variant, record["objects"], now), release)
 
 
-@pytest.mark.parametrize("entry", accepted.IN_THE_PROGRAM + accepted.IN_THE_MANIFESTS, ids=lambda entry: entry.step)
+@pytest.mark.parametrize("entry", accepted.IN_THE_PROGRAM + accepted.IN_THE_CONFIGURATIONS + accepted.IN_THE_MANIFESTS, ids=lambda entry: entry.step)
 def test_an_accepted_change_has_its_upgrade_step(entry):
     assert entry.release in records.RELEASES
     assert f"#### {entry.step}" in (records.ROOT / ".github/CHANGELOG.md").read_text().splitlines()
 
 
 def test_no_record_is_missing():
-    assert {"25c6b35", "eeca4ec"} <= set(records.RELEASES)
+    assert {"25c6b35", "eeca4ec", "v0.3.0", "52833d72"} <= set(records.RELEASES)
