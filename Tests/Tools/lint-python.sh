@@ -16,6 +16,7 @@ if [ ! -f "$tools/.complete" ]; then
     touch "$tools/.complete"
 fi
 export RUFF_NO_CACHE=true
+export MYPYPATH=Tests/Promises
 
 if [ "${1:-}" = --fix ]; then
     "$tools/bin/ruff" check --fix-only --quiet
