@@ -1,5 +1,7 @@
 # make demo         a whole Redis with sentinels behind Mastergate on this machine, to try it out
-# make test         every test, side by side; needs nothing but a Swift toolchain and apt (ONLY='Promises Unseen' for some of them)
+# make test         every unit test, and every promise on one topology; needs only a Swift toolchain and apt (ONLY='Promises Unseen' for some)
+# make test-integration   the tests in Swift that run the whole program with real servers
+# make test-matrix  every promise on every topology (CELLS=rest for those that make test leaves out)
 # make test-servers the promise matrix on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey' for some)
 # make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
 # make build        the optimised program, .build/release/mastergate
@@ -10,6 +12,7 @@
 # make image        the container image, by docker or podman (IMAGE=name:tag)
 # make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
+# make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
 # make sanitize     every Swift test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
@@ -31,7 +34,7 @@
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 
-.PHONY: install uninstall dist packaging-tools help demo test test-servers format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
@@ -110,6 +113,14 @@ test: dependencies
 	swift build --build-tests
 	python3 Tests/Tools/run-tests.py $(ONLY)
 
+test-integration: dependencies
+	swift build --build-tests
+	python3 Tests/Tools/run-tests.py --integration $(ONLY)
+
+test-matrix: dependencies
+	swift build --product mastergate
+	pytest-3 Tests/Promises -q -n 4 --cells=$(or $(CELLS),all)
+
 test-servers: dependencies
 	swift build --product mastergate
 	python3 Tests/Tools/test-servers.py $(SERVERS)
@@ -137,6 +148,9 @@ bench: build
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/end-to-end.py $(BENCH) || status=$$?; \
 	exit $$status
+
+round-trips: dependencies $(BUILT)
+	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
 
 sanitize: dependencies
 	Tests/Tools/sanitize.sh $(SANITIZE)

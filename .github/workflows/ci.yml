@@ -21,9 +21,15 @@ jobs:
       # The tests make network namespaces of their own.
       options: --privileged --init
     steps:
-      - name: Install make
-        run: apt-get update -q && apt-get install -q -y --no-install-recommends make
+      - name: Install make and Python
+        run: apt-get update -q && apt-get install -q -y --no-install-recommends make python3
       - uses: actions/checkout@v4
       - name: Let git read the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Install the newest Redis and Valkey
+        run: python3 Tests/Tools/conda_servers.py redis valkey
       - run: .ci/run

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Runs every test that `swift build --build-tests` has built, and the suites in Python, side by side.
+"""Runs the tests that `swift build --build-tests` has built, and the suites in Python, side by side. Each promise runs on one topology.
 
-    Tests/Tools/run-tests.py                     # all of them
-    Tests/Tools/run-tests.py Unseen Promises     # the jobs whose names contain one of these words
+    Tests/Tools/run-tests.py                     # all but the integration tests in Swift
+    Tests/Tools/run-tests.py --integration       # those
+    Tests/Tools/run-tests.py Unseen Promises     # the jobs of either kind whose names contain one of these words
     Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
 
 Tests with servers mostly wait, so several processes of them run at once. Tests that only compute run in processes of their own at
@@ -57,6 +58,7 @@ class Job:
     kind: Kind
     # How many tests it must report; None if that is not known before.
     test_count: int | None = None
+    is_integration: bool = False
 
 
 @dataclass
@@ -71,9 +73,9 @@ class Result:
     failure: str = ""
 
 
-def swift_job(name: str, runner: list[str], patterns: Iterable[str], test_count: int, kind: Kind) -> Job:
+def swift_job(name: str, runner: list[str], patterns: Iterable[str], test_count: int, kind: Kind, is_integration: bool = False) -> Job:
     filters = [word for pattern in patterns for word in ("--filter", "^" + re.escape(pattern))]
-    return Job(name, runner + filters, "--xunit-output", kind, test_count)
+    return Job(name, runner + filters, "--xunit-output", kind, test_count, is_integration)
 
 
 def swift_jobs(build: Path) -> list[Job]:
@@ -96,14 +98,14 @@ def swift_jobs(build: Path) -> list[Job]:
         part_count = -(-len(tests) // TESTS_PER_JOB)
         for part in range(part_count):
             name = suite + (f" {part + 1}/{part_count}" if part_count > 1 else "")
-            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), kind))
+            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), kind, is_integration=True))
     return jobs
 
 
 def python_jobs(build: Path) -> list[Job]:
     program = [f"--program={build / 'mastergate'}"]
     return [
-        Job("Promises", ["pytest-3", "Tests/Promises", "-n", "3", *program], "--junitxml", Kind.SOLITARY),
+        Job("Promises", ["pytest-3", "Tests/Promises", "-n", "4", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
         Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
         Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
     ]
@@ -193,6 +195,7 @@ def positive(text: str) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("words", nargs="*", help="run only the jobs whose names contain one of these, in any case")
+    parser.add_argument("--integration", action="store_true", help="run the integration tests in Swift in place of the others")
     parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
     parser.add_argument("--build", type=Path, default=ROOT / ".build/debug", help="the folder with the program and the tests")
     parser.add_argument("--times", action="store_true", help="show the CPU time of each job")
@@ -204,7 +207,10 @@ def main() -> int:
     for word in options.words:
         if not any(word.lower() in job.name.lower() for job in jobs):
             parser.error(f"no job has {word!r} in its name; there are: {', '.join(dict.fromkeys(job.name.split()[0] for job in jobs))}")
-    jobs = [job for job in jobs if not options.words or any(word.lower() in job.name.lower() for word in options.words)]
+    if options.words:
+        jobs = [job for job in jobs if any(word.lower() in job.name.lower() for word in options.words)]
+    else:
+        jobs = [job for job in jobs if job.is_integration == options.integration]
 
     start = time.monotonic()
     results = run_all(jobs, options.jobs, options.times)

@@ -38,7 +38,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("servers", nargs="*", metavar="SERVER", help=f"any of {', '.join(conda_servers.PACKAGES)}; by default all")
     parser.add_argument("--program", type=Path, default=ROOT / ".build/debug/mastergate", help="the mastergate program to test")
-    parser.add_argument("--workers", type=int, default=3, help="how many processes run tests side by side")
+    parser.add_argument("--workers", type=int, default=4, help="how many processes run tests side by side")
     arguments = parser.parse_args()
     if not os.access(arguments.program, os.X_OK):
         parser.error(f"could not run: there is no program at {arguments.program}")
