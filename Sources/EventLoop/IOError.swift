@@ -22,5 +22,8 @@ public struct IOError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Whether this machine lacks the address, or its whole family.
     public var isAboutMissingAddress: Bool { code == EADDRNOTAVAIL || code == EAFNOSUPPORT }
 
+    /// Whether nothing came back from the peer's machine, as opposed to a refusal.
+    public var isAboutSilence: Bool { [ETIMEDOUT, EHOSTUNREACH, ENETUNREACH, EHOSTDOWN, ENETDOWN].contains(code) }
+
     public var description: String { "\(operation): \(detail)" }
 }

@@ -12,6 +12,12 @@ package struct ClusterState: Sendable, Equatable {
         package var epoch: Int
         /// The links to it.
         package var linkCount = 0
+        /// The name of the master's state.
+        package var state = ""
+        /// What is wrong with the master, to follow its address in a sentence; nil if nothing is.
+        package var problem: String? { stateProblem ?? (isAnswering ? nil : "does not answer") }
+        /// The same, as far as the state tells.
+        package var stateProblem: String?
 
         package init(address: String, slots: [ClosedRange<Int>], isAnswering: Bool, replicas: [Replica] = [], pool: Int? = nil, epoch: Int = 0) {
             self.epoch = epoch
@@ -57,9 +63,9 @@ package struct ClusterState: Sendable, Equatable {
         unownedSlots.reduce(0) { $0 + $1.count } + shards.reduce(0) { $0 + ($1.isAnswering ? 0 : $1.slotCount) }
     }
 
-    /// Says which slots have no master that answers; nil if there are none.
+    /// Says which slots have no healthy master; nil if there are none.
     package var problem: String? {
-        var problems = shards.filter { !$0.isAnswering }.map { "\($0.address) does not answer (slots \(Self.text($0.slots)))" }
+        var problems = shards.compactMap { shard in shard.problem.map { "\(shard.address) \($0) (slots \(Self.text(shard.slots)))" } }
         if !unownedSlots.isEmpty { problems.append("no master for slots \(Self.text(unownedSlots))" + (unreachedNode.map { "; \($0)" } ?? "")) }
         return problems.isEmpty ? nil : problems.joined(separator: ", ")
     }

@@ -57,7 +57,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
         /// Keep the links and send nothing until this reason, and every other one, is released.
         case hold(Reason)
         case release(Reason, End)
-        /// Ask the master for its role on a new connection, and ask all sentinels. With the reason as text.
+        /// Ask the master for its role anew, and ask all sentinels. With the reason as text.
         case confirm(String)
         /// The lease was renewed, or it has run out. The route follows by an action of its own.
         case leaseChanged(isValid: Bool)

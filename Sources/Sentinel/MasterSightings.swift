@@ -2,14 +2,34 @@ import Bytes
 
 /// When each sentinel has last reached the master. A failover needs a majority that has not for some time.
 package struct MasterSightings: Sendable {
-    private var all: [SentinelID: (master: Endpoint?, reachedAt: Int?, seesTrouble: Bool, askedAt: Int)] = [:]
+    private struct Sighting {
+        let master: Endpoint?
+        let reachedAt: Int?
+        let seesTrouble: Bool
+        let isDown: Bool
+        let failoverObstacle: String?
+        let askedAt: Int
+    }
+
+    private var all: [SentinelID: Sighting] = [:]
 
     package init() {}
 
     /// - Parameter askedAt: in monotonic milliseconds.
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int) {
         let seesTrouble = report.flags.contains { $0 == "s_down" || $0 == "o_down" || $0 == "failover_in_progress" }
-        all[sentinel] = (report.claim?.endpoint, report.reachedAgoMilliseconds.map { askedAt - $0 }, seesTrouble, askedAt)
+        all[sentinel] = Sighting(
+            master: report.claim?.endpoint, reachedAt: report.reachedAgoMilliseconds.map { askedAt - $0 }, seesTrouble: seesTrouble,
+            isDown: report.flags.contains("s_down"), failoverObstacle: report.failoverObstacle, askedAt: askedAt)
+    }
+
+    /// Returns whether `majority` sentinels take `master` for dead.
+    package func callDown(_ master: Endpoint, majority: Int) -> Bool { all.values.count { $0.master == master && $0.isDown } >= majority }
+
+    /// Returns why none of the sentinels that have answered after `since` could lead a failover; nil if one could.
+    package func failoverObstacle(since: Int) -> String? {
+        let obstacles = all.values.filter { $0.askedAt > since && $0.master != nil }.map(\.failoverObstacle)
+        return obstacles.contains(nil) ? nil : obstacles.compactMap(\.self).min()
     }
 
     package mutating func keep(_ sentinels: Set<SentinelID>) { all = all.filter { sentinels.contains($0.key) } }

@@ -21,8 +21,11 @@ public struct ReplicaProgress: Sendable {
 
     /// More marks are thinned out, so that even a replica that is far behind can be placed.
     private static let marksMax = 256
+    private static let lineageMax = 32
 
     private var historyID = ""
+    /// The histories that the masters have had or continued, oldest first.
+    private var lineage: [String] = []
     /// Oldest first, with increasing offsets.
     private var marks: [Mark] = []
     private var replicas: [Endpoint: Replica] = [:]
@@ -37,6 +40,7 @@ public struct ReplicaProgress: Sendable {
         if report.historyID != historyID {
             // The offsets of another history say nothing about this one.
             (historyID, marks) = (report.historyID, [])
+            lineage = (lineage + [report.formerHistoryID, report.historyID].compactMap(\.self)).suffix(Self.lineageMax)
             for endpoint in replicas.keys { replicas[endpoint]?.coveredUntil = 0 }
         }
         if let last = marks.last, last.offset >= report.offset {
@@ -49,11 +53,19 @@ public struct ReplicaProgress: Sendable {
         marks = marks.indices.filter { $0 == 0 || $0 % 2 == (marks.count - 1) % 2 }.map { marks[$0] }
     }
 
+    /// Returns whether `report` is of a replica with the data of an unrelated master. That is unknown until a master has answered.
+    package func isStranger(_ report: ReplicationReport) -> Bool {
+        guard !report.isMaster, report.hasFollowed, !lineage.isEmpty else { return false }
+        return !lineage.contains { $0 == report.historyID || $0 == report.formerHistoryID }
+    }
+
     package mutating func replicaAnswered(_ endpoint: Endpoint, _ report: ReplicationReport) {
         var replica = replicas[endpoint] ?? Replica(report: report)
         replica.report = report
         if report.historyID != historyID {
             replica.coveredUntil = 0
+            // Whichever server it follows, it does not get this master's writes.
+            if !lineage.isEmpty { replica.report.isConnected = false }
         } else if let mark = marks.last(where: { $0.offset <= report.offset }) {
             // A replica that starts again from an old copy of the data has less than before.
             replica.coveredUntil = mark.askedAt
@@ -83,7 +95,7 @@ public struct ReplicaProgress: Sendable {
     ///   - bytesMax: the same in bytes.
     package func usable(lagMax: Int = 0, bytesMax: Int = 0) -> [State] {
         // Without a master, nothing new is written that a replica could lack.
-        replicas.filter { !$0.value.report.isMaster }
+        replicas.filter { !$0.value.report.isMaster && !isStranger($0.value.report) }
             // Before its first copy of the master's data, a replica has none of it.
             .filter { $0.value.report.hasFollowed || $0.value.report.historyID == historyID }
             .filter { bytesMax == 0 || !$0.value.report.isConnected || isWithin(bytesMax, $0.value.report) }

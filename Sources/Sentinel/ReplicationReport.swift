@@ -10,6 +10,8 @@ package struct ReplicationReport: Sendable, Equatable {
     package var isMaster: Bool
     /// The history of writes that ``offset`` belongs to.
     package var historyID: String
+    /// The history that it continues; nil for none.
+    package var formerHistoryID: String?
     /// How much of the history the server has run.
     package var offset: UInt64
     /// Whether a replica follows its master.
@@ -35,6 +37,7 @@ package struct ReplicationReport: Sendable, Equatable {
         guard let role = fields["role"] else { return nil }
         isMaster = role == "master"
         historyID = String(fields["master_replid"] ?? "")
+        formerHistoryID = fields["master_replid2"].flatMap { $0.allSatisfy { $0 == "0" } ? nil : String($0) }
         isConnected = isMaster || (fields["master_link_status"] == "up" && fields["master_sync_in_progress"] != "1")
         hasFollowed = isConnected || fields["master_link_down_since_seconds"].map { $0 != "-1" } ?? true
         let own = isMaster ? nil : fields["slave_repl_offset"] ?? fields["replica_repl_offset"]

@@ -12,6 +12,8 @@ package struct SentinelQuerySession: ~Copyable {
         case refused(String)
         /// The result of ``SentinelQuerySession/failOver(_:)``: nil if a failover has begun, otherwise the sentinel's error.
         case failoverAnswered(refusal: String?)
+        /// The result of ``SentinelQuerySession/askForTilt()``. A sentinel that refuses INFO counts as not in TILT mode.
+        case tiltAnswered(isInTilt: Bool)
         /// All masters that it monitors. Reported if it does not know one that it was asked about.
         case monitors([String])
     }
@@ -23,6 +25,7 @@ package struct SentinelQuerySession: ~Copyable {
         case master(String)
         case address, replicas, sentinels
         case failover
+        case tilt
         case masters
     }
 
@@ -73,6 +76,12 @@ package struct SentinelQuerySession: ~Copyable {
         return CommandWriter.encode("SENTINEL", "FAILOVER", masterName)
     }
 
+    /// Returns the bytes that ask whether the sentinel is in TILT mode.
+    package mutating func askForTilt() -> [UInt8] {
+        awaited.append(.tilt)
+        return CommandWriter.encode("INFO", "sentinel")
+    }
+
     private mutating func appendQuestions(to output: inout [UInt8]) {
         for name in masterNames {
             // Ask for the epoch and the address in one write; see SentinelReport.
@@ -106,6 +115,9 @@ package struct SentinelQuerySession: ~Copyable {
                 } else {
                     answers.append(.failoverAnswered(refusal: nil))
                 }
+                continue
+            case .tilt:
+                answers.append(.tiltAnswered(isInTilt: reply.text?.contains("sentinel_tilt:1") == true))
                 continue
             case .masters:
                 answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))

@@ -31,6 +31,17 @@ package struct SentinelReport: Sendable, Equatable {
     package var replicas: [ReplicaState] = []
     /// The other sentinels that this one knows.
     package var peers: [SentinelPeer] = []
+    /// How many of the peers it does not reach. They count all the same when a leader is elected.
+    package var lostPeerCount = 0
+
+    /// Why this sentinel could not be elected to lead a failover; nil if it could.
+    var failoverObstacle: String? {
+        let known = peers.count + 1
+        let needed = max(quorum, known / 2 + 1)
+        guard lostPeerCount > 0, known - lostPeerCount < needed else { return nil }
+        return "the sentinels have no quorum or majority for a failover: \(known - lostPeerCount) of the \(known) that they know answer, "
+            + "and \(needed) are needed; start the others, or have them forgotten by SENTINEL RESET"
+    }
 }
 
 /// A replica as a sentinel sees it.
@@ -90,6 +101,7 @@ extension SentinelReport {
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
+            if Self.flags(fields).contains(where: { $0 == "s_down" || $0 == "disconnected" }) { lostPeerCount += 1 }
             peers.append(SentinelPeer(endpoint: endpoint, runID: fields["runid"] ?? ""))
         }
     }

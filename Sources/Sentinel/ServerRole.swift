@@ -45,6 +45,12 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
         }
     }
 
+    /// Whether the server says that it runs no commands now.
+    package var isUnusable: Bool {
+        guard case .refused(let text) = self else { return false }
+        return text.hasPrefix("LOADING") || text.hasPrefix("MASTERDOWN")
+    }
+
     package var isMaster: Bool {
         if case .master = self { return true }
         return false

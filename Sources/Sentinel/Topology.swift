@@ -42,6 +42,10 @@ package struct Topology: Sendable, Equatable {
     /// Wall-clock time of the adoption in milliseconds since 1970; 0 before the first.
     package var sinceMilliseconds = 0
     package var availability = Availability.unavailable("no master found yet")
+    /// What the observer of the master has concluded. For a Redis Cluster, see its shards.
+    package var masterState = ServerState.unknown
+    /// Why the sentinels could not replace the master; nil if they could.
+    package var failoverObstacle: String?
     /// Whether an operator has paused the service.
     package var isPaused = false
     /// How long commands wait for a master where that is longer than the default, in milliseconds; nil where it is not.

@@ -47,6 +47,8 @@ package enum TroubleCause {
             word
         } else if text.contains("protected mode") || text.hasPrefix("DENIED") {
             "\(who) is in protected mode, which accepts only local clients: give it a password, and set \(group).password"
+        } else if text.hasPrefix("LOADING") {
+            "Redis is loading its data"
         } else if text.hasPrefix("NOPERM") {
             "\(who) does not let \(manner.credentials?.prefix { $0 != " " } ?? "\(group).user") do what is needed (\(text)); see the guide Security.md for the ACL"
         } else if peer == .sentinel, text.hasPrefix("ERR unknown command") {
@@ -61,6 +63,7 @@ package enum TroubleCause {
     package static let announcedAddressCure =
         "if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
         + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"
+    package static let silence = "no answer in time"
     package static let sentinelAsServer = "this is a sentinel and no Redis server: name it in sentinel.addresses"
 
     private static func unreachable(_ text: String, _ manner: Manner) -> String? {

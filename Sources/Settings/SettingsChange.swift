@@ -82,7 +82,8 @@ extension SettingKey {
             .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
             .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
             .redisReadOwnWrites, .redisCrossSlotTransactions,
-            .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .failoverEmptyMaster,
+            .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .writesReportLosses,
+            .failoverEmptyMaster,
             .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
         ] as [SettingKey]).map(\.path))
 }

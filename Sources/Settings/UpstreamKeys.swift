@@ -78,7 +78,7 @@ extension SettingKey {
     package static let redisProbeInterval = SettingKey(
         "redis.probe_interval", .duration(10...60_000), default: "250ms", "How often the master is asked whether it still is one, by ROLE")
     package static let redisProbeTimeout = SettingKey(
-        "redis.probe_timeout", .duration(SettingBounds.wait), default: "1s", "How long the master may take to answer ROLE")
+        "redis.probe_timeout", .duration(SettingBounds.wait), default: "1s", "How long a server may take to answer before it counts as slow")
     package static let redisSharedLinks = SettingKey(
         "redis.shared_links", .integer(1...64), default: "1", "Connections that clients share, per worker thread and database")
     package static let redisWarmLinks = SettingKey(
@@ -103,7 +103,8 @@ extension SettingKey {
         "How long Redis may take to answer on a shared connection; 0 for no limit")
     package static let redisTCPUserTimeout = SettingKey(
         "redis.tcp_user_timeout", .duration(SettingBounds.optionalWait), default: "1500ms",
-        "How long Redis's machine may leave sent bytes unacknowledged before it counts as unreachable. If set, it also ends the links of clients; 0 leaves it to the system")
+        "How long Redis's machine may leave sent bytes unacknowledged before it counts as unreachable. If set, it also ends the links of clients; 0 leaves it to the system"
+    )
     package static let redisDedicatedLinksMax = SettingKey(
         "redis.dedicated_links_max", .integer(1...SettingBounds.countMax), default: "10000",
         "Maximum number of connections to Redis, per worker thread and master"

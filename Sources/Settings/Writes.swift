@@ -8,10 +8,13 @@ extension Settings {
         package var holdsReads: Bool
         /// Whether the sentinels are asked to replace a master that is back without its data.
         package var replacesEmptyMaster: Bool
+        /// Whether the replication offset is sampled, so that a failover can say what it has lost.
+        package var reportsLosses: Bool
 
         init(_ values: ResolvedSettings) {
             (areConfirmed, refusesWithoutReplica) = (values[.writesConfirm].text == "replicas", values[.writesWithoutReplica].text == "refuse")
             (holdsReads, replacesEmptyMaster) = (values[.writesHoldReads].boolean, values[.failoverEmptyMaster].text == "replace")
+            reportsLosses = values[.writesReportLosses].boolean
         }
 
         /// Returns the same with those of the `values` for which `isOwn` is true.
@@ -21,6 +24,7 @@ extension Settings {
             if isOwn(.writesWithoutReplica) { writes.refusesWithoutReplica = own.refusesWithoutReplica }
             if isOwn(.writesHoldReads) { writes.holdsReads = own.holdsReads }
             if isOwn(.failoverEmptyMaster) { writes.replacesEmptyMaster = own.replacesEmptyMaster }
+            if isOwn(.writesReportLosses) { writes.reportsLosses = own.reportsLosses }
             return writes
         }
     }
@@ -53,9 +57,12 @@ extension SettingKey {
     package static let writesHoldReads = SettingKey(
         "writes.hold_reads", .boolean, default: "false",
         "Whether reads wait for the replicas too, so that nobody sees a write that may still be undone")
+    package static let writesReportLosses = SettingKey(
+        "writes.report_losses", .boolean, default: "true",
+        "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 10 INFO a second")
     package static let failoverEmptyMaster = SettingKey(
         "failover.empty_master", .choice(["serve", "replace"]), default: "serve",
         "What happens to a master that is back without its data before the sentinels have missed it: serve it, or ask them to replace it")
 
-    static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads]
+    static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads, writesReportLosses]
 }

@@ -29,7 +29,7 @@ final class CatchUp {
     private var goal: UInt64?
     /// The offsets of the replicas that could be promoted.
     private var offsets: [Endpoint: UInt64] = [:]
-    private var connections: [ServerConnection<ReplicationQuestions>] = []
+    private var interests: [Endpoint: ServerInterest] = [:]
 
     /// - Parameter done: receives a replica that has stayed behind, or nil. Never called before this has returned.
     init(_ watch: MasterWatch, _ done: @escaping (_ late: Endpoint?) -> Void) {
@@ -38,21 +38,22 @@ final class CatchUp {
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
         let unlisted = Set(watch.offsets.replicas.keys).subtracting(watch.replicas.map(\.endpoint)).filter { $0.port != 0 }
         for replica in candidates + unlisted { offsets[replica] = watch.offsets.replicas[replica] ?? 0 }
-        connections = candidates.map { replica in
-            ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self] answer in
-                if case .found(let report, _, _) = answer, !report.isMaster, report.hasFollowed { self?.reached([replica: report.offset]) }
+        for replica in candidates {
+            interests[replica] = context.observers.observe(replica, .replication) { [weak self] event in
+                guard case .answered(let answer, _) = event, let report = answer.information.replication else { return }
+                if !report.isMaster, report.hasFollowed { self?.reached([replica: report.offset]) }
             }
         }
         timer = LoopTimer(context.loop, milliseconds: Self.intervalMilliseconds, repeating: true) { [weak self] in self?.ask() }
     }
 
     /// Lets the master be demoted as soon as a replica is promoted.
-    func awaitPromotion() { pause?.awaitPromotion(of: connections.map(\.endpoint)) }
+    func awaitPromotion() { pause?.awaitPromotion(of: Array(interests.keys)) }
 
     /// Ends the wait without a result.
     func cancel() {
         (done, timer) = (nil, nil)
-        for connection in connections { connection.close() }
+        for interest in interests.values { interest.cancel() }
     }
 
     /// Notes what the master has answered to a question from `askedAt`, in monotonic milliseconds.
@@ -75,7 +76,7 @@ final class CatchUp {
         }
         guard quietSince != nil else { return awaitQuiet(isOverdue: waited > Self.inFlightLimitMilliseconds) }
         watch.askMaster()
-        for connection in connections where offsets[connection.endpoint, default: 0] < goal ?? .max { connection.ask() }
+        for (replica, interest) in interests where offsets[replica, default: 0] < goal ?? .max { interest.ask() }
     }
 
     private func awaitQuiet(isOverdue: Bool) {

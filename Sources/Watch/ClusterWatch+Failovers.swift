@@ -7,7 +7,7 @@ extension ClusterWatch {
     /// Notes that a node has failed to answer, before it is marked so.
     func recordSilence(of node: Node, _ reason: String) {
         guard let id = node.id, isOwner(id), self.node(id) === node else { return }
-        guard node.isAnswering else { return failovers.troubleLasts(shard: id) }
+        guard node.state.isAnswering else { return failovers.troubleLasts(shard: id) }
         failovers.noteTrouble("does not answer: \(reason)", from: "node \(node.endpoint)", master: "\(node.endpoint)", shard: id) {
             ClusterState.text(claims.ranges.filter { $0.owner == id }.map(\.slots))
         }

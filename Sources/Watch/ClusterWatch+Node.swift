@@ -2,6 +2,7 @@ import Bytes
 import Cluster
 import EventLoop
 import Routing
+import Sentinel
 
 extension ClusterWatch {
     /// One address at which a node is asked. A node that has moved, or is a seed by name, has several.
@@ -10,12 +11,22 @@ extension ClusterWatch {
         /// The endpoint's name leads to several nodes. It helps to find them, and stands for none of them.
         var isShared = false
         var id: String?
-        var connection: ServerConnection<ClusterNodeQuestions>?
+        var interest: ServerInterest?
+        /// Its last report; nil while it does not answer, or is a stranger.
+        var report: ClusterReport?
+        /// The ids of the nodes that have failed or are suspected in that report.
+        var suspects: Set<String> = []
+        var processID = ""
+        var nodeTimeoutMilliseconds: Int?
+        var health: ServerState { interest?.observer.state ?? .unknown }
+        /// The name by which TLS has checked it.
+        var serverName = ""
         /// The route of the loops' links to it; nil until it has been a master.
         var links: WatchContext?
         /// The same while it is a replica; see ``NodeRole/standby``.
         var standbyLinks: WatchContext?
         var address: SocketAddress?
+        /// Whether it tells the map, if only slowly.
         var isAnswering = false
         /// The id of its master, if it is a replica.
         var masterID: String?

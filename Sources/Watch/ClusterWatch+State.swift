@@ -30,10 +30,13 @@ extension ClusterWatch {
             let replicas = present.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map {
                 ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
             }
-            return ClusterState.Shard(
+            var shard = ClusterState.Shard(
                 address: (master ?? nodes.values.first { $0.displacedID == id })?.endpoint.description ?? id, slots: slots[id] ?? [],
-                isAnswering: master?.isAnswering == true,
+                isAnswering: master?.isAnswering == true && master?.health.isServing == true,
                 replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
+            shard.state = (master?.health ?? .unknown).name
+            shard.stateProblem = master?.health.problem
+            return shard
         }
         var state = ClusterState(
             shards: shards, unownedSlots: slots[nil] ?? [], isComplete: nodes.values.allSatisfy { $0.isAnswering || $0.trouble != nil })

@@ -7,19 +7,14 @@ import Sentinel
 
 /// Follows the masters of a Redis Cluster and their slots.
 ///
-/// Every node is asked, and believed only about itself (``SlotClaims``). Nothing is pushed by a cluster, so as long as something
-/// is wrong the nodes are asked every few milliseconds.
+/// Every node is asked, and believed only about itself (``SlotClaims``). ``PollPace`` says how often.
 ///
 ///     a slot has a new owner ──▶ former owners without slots get nothing more ──▶ every loop gets the new map ──▶ their links are cut
 final class ClusterWatch: PoolWatch {
-    private static let pollMilliseconds = 500
-    private static let suspiciousPollMilliseconds = 20
     /// How often the seeds' names are resolved.
     private static let resolveMilliseconds = 2000
-    /// How long after a sign of trouble the nodes are asked often.
-    private static let suspicionMilliseconds = 30_000
-    /// How long the nodes are asked often although everything seems well.
-    private static let calmMilliseconds = 500
+    /// How long a failover is expected at least, also if no node tells its timeout.
+    private static let failoverMillisecondsMin = 35_000
     /// How long after a slot has left a master the next one is expected to follow.
     private static let reshardingMilliseconds = 2000
     /// How long a former owner that answers may still complete what it was sent. Usually it refuses it within a few milliseconds.
@@ -39,14 +34,11 @@ final class ClusterWatch: PoolWatch {
     /// Stands for the cluster in the route of its pool.
     private var ownAddress: SocketAddress?
     private var timer: LoopTimer?
-    private var askedAt = 0
     private var resolvedAt = 0
-    private var suspiciousUntil = 0
+    private var pace = PollPace()
     private var holdTime = HoldTime()
     /// When an owner of slots answered last.
     private var ownerAnsweredAt = 0
-    /// Whether a node has been suspected by another since the last questions.
-    private var hasSuspects = false
     private(set) var topology: Topology
     /// The id of the master through which channels go. It stays as long as it answers, because clients have to follow.
     private var channelMaster: String?
@@ -70,36 +62,32 @@ final class ClusterWatch: PoolWatch {
         context.publish(topology)
         for seed in seeds { add(seed) }
         resolveSeeds()
-        suspiciousUntil = now + Self.suspicionMilliseconds
-        ask()
-        timer = LoopTimer(context.loop, milliseconds: Self.suspiciousPollMilliseconds, repeating: true) { [unowned self] in
+        pace.changeNoticed(now: now)
+        timer = LoopTimer(context.loop, milliseconds: PollPace.quickMilliseconds, repeating: true) { [unowned self] in
             closeFormerOwners()
             failovers.timePassed()
-            if now < suspiciousUntil || now - askedAt >= Self.pollMilliseconds { ask() }
+            if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
+            adaptPace()
         }
     }
 
     func stop() {
         timer = nil
         for node in nodes.values {
-            node.connection?.close()
+            node.interest?.cancel()
             node.standbyLinks?.routes.close()
             node.links?.replication.follow(nil)
             mapChecks.heard(node.endpoint, isLost: true)
         }
     }
 
-    /// Whether every slot has an owner that answers, and no node is suspected.
-    private var isHealthy: Bool {
-        !hasSuspects && claims.isComplete && claims.owners.allSatisfy { node($0.id)?.isAnswering == true }
-    }
-
-    private func ask() {
-        askedAt = now
-        if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
-        if suspiciousUntil > now + Self.calmMilliseconds, isHealthy { suspiciousUntil = now + Self.calmMilliseconds }
-        hasSuspects = false
-        for node in nodes.values { node.connection?.ask() }
+    private func adaptPace() {
+        let prompt = nodes.values.filter { $0.isAnswering && $0.state.isAnswering }
+        let sound = Set(prompt.compactMap(\.id)).subtracting(prompt.flatMap(\.suspects))
+        pace.ownersChecked(
+            troubled: Set(claims.owners.map(\.id)).subtracting(sound), isComplete: claims.isComplete,
+            failoverMilliseconds: max(Self.failoverMillisecondsMin, failoverMilliseconds ?? 0), now: now)
+        for node in nodes.values { node.interest?.intervalMilliseconds = pace.intervalMilliseconds(shard: node.masterID ?? node.id, now: now) }
     }
 
     /// Adds all addresses of the seeds that are names: behind the name of a headless service in Kubernetes are all nodes. They may
@@ -108,10 +96,10 @@ final class ClusterWatch: PoolWatch {
         resolvedAt = now
         for seed in seeds where seed.address == nil && (!isAnswering || nodes[seed]?.isShared != true) {
             context.resolve(seed, isUrgent: false) { [weak self] result in
-                guard let self, case .success(let addresses) = result, addresses.count > 1 || !isAnswering else { return }
+                guard let self, timer != nil, case .success(let addresses) = result, addresses.count > 1 || !isAnswering else { return }
                 seedAddresses[seed] = addresses.compactMap { Endpoint("\($0)", defaultPort: nil) }
                 // Those that are known keep their rank among the addresses of their node.
-                for address in seedAddresses[seed] ?? [] where nodes[address] == nil { add(address) }
+                for address in seedAddresses[seed] ?? [] where nodes[address] == nil { add(address, named: seed.host) }
             }
         }
     }
@@ -146,8 +134,10 @@ final class ClusterWatch: PoolWatch {
     }
 
     private func suspect() {
-        suspiciousUntil = now + Self.suspicionMilliseconds
-        ask()
+        // While a shard is down, links fail all the time, and that is no news.
+        guard pace.isHealthy else { return }
+        pace.changeNoticed(now: now)
+        for node in nodes.values { node.interest?.ask() }
     }
 
     func confirmAfterSleep() { suspect() }
@@ -155,9 +145,9 @@ final class ClusterWatch: PoolWatch {
     func linkFailed() { suspect() }
 
     func checkMap(_ done: @escaping () -> Void) {
-        let masters = timer == nil ? [] : masterIDs.compactMap(node).filter(\.isAnswering)
-        mapChecks.add(masters.map(\.endpoint), isAsked: { nodes[$0]?.connection?.askedAt != nil }, done)
-        for master in masters { master.connection?.ask() }
+        let masters = timer == nil ? [] : masterIDs.compactMap(node).filter { $0.isAnswering && $0.state.isAnswering }
+        mapChecks.add(masters.map(\.endpoint), isAsked: { nodes[$0]?.interest?.isAsked == true }, done)
+        for master in masters { master.interest?.ask() }
     }
 
     func pause(_ isPaused: Bool) {
@@ -171,51 +161,73 @@ final class ClusterWatch: PoolWatch {
 
     // MARK: Nodes
 
-    @discardableResult
-    private func add(_ endpoint: Endpoint) -> Node {
-        if let known = nodes[endpoint] {
-            known.namedAt = now
-            return known
-        }
-        let node = Node(endpoint, now: now)
-        nodes[endpoint] = node
-        node.connection = ServerConnection(context, endpoint, ClusterNodeQuestions()) { [unowned self, unowned node] in heard($0, node) }
-        node.connection?.ask()
-        return node
+    /// - Parameter name: a host name of the node, which its certificate may carry in place of the address.
+    private func add(_ endpoint: Endpoint, named name: String? = nil) {
+        let node = nodes[endpoint] ?? Node(endpoint, now: now)
+        node.namedAt = now
+        let isNew = nodes.updateValue(node, forKey: endpoint) == nil
+        if isNew { node.interest = context.observers.observe(endpoint, .clusterNodes) { [unowned self, unowned node] in observed($0, node) } }
+        if let name { node.interest?.observer.addServerName(name) }
+        if isNew { node.interest?.ask() }
     }
 
-    private func heard(_ answer: ServerConnection<ClusterNodeQuestions>.Answer, _ node: Node) {
-        defer {
-            let isNewStandby = followStandby(node)
-            if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
-            mapChecks.heard(node.endpoint, isLost: !node.isAnswering || node.id == nil)
-            if mapChecks.awaits(node.endpoint) { node.connection?.ask() }
+    private func observed(_ event: ServerInterest.Event, _ node: Node) {
+        switch event {
+        case .answered(let answer, let address): answered(answer, node, address)
+        case .overdue: stalled(node, TroubleCause.silence)
+        case .lost(let reason): failed(node, reason)
+        case .interrupted: return
         }
-        switch answer {
-        case .found(.report(let report), let address, let askedAt):
-            node.isAnswering = true
-            if context.settings.redis.writes.areConfirmed { node.noteSightings(report, askedAt: askedAt, now: now) }
-            guard learn(report, node, address) else { return shutOut(node, "this node belongs to another cluster") }
-            // A node that nobody has introduced to the others is alone in its cluster.
-            guard report.nodes.count == 1, claims.owners.isEmpty else {
-                node.trouble = nil
-                node.toldTroubles = []
-                return
-            }
-            noteTrouble(node, "this node serves no slots and knows no other nodes: is it part of the cluster?")
-        case .lost(let reason), .found(.refused(let reason), _, _), .found(.stranger(let reason), _, _):
-            if node.isAnswering { suspiciousUntil = now + Self.suspicionMilliseconds }
-            recordSilence(of: node, reason)
-            node.isAnswering = false
-            let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
-            if exchange(&node.state.isAnswering, with: false), wasEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
-            var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
-            manner.isAddressTrusted = node.address != nil
-            let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
-            if case .found(.stranger, _, _) = answer { return shutOut(node, words) }
-            noteTrouble(node, words)
-            forgetIfGone(node)
+        let isNewStandby = followStandby(node)
+        if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
+        mapChecks.heard(node.endpoint, isLost: !node.isAnswering || !node.state.isAnswering || node.id == nil)
+        if mapChecks.awaits(node.endpoint) { node.interest?.ask() }
+    }
+
+    private func answered(_ answer: ServerReport, _ node: Node, _ address: SocketAddress) {
+        guard answer.identity?.isSentinel != true else { return failed(node, TroubleCause.sentinelAsServer, isStranger: true) }
+        guard let report = answer.clusterNodes?.text.flatMap({ ClusterReport($0) }) else {
+            let reason = answer.clusterNodes?.errorText ?? "unreadable answer to CLUSTER NODES"
+            return answer.condition == .busy ? stalled(node, reason) : failed(node, reason, isStranger: reason.contains("cluster support disabled"))
         }
+        node.isAnswering = true
+        node.report = report
+        node.suspects = Set(report.nodes.filter { $0.isSuspected || $0.hasFailed }.map(\.id))
+        node.processID = answer.identity?.processID ?? ""
+        node.nodeTimeoutMilliseconds = answer.nodeTimeoutMilliseconds
+        node.serverName = node.interest?.observer.serverName ?? node.endpoint.host
+        if node.id == nil { node.interest?.observer.identified(asStranger: false) }
+        if context.settings.redis.writes.areConfirmed { node.noteSightings(report, askedAt: answer.askedAt, now: now) }
+        guard learn(report, node, address) else { return shutOut(node, "this node belongs to another cluster") }
+        // A node that nobody has introduced to the others is alone in its cluster.
+        guard report.nodes.count == 1, claims.owners.isEmpty else {
+            node.trouble = nil
+            node.toldTroubles = []
+            return
+        }
+        noteTrouble(node, "this node serves no slots and knows no other nodes: is it part of the cluster?")
+    }
+
+    /// A slow node keeps its links and its channels. Only the commands that can do without one master stop waiting for it.
+    private func stalled(_ node: Node, _ reason: String) {
+        if let id = node.id, nodes.values.contains(where: { $0.isAnswering && $0.suspects.contains(id) }) { node.interest?.observer.calledDown() }
+        guard node.isAnswering, node.health == .slow else { return failed(node, reason) }
+        recordSilence(of: node, reason)
+        if exchange(&node.state.isAnswering, with: false), node.isEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
+    }
+
+    private func failed(_ node: Node, _ reason: String, isStranger: Bool = false) {
+        recordSilence(of: node, reason)
+        node.isAnswering = false
+        node.report = nil
+        let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
+        if exchange(&node.state.isAnswering, with: false) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
+        var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
+        manner.isAddressTrusted = node.address != nil
+        let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
+        if isStranger { return shutOut(node, words) }
+        noteTrouble(node, words)
+        forgetIfGone(node)
     }
 
     /// Keeps a route to `node` open while it is a replica that answers. Returns whether the map lacks it.
@@ -226,7 +238,7 @@ final class ClusterWatch: PoolWatch {
         }
         let isNew = node.standbyLinks == nil
         if isNew { node.standbyLinks = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .standby) }
-        _ = node.standbyLinks?.routes.open(address, serverName: node.endpoint.host)
+        _ = node.standbyLinks?.routes.open(address, serverName: node.serverName)
         return isNew
     }
 
@@ -243,7 +255,7 @@ final class ClusterWatch: PoolWatch {
 
     private func forgetIfGone(_ node: Node) {
         guard now - node.namedAt > Self.forgetMilliseconds, !(seeds + seedAddresses.values.joined()).contains(node.endpoint) else { return }
-        node.connection?.close()
+        node.interest?.cancel()
         node.links?.routes.close()
         nodes[node.endpoint] = nil
     }
@@ -260,7 +272,7 @@ final class ClusterWatch: PoolWatch {
         if let id = node.id, id != myself.id, node.endpoint.address == nil, report.hasWorking(id) { share(node) }
         if node.isShared {
             // The address that it was reached by may be shared as well. A node that knows none of its own is found through the others.
-            if !myself.host.isEmpty { add(Endpoint(host: myself.host, port: port(of: myself))) }
+            if !myself.host.isEmpty { add(Endpoint(host: myself.host, port: port(of: myself)), named: myself.hostname) }
         } else {
             (node.id, node.masterID, node.hostname) = (myself.id, myself.masterID, myself.hostname)
         }
@@ -268,9 +280,8 @@ final class ClusterWatch: PoolWatch {
             let port = port(of: other)
             let host = other.host.isEmpty ? node.endpoint.host : other.host
             if !nodes.values.contains(where: { $0.id == other.id && $0.endpoint.port == port && $0.address?.ip?.description == host }) {
-                add(Endpoint(host: host, port: port))
+                add(Endpoint(host: host, port: port), named: other.hostname)
             }
-            if other.isSuspected { (hasSuspects, suspiciousUntil) = (true, now + Self.suspicionMilliseconds) }
         }
         findSharedSeeds(report)
         forgetVanishedOwners(report, myself)
@@ -282,7 +293,8 @@ final class ClusterWatch: PoolWatch {
         node.address = address
         (node.epoch, node.unassignedSlots) = (myself.epoch, report.unassignedSlots)
         let wasOwner = isOwner(myself.id)
-        let losers = claims.heard(myself)
+        let losers = claims.heard(myself) ?? claims.heardAgreement(on: myself, in: nodes.values.compactMap(\.report))
+        if losers != nil { pace.changeNoticed(now: now) }
         if losers?.isEmpty == false, wasOwner || node.isEmptyMaster { node.gainedAt = MonotonicClock.nowMilliseconds() + 1 }
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
         let named = Set(report.nodes.filter { !$0.slots.isEmpty }.map(\.id))
@@ -298,7 +310,7 @@ final class ClusterWatch: PoolWatch {
     private func noteState(of node: Node, _ myself: ClusterReport.Node, isAlone: Bool) -> Bool {
         guard !node.isShared else { return false }
         var state = ClusterMap.MasterState()
-        state.identity = myself.id + (node.connection?.questions.processID ?? "")
+        state.identity = myself.id + node.processID
         (state.epoch, state.migrating, state.importing) = (myself.epoch, myself.migrating, myself.importing)
         // Most slots move between two questions, so only their number shows it.
         let slotCount = myself.slots.reduce(0) { $0 + $1.count }
@@ -307,7 +319,7 @@ final class ClusterWatch: PoolWatch {
         state.givesSlots = now < node.givesSlotsUntil
         // The next slot is about to move.
         if hasLostSlots || state.migrating != node.state.migrating || state.importing != node.state.importing {
-            suspiciousUntil = max(suspiciousUntil, now + Self.calmMilliseconds)
+            pace.changeNoticed(now: now)
         }
         let isEmptyMaster = myself.isMaster && myself.slots.isEmpty && !isAlone
         defer { (node.state, node.isEmptyMaster) = (state, isEmptyMaster) }
@@ -324,6 +336,8 @@ final class ClusterWatch: PoolWatch {
 
     /// Sends nothing more to a server that is no node of this cluster, and believes nothing that it says.
     private func shutOut(_ node: Node, _ reason: String) {
+        node.interest?.observer.identified(asStranger: true)
+        node.report = nil
         node.displacedID = node.id ?? node.displacedID
         (node.id, node.masterID, node.hostname) = (nil, nil, nil)
         node.links?.routes.close()
@@ -358,6 +372,7 @@ final class ClusterWatch: PoolWatch {
             guard let node = node(id), let address = node.address else { continue }
             if node.links == nil {
                 node.links = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .master)
+                node.links?.replication.master = node.endpoint
                 node.links?.replication.follow(self)
             }
             if let replication = node.links?.replication {
@@ -368,13 +383,13 @@ final class ClusterWatch: PoolWatch {
             }
             node.closesAt = nil
             node.links?.routes.release(.succession)
-            _ = node.links?.routes.open(address, serverName: node.endpoint.host)
+            _ = node.links?.routes.open(address, serverName: node.serverName)
         }
         failovers.keep(shards: Set(claims.owners.map(\.id)))
         for node in nodes.values where node.closesAt == nil {
             guard let links = node.links, let id = node.id, !ids.contains(id) else { continue }
             links.routes.hold(.succession)
-            node.closesAt = now + (node.isAnswering ? Self.farewellMilliseconds : 0)
+            node.closesAt = now + (node.state.isAnswering ? Self.farewellMilliseconds : 0)
         }
         publishMap()
         closeFormerOwners()
@@ -400,13 +415,15 @@ final class ClusterWatch: PoolWatch {
         }
     }
 
-    var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap { $0.connection?.questions.nodeTimeoutMilliseconds }.max() }
+    var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap(\.nodeTimeoutMilliseconds).max() }
+
+    /// How long a failover may take: a master is suspected, declared failed and replaced after each other.
+    private var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }
 
     /// Returns how long commands wait for the next master of some slots; nil if the configured time applies.
     private func adaptedHold() -> Int? {
         let timeout = nodeTimeoutMilliseconds
-        // A master is suspected, declared failed and replaced after each other.
-        return holdTime.adapted(to: timeout.map { 2 * $0 + 5000 }, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
+        return holdTime.adapted(to: failoverMilliseconds, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
     }
 
     private func publishMap() {

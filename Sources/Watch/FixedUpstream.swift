@@ -21,11 +21,13 @@ final class FixedUpstream: PoolWatch {
     /// One of the servers, and its last answer.
     private final class Candidate {
         let endpoint: Endpoint
-        var monitor: ServerConnection<RoleQuestions>?
+        var monitor: ServerInterest?
         var role: ServerRole?
         var address: SocketAddress?
         /// Whether it was doubted and has not answered since. Until it does, no other server is chosen.
         var isDoubted = false
+        /// Whether it has been a replica since it was last in use, so that the role of master means a promotion.
+        var wasReplica = false
         /// Whether it was logged that the server does not disclose its role.
         var isUnknownRoleLogged = false
         /// The last warning about its role.
@@ -34,6 +36,8 @@ final class FixedUpstream: PoolWatch {
         var trouble: String?
         var troubleLoggedAt = 0
 
+        var state: ServerState { monitor?.observer.state ?? .unknown }
+
         init(_ endpoint: Endpoint) { self.endpoint = endpoint }
     }
 
@@ -41,15 +45,13 @@ final class FixedUpstream: PoolWatch {
     private let servers: [Candidate]
     /// The index of the server in use.
     private var current: Int?
-    private var timer: LoopTimer?
     private var lookupTimer: LoopTimer?
     /// Whether the server in use has reported being a master.
     private var wasMaster = false
     /// Since when it has reported being a replica instead.
     private var replicaSince: Int?
     private(set) var topology: Topology
-    /// Whether the server answered when it was last asked.
-    private(set) var isAnswering = false
+    var isAnswering: Bool { current.map { servers[$0].state.isServing && (servers[$0].role != nil || servers[$0].isDoubted) } ?? false }
 
     init(_ context: WatchContext, _ endpoints: [Endpoint], name: String) {
         self.context = context
@@ -63,11 +65,11 @@ final class FixedUpstream: PoolWatch {
         context.replication.expectsReplicas = servers.count > 1
         context.replication.follow(self)
         context.publish(topology)
+        let interval = context.settings.redis.probeIntervalMilliseconds
         for (index, server) in servers.enumerated() {
-            server.monitor = ServerConnection(context, server.endpoint, RoleQuestions()) { [unowned self] in monitored(index, $0) }
+            server.monitor = context.observers.observe(server.endpoint, .role, every: interval) { [unowned self] in monitored(index, $0) }
         }
         ask()
-        timer = LoopTimer(context.loop, milliseconds: context.settings.redis.probeIntervalMilliseconds, repeating: true) { [unowned self] in ask() }
         guard servers.contains(where: { $0.endpoint.address == nil && $0.endpoint.unixPath == nil }) else { return }
         lookupTimer = LoopTimer(context.loop, milliseconds: Self.lookupMilliseconds, repeating: true) { [unowned self] in lookUp() }
     }
@@ -85,15 +87,7 @@ final class FixedUpstream: PoolWatch {
     }
 
     /// Reconnects to servers whose names have new addresses.
-    private func lookUp() {
-        for server in servers where server.endpoint.address == nil && server.endpoint.unixPath == nil {
-            context.resolve(server.endpoint, isUrgent: false) { result in
-                guard case .success(let addresses) = result, let address = server.address, !addresses.contains(address) else { return }
-                server.monitor?.restart()
-                server.monitor?.ask()
-            }
-        }
-    }
+    private func lookUp() { for server in servers { server.monitor?.observer.checkAddress() } }
 
     func pause(_ isPaused: Bool) {
         topology.isPaused = isPaused
@@ -105,7 +99,8 @@ final class FixedUpstream: PoolWatch {
         context.routes.hold(.unconfirmed)
         if let current {
             (servers[current].role, servers[current].isDoubted) = (nil, true)
-            servers[current].monitor?.restart()
+            servers[current].monitor?.observer.renewConnection()
+            servers[current].monitor?.askAfresh()
         }
         ask()
     }
@@ -120,7 +115,7 @@ final class FixedUpstream: PoolWatch {
     var knownReplicas: [StatusFacts.Replica]? {
         guard servers.count > 1 else { return nil }
         return servers.indices.filter { $0 != current }.map { index in
-            let isOnline = if case .replica = servers[index].role { true } else { false }
+            let isOnline = if case .replica = servers[index].role { servers[index].state.isServing } else { false }
             return StatusFacts.Replica(address: "\(servers[index].endpoint)", isOnline: isOnline, lagBytes: nil)
         }
     }
@@ -134,23 +129,32 @@ final class FixedUpstream: PoolWatch {
 
     func stop() {
         context.replication.follow(nil)
-        timer = nil
         lookupTimer = nil
-        for server in servers { server.monitor?.close() }
+        for server in servers { server.monitor?.cancel() }
     }
 
-    private func monitored(_ index: Int, _ answer: ServerConnection<RoleQuestions>.Answer) {
+    private func monitored(_ index: Int, _ event: ServerInterest.Event) {
         let server = servers[index]
-        server.isDoubted = false
-        switch answer {
-        case .found(.refused(let text), _, _) where RoleQuestions.isUnusable(text): failed(index, text)
-        case .found(let role, let from, _):
-            (server.role, server.address) = (role, from)
-            if case .sentinel = role {} else { server.trouble = nil }
-            if case .refused(let text) = role { noteUnknownRole(server, text) }
+        switch event {
+        case .answered(let report, _) where report.role.isUnusable: failed(index, "\(report.role)")
+        case .answered(let report, let address):
+            server.isDoubted = false
+            server.role = report.role
+            server.address = address
+            if report.role != .sentinel { server.trouble = nil }
+            if case .replica = report.role { server.wasReplica = true }
+            if case .refused(let text) = report.role, report.condition != .busy { noteUnknownRole(server, text) }
             choose()
-        case .lost(let text): failed(index, text)
+        case .overdue:
+            server.isDoubted = false
+            if current == nil { noteTrouble(server, TroubleCause.silence) }
+            if servers.count > 1 { choose() }
+        case .lost(let reason): failed(index, reason)
+        case .interrupted: break
         }
+        guard let current, topology.masterState != servers[current].state else { return }
+        topology.masterState = servers[current].state
+        context.publish(topology)
     }
 
     private func noteUnknownRole(_ server: Candidate, _ text: String) {
@@ -191,9 +195,9 @@ final class FixedUpstream: PoolWatch {
     private func failed(_ index: Int, _ text: String) {
         let server = servers[index]
         server.role = nil
+        server.isDoubted = false
         guard current == nil || current == index else { return }
         noteTrouble(server, text)
-        isAnswering = false
         choose()
     }
 
@@ -203,7 +207,11 @@ final class FixedUpstream: PoolWatch {
             return
         }
         if let current, servers[current].isDoubted { return }
-        let masters = servers.indices.filter { servers[$0].role?.isMaster == true }
+        var masters = servers.indices.filter { servers[$0].role?.isMaster == true && servers[$0].monitor?.observer.isOverdue == false }
+        if let current, servers[current].state == .slow, !masters.contains(current), !servers[current].wasReplica {
+            // Slowness alone is no reason to move to a server that has been a master all along.
+            masters.removeAll { !servers[$0].wasReplica }
+        }
         guard let index = masters.first(where: { $0 == current }) ?? masters.first, let role = servers[index].role else {
             if current == nil, let sentinel = servers.first(where: { if case .sentinel = $0.role { true } else { false } }) {
                 noteTrouble(sentinel, TroubleCause.sentinelAsServer)
@@ -217,18 +225,21 @@ final class FixedUpstream: PoolWatch {
     private func take(_ index: Int, _ role: ServerRole) {
         let server = servers[index]
         guard let from = server.address else { return }
-        isAnswering = true
         if case .replica = role, wasMaster, index == current {
             // The name may soon lead to the new master.
             let since = replicaSince ?? context.loop.nowMilliseconds
             replicaSince = since
             context.routes.hold(.unconfirmed)
-            guard context.loop.nowMilliseconds - since > patienceMilliseconds(with: server) else { return server.monitor?.restart() ?? () }
+            guard context.loop.nowMilliseconds - since > patienceMilliseconds(with: server) else {
+                return server.monitor?.observer.renewConnection() ?? ()
+            }
             context.log.warning("the upstream has become a replica, and its name leads to no master", metadata: ["upstream": "\(server.endpoint)"])
         }
         replicaSince = nil
         wasMaster = role.isMaster
         current = index
+        server.wasReplica = false
+        context.replication.master = server.endpoint
         noteUnlikelyRole(server, role)
         // What has no port only reads the stream, as `redis-cli --rdb` does.
         if case .master(_, let replicas) = role, replicas.keys.contains(where: { $0.port != 0 }) { context.replication.expectsReplicas = true }

@@ -7,8 +7,7 @@ import Sentinel
 /// A connection that listens for sentinels' hellos on one Redis server. It is re-established for ever, because the server cuts it
 /// whenever its role changes.
 final class HelloConnection: ReconnectingStreamDelegate {
-    /// How long the server may be silent, although sentinels say hello every 2 s and it is sent a PING every second.
-    private static let silenceMilliseconds = 3000
+    /// How often a PING is sent, by which the kernel notices a dead machine.
     private static let pingMilliseconds = 1000
 
     private let context: WatchContext
@@ -17,6 +16,8 @@ final class HelloConnection: ReconnectingStreamDelegate {
     private var login = ChangingLogin.Login(nil)
     private var stream: ReconnectingStream?
     private var pingTimer: LoopTimer?
+    /// A server that refuses gets no PING, so the next attempt follows when the connection has been silent for too long.
+    private var isRefused = false
 
     /// - Parameter helloReceived: called for every hello, on the control loop.
     init(_ context: WatchContext, _ server: Endpoint, helloReceived: @escaping (SentinelHello) -> Void) {
@@ -24,7 +25,7 @@ final class HelloConnection: ReconnectingStreamDelegate {
         self.helloReceived = helloReceived
         let stream = ReconnectingStream(
             context, to: .name(server, isUrgent: false), peer: "server",
-            backoff: ReconnectBackoff(minMilliseconds: 50, maxMilliseconds: 1000), silenceLimitMilliseconds: Self.silenceMilliseconds,
+            backoff: ReconnectBackoff(minMilliseconds: 50, maxMilliseconds: 1000), silenceLimitMilliseconds: context.patienceMilliseconds,
             options: { context.redisConnectOptions(serverName: server.host) }, delegate: self)
         self.stream = stream
         stream.connect()
@@ -38,11 +39,13 @@ final class HelloConnection: ReconnectingStreamDelegate {
 
     func streamOpened(_ stream: ReconnectingStream) {
         session = HelloSession()
+        isRefused = false
         login = context.redisLogin.shown
         stream.send(session.opened(user: login.user, password: login.password))
         pingTimer = LoopTimer(context.loop, milliseconds: Self.pingMilliseconds, repeating: true) { [unowned self] in
             stream.checkSilence()
-            stream.send(session.ping())
+            if isRefused, stream.isOpen, login != context.redisLogin.shown { return stream.reconnect() }
+            if !isRefused { stream.send(session.ping()) }
         }
     }
 
@@ -50,6 +53,7 @@ final class HelloConnection: ReconnectingStreamDelegate {
         do {
             let (hellos, refusal) = try session.received(bytes)
             if let refusal, context.redisRefused(login, refusal) { return stream.reconnect() }
+            isRefused = refusal != nil
             if refusal == nil { stream.succeeded() }
             for hello in hellos where self.stream != nil { helloReceived(hello) }
         } catch {

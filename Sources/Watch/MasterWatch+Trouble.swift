@@ -42,6 +42,13 @@ extension MasterWatch {
         troubleChanged()
     }
 
+    /// Notes whether the sentinels could elect a leader, and logs when they no longer can.
+    func noteFailoverObstacle() {
+        let obstacle = sightings.failoverObstacle(since: context.loop.nowMilliseconds - context.settings.sentinel.silenceTimeoutMilliseconds)
+        guard exchange(&topology.failoverObstacle, with: obstacle) == nil, let obstacle else { return }
+        if refusalLines.takes(now: context.loop.nowMilliseconds) { context.log.warning("\(obstacle)", metadata: ["master": "\(name)"]) }
+    }
+
     /// Logs that a sentinel names another master than the majority does.
     func noteContradiction(_ sentinel: SentinelID, _ claim: MasterClaim) {
         let address = sentinels.states(masterName: name).first { $0.id == sentinel }?.endpoint.description ?? sentinel.text

@@ -19,9 +19,8 @@ final class MasterWatch: PoolWatch {
     private var agreement: MasterAgreement
     var policy: HoldPolicy
     private var tick: LoopTimer?
-    private var monitorTimer: LoopTimer?
-    private var probes: [MasterClaim: ServerConnection<RoleQuestions>] = [:]
-    private var monitor: ServerConnection<RoleQuestions>?
+    private var probes: [MasterClaim: ServerInterest] = [:]
+    private var monitor: ServerInterest?
     /// The address at which the adopted master last said that it is a master.
     private var address: SocketAddress?
     /// The same for the candidate that answered last, which may never be adopted.
@@ -34,8 +33,10 @@ final class MasterWatch: PoolWatch {
     /// Limits how many hellos per second trigger queries, because anyone who may publish on a server can forge them.
     private var helloPace = LinePace(linesMax: 10, milliseconds: 1000)
     var refusalLines = LinePace(linesMax: 50, milliseconds: 10_000)
-    /// Whether the master reported that role when it was last asked.
-    private(set) var isAnswering = false
+    /// Whether the master reported that role when it last answered.
+    private var hasMasterRole = false
+    private var masterState: ServerState { monitor?.observer.state ?? .unknown }
+    var isAnswering: Bool { hasMasterRole && masterState.isServing }
     /// Since when the master has not answered.
     private var silentSince: Int?
     var replicas: [ReplicaState] = []
@@ -76,21 +77,17 @@ final class MasterWatch: PoolWatch {
         context.replication.follow(self)
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
-            if !isAnswering { failovers.troubleLasts(shard: "") }
+            if !isAnswering || silentSince != nil { failovers.troubleLasts(shard: "") }
             failovers.timePassed()
         }
-        monitorTimer = LoopTimer(
-            context.loop, milliseconds: context.settings.redis.probeIntervalMilliseconds, repeating: true
-        ) { [unowned self] in monitor?.ask() }
     }
 
     func stop() {
         planned?.watchEnded()
         context.replication.follow(nil)
         tick = nil
-        monitorTimer = nil
         closeProbes()
-        monitor?.close()
+        monitor?.cancel()
         hellos.close()
     }
 
@@ -152,6 +149,7 @@ final class MasterWatch: PoolWatch {
             if let master = topology.master { hellos.follow(master.endpoint, replicas) }
         }
         sightings.reported(report, by: sentinel, askedAt: askedAt)
+        if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.majority) { monitor?.observer.calledDown() }
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()
@@ -160,73 +158,95 @@ final class MasterWatch: PoolWatch {
     // MARK: What the servers say
 
     private func probe(_ claim: MasterClaim) {
-        probes[claim]?.close()
-        let candidate = ServerConnection(context, claim.endpoint, RoleQuestions()) { [unowned self] in candidateAnswered(claim, $0) }
+        // The first question to a slow candidate stands.
+        guard probes[claim] == nil else { return }
+        let candidate = context.observers.observe(claim.endpoint, [.role, .condition]) { [unowned self] in candidateObserved(claim, $0) }
         probes[claim] = candidate
+        candidate.observer.checkAddress()
         candidate.ask()
     }
 
     private func closeProbes() {
-        for probe in probes.values { probe.close() }
+        for probe in probes.values { probe.cancel() }
         probes = [:]
     }
 
-    private func candidateAnswered(_ claim: MasterClaim, _ answer: ServerConnection<RoleQuestions>.Answer) {
+    private func candidateObserved(_ claim: MasterClaim, _ event: ServerInterest.Event) {
         var isMaster = false
-        switch answer {
-        case .found(.master(let offset, let replicas), let from, _):
-            isMaster = true
-            candidateAddress = from
-            offsets = (offset, replicas)
-            lastRefusal = nil
-        case .found(.undisclosed, let from, _) where context.clientsBringPassword:
-            isMaster = agreement.isNamedByMajority(claim, now: now)
-            candidateAddress = from
-            noteRefusal(claim, isMaster ? Self.passwordIsBrought : "NOAUTH Authentication required.")
-        case .found(let role, _, _): noteRefusal(claim, "\(role)")
-        case .lost(let text): noteRefusal(claim, text)
+        switch event {
+        case .answered(let report, let address):
+            candidateAddress = address
+            isMaster = isConfirmed(claim, by: report.role)
+        case .lost(let reason): noteRefusal(claim, reason)
+        case .overdue: noteRefusal(claim, TroubleCause.silence)
+        case .interrupted: return
         }
-        // Each connection serves one question.
-        probes.removeValue(forKey: claim)?.close()
+        if probes[claim]?.isWaiting == false { probes.removeValue(forKey: claim)?.cancel() }
         follow(agreement.roleAnswered(claim, isMaster: isMaster, now: now))
     }
 
-    private func startMonitor(_ endpoint: Endpoint) {
-        monitor?.close()
-        monitor = ServerConnection(context, endpoint, RoleQuestions()) { [unowned self] answer in monitorAnswered(answer) }
+    private func isConfirmed(_ claim: MasterClaim, by role: ServerRole) -> Bool {
+        if case .master(let offset, let replicas) = role {
+            offsets = (offset, replicas)
+            lastRefusal = nil
+            return true
+        }
+        let isTrusted = role == .undisclosed && context.clientsBringPassword && agreement.isNamedByMajority(claim, now: now)
+        noteRefusal(claim, isTrusted ? Self.passwordIsBrought : "\(role)")
+        return isTrusted
     }
 
-    private func monitorAnswered(_ answer: ServerConnection<RoleQuestions>.Answer) {
-        let answeredBefore = isAnswering
-        switch answer {
-        case .found(.master(let offset, let replicas), let from, _):
-            offsets = (offset, replicas)
-            masterConfirmedRole(from)
-        case .found(.undisclosed, let from, _) where context.clientsBringPassword: masterConfirmedRole(from)
-        case .found(.refused, _, _), .found(.undisclosed, _, _):
-            isAnswering = false
-            policy.masterWithheldRole()
-        case .found(let role, _, _):
-            isAnswering = false
-            apply(policy.masterDeniedRole("its role is \(role)"))
-            follow(agreement.masterAnswered(isMaster: false, now: now))
-        case .lost(let text):
-            isAnswering = false
-            let since = silentSince ?? now
-            silentSince = since
-            if now - since > Self.silenceMilliseconds { follow(agreement.masterAnswered(isMaster: false, now: now)) }
-            if answeredBefore {
-                failovers.noteTrouble("the master does not answer: \(text)", master: topology.master?.endpoint.description)
-                context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(text)"])
-            }
+    private func startMonitor(_ endpoint: Endpoint) {
+        monitor?.cancel()
+        let interval = context.settings.redis.probeIntervalMilliseconds
+        monitor = context.observers.observe(endpoint, .role, every: interval) { [unowned self] in masterObserved($0) }
+    }
+
+    private func masterObserved(_ event: ServerInterest.Event) {
+        let hadMasterRole = hasMasterRole
+        switch event {
+        case .answered(let report, let address):
+            monitor?.topics = .role
+            masterAnswered(report, from: address)
+            planned?.catchUp?.masterAnswered(report.role, askedAt: report.askedAt)
+        case .overdue: masterStayedSilent(TroubleCause.silence)
+        case .lost(let reason):
+            hasMasterRole = false
+            masterStayedSilent(reason)
+            if hadMasterRole { context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(reason)"]) }
+        case .interrupted: break
         }
-        if case .found(let role, _, let askedAt) = answer { planned?.catchUp?.masterAnswered(role, askedAt: askedAt) }
-        if answeredBefore, !isAnswering { sentinels.askAll() }
+        if hadMasterRole, !hasMasterRole { sentinels.askAll() }
         publishIfChanged()
     }
 
+    private func masterAnswered(_ report: ServerReport, from address: SocketAddress) {
+        switch report.role {
+        case .master(let offset, let replicas):
+            offsets = (offset, replicas)
+            masterConfirmedRole(address)
+        case .undisclosed where context.clientsBringPassword: masterConfirmedRole(address)
+        case .refused, .undisclosed:
+            if report.condition != .busy { hasMasterRole = false }
+            policy.masterWithheldRole()
+        case .replica, .sentinel:
+            if exchange(&hasMasterRole, with: false) { monitor?.observer.renewConnection() }
+            apply(policy.masterDeniedRole("its role is \(report.role)"))
+            follow(agreement.masterAnswered(isMaster: false, now: now))
+        }
+    }
+
+    private func masterStayedSilent(_ reason: String) {
+        guard let silentSince else {
+            silentSince = now
+            failovers.noteTrouble("the master does not answer: \(reason)", master: topology.master?.endpoint.description)
+            return sentinels.askAll()
+        }
+        if now - silentSince > Self.silenceMilliseconds { follow(agreement.masterAnswered(isMaster: false, now: now)) }
+    }
+
     private func masterConfirmedRole(_ from: SocketAddress) {
-        isAnswering = true
+        hasMasterRole = true
         silentSince = nil
         // The route must lead to the new address before a hold ends, or the old address would be used once more.
         if address != from {
@@ -245,10 +265,13 @@ final class MasterWatch: PoolWatch {
     func confirmAfterSleep() {
         agreement.processResumed(now: now)
         closeProbes()
-        masterDoubted("a loop stood still")
+        apply(policy.masterDoubted("a loop stood still"))
     }
 
-    func masterDoubted(_ reason: String) { apply(policy.masterDoubted(reason)) }
+    func masterDoubted(_ reason: String) {
+        monitor?.observer.renewConnection()
+        apply(policy.masterDoubted(reason))
+    }
 
     // MARK: Decisions
 
@@ -300,7 +323,7 @@ final class MasterWatch: PoolWatch {
                 "master adopted",
                 metadata: ["master": "\(name)", "old": "\(old.map { "\($0)" } ?? "none")", "new": "\(claim)"])
         }
-        isAnswering = true
+        hasMasterRole = true
         silentSince = nil
         startMonitor(claim.endpoint)
         hellos.follow(claim.endpoint, replicas)
@@ -324,18 +347,20 @@ final class MasterWatch: PoolWatch {
         }
     }
 
-    /// Asks the master, on a new connection, and all sentinels.
+    /// Asks the master and all sentinels. Earlier questions do not count.
     private func confirmMaster(_ reason: String) {
         context.log.warning("nothing is sent before the master is confirmed", metadata: ["master": "\(name)", "reason": "\(reason)"])
         failovers.noteTrouble("nothing is sent before the master is confirmed: \(reason)", master: topology.master?.endpoint.description)
-        if let master = topology.master { startMonitor(master.endpoint) }
-        monitor?.ask()
+        monitor?.topics = [.role, .condition]
+        monitor?.askAfresh()
+        monitor?.observer.checkAddress()
         sentinels.askAll()
     }
 
     private func openRoute() {
         guard let master = topology.master, let address else { return }
         topology.availability = .serving
+        context.replication.master = master.endpoint
         topology.generation = context.routes.open(address, serverName: master.endpoint.host)
         publishIfChanged()
     }
@@ -356,6 +381,8 @@ final class MasterWatch: PoolWatch {
     /// Updates the snapshot with what changes without a decision, and publishes it if it differs from the last one.
     func publishIfChanged() {
         topology.isPaused = policy.isPaused
+        topology.masterState = masterState
+        noteFailoverObstacle()
         topology.hasQuorum = policy.hasMajority
         topology.majority = agreement.majority
         topology.sentinels = sentinels.states(masterName: name).map { state in

@@ -1,16 +1,22 @@
 import Bytes
 import EventLoop
+import Logging
 
 /// Resolves host names for the control loop. Each lookup blocks a thread of its own for as long as the system's resolver takes.
 ///
 /// Sentinels may name many hosts that never resolve. So the numbers of threads and waiting names are limited, and so is the wait. Some
 /// threads are reserved for urgent names: those in the configuration, and those of masters.
+///
+/// A name that stops resolving keeps its last addresses: the servers outlive an outage of DNS.
 package final class NameLookups {
     /// Most lookups at a time, and how many of them may be for names that are not urgent.
     private static let threadsMax = 16
     private static let patientThreadsMax = 8
     /// Most names that wait for a thread.
     private static let waitingMax = 128
+    private static let rememberedMax = 4096
+    /// How long a lookup is awaited if the name has resolved before. A later result serves the next request.
+    private static let refreshMilliseconds = 200
 
     package typealias Done = (Result<[SocketAddress], IOError>) -> Void
 
@@ -21,7 +27,9 @@ package final class NameLookups {
     }
 
     private let loop: EventLoop
+    private let log: Logger
     private let post: Post
+    private var remembered: [Endpoint: (addresses: [SocketAddress], resolvedAt: Int, isFailing: Bool)] = [:]
     private var lookups: [Endpoint: Lookup] = [:]
     /// Names that wait for a thread, oldest first.
     private var queue: [Endpoint] = []
@@ -30,13 +38,23 @@ package final class NameLookups {
     /// Runs a closure on the control loop, from any thread.
     package typealias Post = @Sendable (@escaping @Sendable (NameLookups) -> Void) -> Void
 
-    package init(_ loop: EventLoop, _ post: @escaping Post) {
+    package init(_ loop: EventLoop, _ log: Logger, _ post: @escaping Post) {
+        self.log = log
         self.loop = loop
         self.post = post
     }
 
     /// Resolves `endpoint`. `done` is called on the control loop, never before this function has returned.
     package func resolve(_ endpoint: Endpoint, isUrgent: Bool, timeoutMilliseconds: Int, _ done: @escaping Done) {
+        guard let last = remembered[endpoint]?.addresses else {
+            return lookUp(endpoint, isUrgent: isUrgent, timeoutMilliseconds: timeoutMilliseconds, done)
+        }
+        lookUp(endpoint, isUrgent: isUrgent, timeoutMilliseconds: min(timeoutMilliseconds, Self.refreshMilliseconds)) { result in
+            done(.success((try? result.get()) ?? last))
+        }
+    }
+
+    private func lookUp(_ endpoint: Endpoint, isUrgent: Bool, timeoutMilliseconds: Int, _ done: @escaping Done) {
         // Requests for the same name share one lookup.
         if lookups[endpoint] == nil {
             guard queue.count < Self.waitingMax else {
@@ -73,8 +91,24 @@ package final class NameLookups {
         }
     }
 
+    private func remember(_ result: Result<[SocketAddress], IOError>, of endpoint: Endpoint) {
+        switch result {
+        case .success(let addresses):
+            remembered[endpoint] = (addresses, loop.nowMilliseconds, false)
+            guard remembered.count > Self.rememberedMax, let oldest = remembered.min(by: { $0.value.resolvedAt < $1.value.resolvedAt }) else {
+                return
+            }
+            remembered[oldest.key] = nil
+        case .failure(let error):
+            guard remembered[endpoint]?.isFailing == false else { return }
+            remembered[endpoint]?.isFailing = true
+            log.warning("a name no longer resolves, so its last address stays in use", metadata: ["name": "\(endpoint.host)", "error": "\(error)"])
+        }
+    }
+
     private func ended(_ endpoint: Endpoint, _ result: Result<[SocketAddress], IOError>) {
         let lookup = lookups.removeValue(forKey: endpoint)
+        if lookup?.hasThread == true { remember(result, of: endpoint) }
         for waiter in lookup?.waiters.sorted(by: { $0.key < $1.key }) ?? [] { waiter.value.done(result) }
         startNext()
     }

@@ -6,21 +6,18 @@ import Sentinel
 
 /// Asks the servers of a pool for their load and their slow commands, but only while an operator looks.
 package final class NodeSurvey {
-    /// How long an operator waits for a server, how long an answer counts as fresh, and how long an unused connection stays.
+    /// How long an operator waits for a server, how long an answer counts as fresh, and how long the servers stay observed.
     private static let patienceMilliseconds = 300
     private static let freshMilliseconds = 100
     private static let idleMilliseconds = 30_000
-    private static let slowEntriesMax = 128
 
     private final class Node {
-        var connection: ServerConnection<ScriptedQuestions>?
-        var information = ServerSurvey()
+        var interest: ServerInterest?
+        var information = ServerInformation()
         var slowLog: ReplyValue?
-        /// When the last round ended, in milliseconds since 1970, and why it failed.
+        /// When the last report came, in milliseconds since 1970.
         var answeredAt = 0
-        var isAnswering = false
         var hasEverAnswered = false
-        var problem: String? = "has not answered yet"
     }
 
     private let context: WatchContext
@@ -34,8 +31,8 @@ package final class NodeSurvey {
     package func ask(_ pool: WatchedPool, _ done: @escaping ([NodeFacts]) -> Void) {
         let (groups, name, now) = (pool.watch.replicaGroups, pool.name, MonotonicClock.wallMilliseconds())
         let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.replicas })
-        for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.connection?.close() }
-        for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).connection?.ask() }
+        for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.interest?.cancel() }
+        for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).interest?.ask() }
         waiters.append { [self] in done(groups.flatMap { facts(of: $0, pool: name) }) }
         if waiters.count == 1 { timer = LoopTimer(context.loop, milliseconds: Self.patienceMilliseconds) { [self] in finish() } }
         finishIfAnswered()
@@ -44,31 +41,26 @@ package final class NodeSurvey {
     private func node(_ endpoint: Endpoint) -> Node {
         if let known = nodes[endpoint] { return known }
         let node = Node()
-        let questions = ScriptedQuestions { [unowned node] _ in
-            [
-                ScriptedQuestions.line("INFO") { reply in
-                    node.information = ServerSurvey()
-                    node.information.add(reply)
-                },
-                ScriptedQuestions.line("SLOWLOG", "GET", "\(Self.slowEntriesMax)") { node.slowLog = $0 },
-            ]
-        }
-        node.connection = ServerConnection(context, endpoint, questions) { [unowned self, unowned node] answer in
-            node.answeredAt = MonotonicClock.wallMilliseconds()
-            node.isAnswering = if case .lost = answer { false } else { true }
-            if node.isAnswering { node.hasEverAnswered = true }
-            node.problem = node.isAnswering ? node.information.refusal.map { _ in "refuses INFO" } : "does not answer"
+        node.interest = context.observers.observe(endpoint, [.information, .slowLog]) { [unowned self, unowned node] event in
+            if case .answered(let report, _) = event {
+                node.answeredAt = MonotonicClock.wallMilliseconds()
+                node.hasEverAnswered = true
+                node.information = report.information
+                node.slowLog = report.slowLog
+            }
             finishIfAnswered()
         }
         nodes[endpoint] = node
         return node
     }
 
-    private func finishIfAnswered() { if !waiters.isEmpty, nodes.values.allSatisfy({ $0.connection?.askedAt == nil }) { finish() } }
+    func stop() { for node in exchange(&nodes, with: [:]).values { node.interest?.cancel() } }
+
+    private func finishIfAnswered() { if !waiters.isEmpty, nodes.values.allSatisfy({ $0.interest?.isWaiting != true }) { finish() } }
 
     private func finish() {
         timer = LoopTimer(context.loop, milliseconds: Self.idleMilliseconds) { [self] in
-            for node in exchange(&nodes, with: [:]).values { node.connection?.close() }
+            stop()
             timer = nil
         }
         for waiter in exchange(&waiters, with: []) { waiter() }
@@ -79,7 +71,7 @@ package final class NodeSurvey {
         let replicas = group.replicas.filter { $0 != group.master }.map { endpoint in
             var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
             if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
-            if context.areReplicasAnnounced, nodes[endpoint]?.hasEverAnswered == false {
+            if context.areReplicasAnnounced, nodes[endpoint]?.hasEverAnswered == false, !replica.isAnswering {
                 replica.problem = "does not answer; \(TroubleCause.announcedAddressCure)"
             }
             return replica
@@ -94,10 +86,12 @@ package final class NodeSurvey {
         let size = { (name: StaticString) in information.number(name).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
         // Its clock may differ from ours.
         let shift = size("server_time_usec:").map { node.answeredAt - $0 / 1000 } ?? 0
-        facts.slow = node.slowLog?.elements?.compactMap { Self.incident($0, shift: node.problem == nil ? shift : 0) }
-        facts.problem = node.connection?.askedAt == nil ? node.problem : "does not answer"
-        facts.isAnswering = node.isAnswering && node.connection?.askedAt == nil
-        guard facts.problem == nil else { return facts }
+        facts.slow = node.slowLog?.elements?.compactMap { Self.incident($0, shift: shift) }
+        let state = node.interest?.observer.state ?? .unknown
+        let isLate = node.interest?.isWaiting == true
+        facts.problem = state.problem ?? (isLate ? ServerState.slow.problem : information.refusal.map { _ in "refuses INFO" })
+        facts.isAnswering = state.isServing
+        guard state.isServing, !isLate else { return facts }
         (facts.commandsPerSecond, facts.clients) = (size("instantaneous_ops_per_sec:"), size("connected_clients:"))
         (facts.memoryBytes, facts.memoryBytesMax) = (size("used_memory:"), size("maxmemory:").flatMap { $0 > 0 ? $0 : nil })
         facts.offset = size("master_repl_offset:")

@@ -4,7 +4,7 @@ import Sentinel
 /// Finds the master of one pool and opens the route to it: ``MasterWatch`` with sentinels, ``FixedUpstream`` without.
 package protocol PoolWatch: AnyObject {
     var topology: Topology { get }
-    /// Whether the master answered when it was last asked.
+    /// Whether the master serves, if only slowly.
     var isAnswering: Bool { get }
     /// The recorded failovers; nil if there can be none.
     var recorder: FailoverRecorder? { get }
@@ -35,6 +35,11 @@ package protocol PoolWatch: AnyObject {
 }
 
 extension PoolWatch {
+    /// What is wrong with the master, to follow its name in a sentence; nil if nothing is.
+    package var masterProblem: String? {
+        let state = topology.masterState
+        return (state == .unknown ? nil : state.problem) ?? (isAnswering ? nil : ServerState.unreachable.problem)
+    }
     package var cluster: ClusterState? { nil }
     package var replicaGroups: [ReplicaGroup] { [] }
     package var knownReplicas: [StatusFacts.Replica]? {

@@ -54,6 +54,8 @@ final class ReconnectingStream: StreamSocketDelegate {
 
     /// The server's address on the current or last connection.
     private(set) var address: SocketAddress?
+    /// Whether the last connection was lost because nothing came back.
+    private(set) var hasTimedOut = false
 
     /// - Parameters:
     ///   - peer: what to call the server when it closes the connection: `server` or `sentinel`.
@@ -110,11 +112,12 @@ final class ReconnectingStream: StreamSocketDelegate {
     /// Closes the connection as lost if the server has been silent for too long. Call it regularly while the server has reason to send
     /// something, if only the answer to a PING.
     func checkSilence() {
-        if isOpen, context.loop.nowMilliseconds - lastReceivedAt > silenceLimitMilliseconds { fail("silent for too long") }
+        if isOpen, context.loop.nowMilliseconds - lastReceivedAt > silenceLimitMilliseconds { fail("silent for too long", isTimeout: true) }
     }
 
     /// Closes the connection as lost, because the server is unusable.
-    func fail(_ reason: String) {
+    func fail(_ reason: String, isTimeout: Bool = false) {
+        hasTimedOut = isTimeout
         disconnect()
         delegate?.streamLost(self, reason)
         guard case .idle = state, let limits = delegate?.pauseLimits(for: self),
@@ -175,5 +178,11 @@ final class ReconnectingStream: StreamSocketDelegate {
 
     func streamReachedEnd(_ socket: StreamSocket) { if isCurrent(socket) { fail("closed by the \(peer)") } }
     func streamDrained(_ socket: StreamSocket) {}
-    func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) { if isCurrent(socket) { fail(reason.description) } }
+    func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
+        guard isCurrent(socket) else { return }
+        switch reason {
+        case .connectFailed(let error), .failed(let error): fail(reason.description, isTimeout: error.isAboutSilence)
+        case .local: fail(reason.description)
+        }
+    }
 }

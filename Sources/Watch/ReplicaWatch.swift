@@ -14,25 +14,23 @@ package struct ReplicaGroup {
     let replicas: [Endpoint]
 }
 
-/// Asks the replicas of a pool how much of the master's data they have, and tells every loop which of them may answer reads.
+/// Learns from the observers how much of the master's data each replica has, and tells every loop which of them may answer reads.
 ///
 ///     master answers ──▶ its replicas are asked ──▶ ``ReplicaProgress`` ──▶ every loop gets ``ReadServers``
 ///
-/// A replica that is frozen keeps its connections open. So one that is silent while others answer loses its links.
+/// A frozen replica keeps its connections open. So a slow replica loses its links, but only if a healthy server can take its reads.
 final class ReplicaWatch {
-    /// The wait between two questions, in milliseconds. Reads stay with the master that long after a write.
-    private static let intervalMilliseconds = 100
+    /// The wait between two reports of a master, in milliseconds. Reads stay with the master that long after a write.
+    private static let intervalMilliseconds = ServerObserver.informationMilliseconds
     private static let firstIntervalMilliseconds = 10
-    /// How long a server may be silent while others answer, in milliseconds.
-    private static let silenceMilliseconds = 400
     /// How long to wait for the first answers before there are no replicas, in milliseconds.
     private static let introductionMilliseconds = 2000
 
     private final class Server {
-        var connection: ServerConnection<ReplicationQuestions>?
-        var answeredAt = 0
-        /// How often the connection was lost since the last answer.
-        var lossCount = 0
+        var interest: ServerInterest?
+        /// Whether it has answered or failed to.
+        var isKnown = false
+        var state: ServerState { interest?.observer.state ?? .unknown }
         /// The route of the loops' links to it; nil until it has answered as a replica.
         var links: WatchContext?
         var isOpen = false
@@ -86,18 +84,19 @@ final class ReplicaWatch {
     }
 
     private func end(_ server: Server) {
-        server.connection?.close()
+        server.interest?.observer.identified(asStranger: false)
+        server.interest?.cancel()
         server.links?.routes.close()
     }
 
-    /// Asks all servers that the watch knows now.
+    /// Observes all servers that the watch knows now.
     private func follow() {
         followedAt = now
         let known = watch?.replicaGroups ?? []
         for place in known {
             let group = groups[place.pool] ?? Group(place.pool, now: now)
             groups[place.pool] = group
-            group.master = place.master
+            let hasOtherMaster = exchange(&group.master, with: place.master) != place.master
             // The watch and the master may know the same replica by different names.
             let endpoints = Set((place.replicas.isEmpty ? group.named : place.replicas) + (place.master.map { [$0] } ?? []))
             for endpoint in endpoints where group.servers[endpoint] == nil { add(endpoint, to: group) }
@@ -107,10 +106,16 @@ final class ReplicaWatch {
                 group.progress.lost(endpoint)
             }
             let master = place.master.flatMap { group.servers[$0] }
-            master?.connection?.ask()
-            // Usually they are asked when the master has answered.
-            if master == nil || now - (master?.answeredAt ?? 0) > 2 * Self.intervalMilliseconds { askReplicas(of: group) }
-            for (endpoint, server) in group.servers where isSilent(server, in: group) { leave(endpoint, server, group, "silent while others answer") }
+            if hasOtherMaster {
+                master?.interest?.observer.identified(asStranger: false)
+                master?.interest?.ask()
+            }
+            // The master's first report tells its replicas from strangers.
+            for server in group.servers.values where server === master || master?.isKnown != false {
+                // Usually the replicas are asked sooner, when the master has answered.
+                server.interest?.intervalMilliseconds = (server === master ? 1 : 2) * Self.intervalMilliseconds
+                if !server.isKnown { server.interest?.ask() }
+            }
             publish(group)
         }
         for (pool, group) in groups where !known.contains(where: { $0.pool == pool }) {
@@ -123,55 +128,70 @@ final class ReplicaWatch {
     private func add(_ endpoint: Endpoint, to group: Group) {
         let server = Server()
         group.servers[endpoint] = server
-        server.connection = ServerConnection(context, endpoint, ReplicationQuestions(asksForZone: !reading.zone.isEmpty)) {
-            [unowned self, unowned group, unowned server] in
-            answered($0, endpoint, server, group)
+        server.interest = context.observers.observe(endpoint, .replication) { [unowned self, unowned group, unowned server] event in
+            if endpoint == group.master { masterObserved(event, server, group) } else { replicaObserved(event, endpoint, server, group) }
         }
     }
 
-    private func askReplicas(of group: Group) {
-        for (endpoint, server) in group.servers where endpoint != group.master { server.connection?.ask() }
+    private func masterObserved(_ event: ServerInterest.Event, _ server: Server, _ group: Group) {
+        if case .lost = event { server.isKnown = true }
+        guard case .answered(let answer, _) = event else { return }
+        server.isKnown = true
+        guard let report = answer.information.replication, report.isMaster else { return }
+        group.named = report.replicas
+        group.progress.masterAnswered(report, askedAt: answer.askedAt)
+        for replica in group.servers.values where replica !== server { replica.interest?.ask() }
     }
 
-    private func answered(_ answer: ServerConnection<ReplicationQuestions>.Answer, _ endpoint: Endpoint, _ server: Server, _ group: Group) {
-        defer { if endpoint != group.master { publish(group) } }
-        switch answer {
-        case .found(let report, let address, let askedAt):
-            (server.answeredAt, server.lossCount) = (now, 0)
-            if endpoint == group.master {
-                guard report.isMaster else { return }
-                group.named = report.replicas
-                group.progress.masterAnswered(report, askedAt: askedAt)
-                askReplicas(of: group)
-            } else {
-                group.progress.replicaAnswered(endpoint, report)
-                if !report.isMaster { open(endpoint, server, address) }
+    private func replicaObserved(_ event: ServerInterest.Event, _ endpoint: Endpoint, _ server: Server, _ group: Group) {
+        defer { publish(group) }
+        switch event {
+        case .answered(let answer, let address):
+            guard let report = answer.information.replication else {
+                return failed(endpoint, server, group, answer.information.refusal?.errorText ?? "unreadable answer to INFO")
             }
-        case .lost(let reason):
-            server.lossCount += 1
-            group.progress.interrupted(endpoint)
-            // Sentinels cut the connections of every server that they reconfigure.
-            guard server.lossCount > 1 else { return server.connection?.ask() ?? () }
-            if server.lossCount == 2, server.answeredAt == 0, endpoint != group.master {
-                let manner = context.mannerTowardsServers.unproven(true, isAnnounced: context.areReplicasAnnounced)
-                let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
-                context.log.warning("a replica cannot be used for reads", metadata: ["replica": "\(context.tried(endpoint))", "error": "\(words)"])
-            }
-            leave(endpoint, server, group, reason)
+            server.isKnown = true
+            server.interest?.observer.identified(asStranger: group.progress.isStranger(report))
+            if let reason = reasonToAvoid(server, in: group) { return leave(endpoint, server, group, reason) }
+            group.progress.replicaAnswered(endpoint, report)
+            if !report.isMaster { open(endpoint, server, address, zone: answer.identity?.zone) }
+        case .overdue: if let reason = reasonToAvoid(server, in: group) { failed(endpoint, server, group, reason) }
+        case .interrupted: group.progress.interrupted(endpoint)
+        case .lost(let reason): failed(endpoint, server, group, reason)
         }
     }
 
-    private func open(_ endpoint: Endpoint, _ server: Server, _ address: SocketAddress) {
+    /// Returns why a replica should answer no reads; nil if it may.
+    private func reasonToAvoid(_ server: Server, in group: Group) -> String? {
+        guard server.state == .slow else { return server.state.isServing ? nil : server.state.problem }
+        let replicas = group.progress.usable().filter(\.isConnected).map(\.endpoint)
+        let hasSubstitute = group.servers.contains { endpoint, other in
+            other.state == .healthy && (endpoint == group.master ? reading.policy != .replica : replicas.contains(endpoint))
+        }
+        return hasSubstitute ? server.state.problem : nil
+    }
+
+    private func failed(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: String) {
+        if !exchange(&server.isKnown, with: true) {
+            let manner = context.mannerTowardsServers.unproven(true, isAnnounced: context.areReplicasAnnounced)
+            let words = TroubleCause.words(server.state == .unknown ? TroubleCause.silence : reason, of: .redis, manner) ?? reason
+            context.log.warning("a replica cannot be used for reads", metadata: ["replica": "\(context.tried(endpoint))", "error": "\(words)"])
+        }
+        leave(endpoint, server, group, reason)
+    }
+
+    private func open(_ endpoint: Endpoint, _ server: Server, _ address: SocketAddress, zone: String?) {
         let links = server.links ?? context.events.makeNode(ofPool: context.pool, named: "\(endpoint)", as: .replica)
-        (server.links, server.isNear) = (links, isNear(server, address))
-        _ = links.routes.open(address, serverName: endpoint.host)
+        server.links = links
+        server.isNear = isNear(address, zone: zone)
+        _ = links.routes.open(address, serverName: server.interest?.observer.serverName ?? endpoint.host)
         server.isOpen = true
     }
 
-    private func isNear(_ server: Server, _ address: SocketAddress) -> Bool {
+    private func isNear(_ address: SocketAddress, zone: String?) -> Bool {
         guard !reading.zone.isEmpty else { return true }
         if let range = try? CIDRRange(parsing: reading.zone), let ip = address.ip { return range.contains(ip) }
-        return server.connection?.questions.zone == reading.zone
+        return zone == reading.zone
     }
 
     /// Cuts the links to a replica, so that the reads in flight run elsewhere.
@@ -183,16 +203,11 @@ final class ReplicaWatch {
         server.links?.routes.close()
     }
 
-    private func isSilent(_ server: Server, in group: Group) -> Bool {
-        guard let askedAt = server.connection?.askedAt, now - askedAt > Self.silenceMilliseconds else { return false }
-        return group.servers.values.contains { now - $0.answeredAt < 2 * Self.intervalMilliseconds }
-    }
-
     /// Returns whether every replica that the master knows has answered, or has had time to.
     private func isComplete(_ group: Group) -> Bool {
         if now - group.since > Self.introductionMilliseconds { return true }
-        guard let master = group.master.flatMap({ group.servers[$0] }), master.answeredAt > 0 else { return false }
-        return group.servers.count > group.named.count && group.servers.values.allSatisfy { $0.answeredAt > 0 || $0.lossCount > 1 }
+        guard let master = group.master.flatMap({ group.servers[$0] }), master.isKnown else { return false }
+        return group.servers.count > group.named.count && group.servers.values.allSatisfy(\.isKnown)
     }
 
     private func publish(_ group: Group) {
@@ -207,7 +222,9 @@ final class ReplicaWatch {
             else { return nil }
             return ReadServers.Replica(node: links.pool, isConnected: state.isConnected, coveredUntil: state.coveredUntil, isNear: server.isNear)
         }
-        let isMasterSilent = group.master.flatMap { group.servers[$0] }.map { isSilent($0, in: group) } ?? false
+        // The loops notice by themselves when a master closes or refuses connections.
+        let master = group.master.flatMap { group.servers[$0]?.interest?.observer }
+        let isMasterSilent = master?.state == .unreachable && master?.isOverdue == true && !replicas.isEmpty
         let isComplete = isComplete(group)
         let servers = ReadServers(
             named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,

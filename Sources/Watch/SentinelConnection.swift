@@ -60,6 +60,7 @@ final class SentinelConnection {
     private var subscriptionSession = SentinelSubscriptionSession()
     private var poll: LoopTimer?
     private var failoverAnswered: ((String?) -> Void)?
+    private var fitnessWaiters: [(Bool) -> Void] = []
     /// What was shown on the last connection.
     private var login = ChangingLogin.Login(nil)
     private var events: SentinelEventLog
@@ -118,6 +119,7 @@ final class SentinelConnection {
         query = nil
         subscription = nil
         isSubscribed = false
+        fitnessChecked(false)
     }
 
     func markDuplicate() {
@@ -139,6 +141,15 @@ final class SentinelConnection {
         failoverAnswered = done
         query.send(querySession.failOver(masterName))
     }
+
+    /// Tells `done` whether the sentinel would act on a request now: it answers, and is not in TILT mode.
+    func checkFitness(_ done: @escaping (Bool) -> Void) {
+        guard let query, query.isOpen else { return done(false) }
+        fitnessWaiters.append(done)
+        if fitnessWaiters.count == 1 { query.send(querySession.askForTilt()) }
+    }
+
+    private func fitnessChecked(_ isFit: Bool) { for done in exchange(&fitnessWaiters, with: []) { done(isFit) } }
 
     private func failoverEnded(_ refusal: String?) {
         let done = failoverAnswered
@@ -184,6 +195,7 @@ final class SentinelConnection {
     private func received(_ answer: SentinelQuerySession.Answer) {
         switch answer {
         case .failoverAnswered(let refusal): return failoverEnded(refusal)
+        case .tiltAnswered(let isInTilt): return fitnessChecked(!isInTilt)
         case .refused(let text):
             if context.sentinelRefused(login, text) { return query?.reconnect() ?? () }
             isRefusing = true
@@ -198,6 +210,7 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     func streamOpened(_ stream: ReconnectingStream) {
         login = context.sentinelLogin.shown
         if stream === query {
+            fitnessChecked(false)
             querySession = SentinelQuerySession(masterNames: context.settings.sentinel.masterNames)
             askedAt = context.loop.nowMilliseconds
             stream.send(querySession.opened(user: login.user, password: login.password))
@@ -223,6 +236,7 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     }
 
     func streamLost(_ stream: ReconnectingStream, _ reason: String) {
+        if stream === query { fitnessChecked(false) }
         if stream === query { failoverEnded("the sentinel was lost before it answered") } else { isSubscribed = false }
         delegate.sentinelFailed(self, reason)
         delegate.sentinelChanged(self)

@@ -71,10 +71,12 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     func failOver(_ masterName: String, _ done: @escaping (String?) -> Void) {
         let usable = connections.values.filter { $0.isConnected && $0.isSubscribed && $0.claims[masterName] != nil }
         let newest = usable.compactMap { $0.claims[masterName]?.epoch }.max()
-        guard let sentinel = usable.filter({ $0.claims[masterName]?.epoch == newest }).min(by: { $0.id < $1.id }) else {
-            return done("no sentinel of that master is connected")
-        }
-        sentinel.failOver(masterName, done)
+        let informed = usable.filter { $0.claims[masterName]?.epoch == newest }
+        guard !informed.isEmpty else { return done("no sentinel of that master is connected") }
+        LeaderChoice(among: informed) { leader in
+            guard let leader else { return done("every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then") }
+            leader.failOver(masterName, done)
+        }.start(context.loop)
     }
 
     /// Returns the state of each sentinel that monitors `masterName`.
@@ -230,7 +232,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
             identified(connection, runID)
         case .refused(let text):
             noteFailure(connection, text)
-        case .failoverAnswered: break
+        case .failoverAnswered, .tiltAnswered: break
         case .monitors(let names):
             for name in connection.unmonitored { troubles.unknownMaster(name, known: names, context) }
             for master in masters { master.troubleChanged() }

@@ -10,8 +10,8 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     enum Answer {
         /// - Parameter askedAt: when the round began, in monotonic milliseconds.
         case found(Questions.Finding, from: SocketAddress, askedAt: Int)
-        /// The connection was lost, or the server does not answer in time.
-        case lost(String)
+        /// The connection was lost, or the server has not answered within ``WatchContext/patienceMilliseconds``.
+        case lost(String, isTimeout: Bool)
     }
 
     private enum Awaited {
@@ -20,6 +20,8 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     }
 
     let endpoint: Endpoint
+    /// The name that the server's certificate must carry on the next connection.
+    var serverName: String
     private(set) var questions: Questions
     private let context: WatchContext
     private var answered: ((Answer) -> Void)?
@@ -28,13 +30,14 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     /// What the next replies answer, oldest first.
     private var awaited: [Awaited] = []
     /// What was shown on the present connection.
-    private var login = ChangingLogin.Login(nil)
+    private(set) var login = ChangingLogin.Login(nil)
     private var deadline: LoopTimer?
     /// When the unanswered round began, in monotonic milliseconds; nil if there is none.
     private(set) var askedAt: Int?
 
-    /// Why a connection is lost whose server is too slow.
-    static var silence: String { "no answer in time" }
+    var isIdle: Bool { askedAt == nil && stream?.isOpen != true }
+    /// The server's address on the current or last connection.
+    var address: SocketAddress? { stream?.address }
 
     /// - Parameters:
     ///   - address: where to connect; nil for wherever the name of `endpoint` leads.
@@ -43,18 +46,20 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         _ context: WatchContext, _ endpoint: Endpoint, at address: SocketAddress? = nil, _ questions: Questions, answered: @escaping (Answer) -> Void
     ) {
         (self.context, self.endpoint, self.questions, self.answered) = (context, endpoint, questions, answered)
+        serverName = endpoint.host
+        login = context.redisLogin.shown
         stream = ReconnectingStream(
             context, to: address.map { .address($0) } ?? .name(endpoint, isUrgent: true), peer: "server", backoff: nil,
-            options: { context.redisConnectOptions(serverName: endpoint.host) }, delegate: self)
+            options: { [unowned self] in context.redisConnectOptions(serverName: serverName) }, delegate: self)
     }
 
     /// Begins a round, and connects first if necessary. Does nothing while a round is unanswered.
     func ask() {
         guard let stream, askedAt == nil else { return }
         askedAt = context.loop.nowMilliseconds
-        deadline = LoopTimer(context.loop, milliseconds: context.settings.redis.probeTimeoutMilliseconds) { [weak self] in
+        deadline = LoopTimer(context.loop, milliseconds: context.patienceMilliseconds) { [weak self] in
             // If this timer is the first to notice a sleep, the connection may be gone by now.
-            self?.stream?.fail(Self.silence)
+            self?.stream?.fail(TroubleCause.silence, isTimeout: true)
         }
         if stream.isOpen { send(questions.begin(isConnectionNew: false)) } else { stream.connect() }
     }
@@ -92,7 +97,6 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
             guard let askedAt, let address = stream?.address else { return }
             endRound()
             answered?(.found(finding, from: address, askedAt: askedAt))
-        case .fail(let reason): stream?.fail(reason)
         }
     }
 
@@ -105,7 +109,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         } else if context.servesDespiteRefusedPassword {
             context.noteLoginTrouble("Redis refuses the password: \(ErrorText.withoutArguments(text))", of: endpoint)
         } else {
-            take(questions.passwordRefused(ErrorText.withoutArguments(text)))
+            stream?.fail(ErrorText.withoutArguments(text))
         }
     }
 
@@ -143,6 +147,6 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
 
     func streamLost(_ stream: ReconnectingStream, _ reason: String) {
         endRound()
-        answered?(.lost(reason))
+        answered?(.lost(reason, isTimeout: stream.hasTimedOut))
     }
 }

@@ -15,13 +15,10 @@ protocol ServerQuestions {
     mutating func begin(isConnectionNew: Bool) -> [(Question, command: [String])]
     /// Reads the reply to one question. Replies come in the order of the questions.
     mutating func received(_ reply: ReplyValue, to question: Question) -> Step
-    /// The server refuses the password, with this error.
-    func passwordRefused(_ text: String) -> Step
 }
 
 extension ServerQuestions {
     static var replyBytesMax: Int { 1 << 20 }
-    func passwordRefused(_ text: String) -> Step { .fail(text) }
 }
 
 /// What follows from a reply.
@@ -31,6 +28,4 @@ enum ServerQuestionsStep<Question, Finding> {
     case ask([(Question, command: [String])])
     /// The round is over.
     case found(Finding)
-    /// The connection is of no use, for this reason.
-    case fail(String)
 }

@@ -35,6 +35,8 @@ package final class WatchContext {
     package let pool: Int
     package let routes: RoutePublisher
     package private(set) lazy var replication = ReplicationWatch(self)
+    /// The nodes of a cluster share those of their cluster.
+    lazy var observers = ServerObservers(self)
     /// For a Redis Cluster, those of all its masters.
     package internal(set) var losses = WriteLosses()
     unowned let events: any WatchEvents
@@ -52,6 +54,7 @@ package final class WatchContext {
             // A link confirms writes for all its life, or never. The loops get the settings at the end of this turn.
             let (writes, former) = (settings.redis.writes, oldValue.redis.writes)
             if former.areConfirmed, !writes.areConfirmed { replication.confirmationEnds() }
+            if writes.reportsLosses != former.reportsLosses || writes.replacesEmptyMaster != former.replacesEmptyMaster { replication.connect() }
             if writes.areConfirmed != former.areConfirmed || writes.holdsReads != former.holdsReads { loop.atTurnEnd { [routes] in routes.reopen() } }
         }
     }
@@ -111,6 +114,18 @@ package final class WatchContext {
 
     // MARK: Settings
 
+    /// How long the watch waits for a server whose machine is alive: as long as clients do, but not for ever.
+    var patienceMilliseconds: Int {
+        let timeout = settings.redis.commandTimeoutMilliseconds
+        return max(timeout > 0 ? timeout : Self.patienceWithoutTimeoutMilliseconds, settings.redis.probeTimeoutMilliseconds)
+    }
+    private static let patienceWithoutTimeoutMilliseconds = 60_000
+
+    /// How long a machine may be silent before it is unreachable: its connection has timed out, and so have two new ones.
+    var gapMilliseconds: Int {
+        min(patienceMilliseconds, settings.redis.tcpUserTimeoutMilliseconds + 2 * settings.redis.connectTimeoutMilliseconds)
+    }
+
     var refusesWithoutMajority: Bool { settings.sentinel.onQuorumLoss == .refuse }
     /// Whether a fixed server that rejects our password is served anyway, so that clients see Redis's error, as with Webdis.
     var servesDespiteRefusedPassword: Bool { !settings.source.verifiesRole && settings.http.gateway.isWebdis }
@@ -167,8 +182,10 @@ package final class WatchContext {
 
     /// Returns how to connect to a Redis server whose certificate must carry `serverName`.
     func redisConnectOptions(serverName: String) -> ConnectOptions {
-        ConnectOptions(
-            timeoutMilliseconds: settings.redis.connectTimeoutMilliseconds, userTimeoutMilliseconds: settings.redis.tcpUserTimeoutMilliseconds,
+        // The kernel accepts a connection for a slow server, but a TLS handshake needs the server itself.
+        let timeout = max(settings.redis.connectTimeoutMilliseconds, tls.redis == nil ? 0 : patienceMilliseconds)
+        return ConnectOptions(
+            timeoutMilliseconds: timeout, userTimeoutMilliseconds: settings.redis.tcpUserTimeoutMilliseconds,
             tls: tls.redis, serverName: serverName)
     }
 }

@@ -137,6 +137,8 @@ package final class WatchedPools {
         pool.replicas?.stop()
         pool.replicas = nil
         pool.watch.stop()
+        pool.survey.stop()
+        pool.context.observers.closeUnused()
         pool.sentinels?.stop()
         pool.sentinels = nil
     }
@@ -191,6 +193,7 @@ package final class WatchedPools {
             return known.context
         }
         let context = makeContext(all.count, cluster.settings, cluster.context.settings, cluster.context.tls)
+        context.observers = cluster.context.observers
         all.append(
             WatchedPool(
                 settings, context, nil, ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name), nodeOf: pool, role: role))

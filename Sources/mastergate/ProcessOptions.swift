@@ -10,6 +10,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.writesConfirm) var writesConfirm: GivenFlag?
     @Option(.writesWithoutReplica) var writesWithoutReplica: GivenFlag?
     @Option(.writesHoldReads) var writesHoldReads: GivenFlag?
+    @Option(.writesReportLosses) var writesReportLosses: GivenFlag?
     @Option(.scanRestart) var scanRestart: GivenFlag?
     @Option(.failoverEarlyHold) var failoverEarlyHold: GivenFlag?
     @Option(.failoverPauseHold) var failoverPauseHold: GivenFlag?

@@ -18,6 +18,27 @@ import Testing
         #expect(claims.isComplete && claims.owners.map(\.id) == ["a", "b"] && claims.owners.map(\.slotCount) == [10, 16374])
     }
 
+    /// Returns the report of `viewer`, for whom `owner` has slot 0.
+    private func view(of viewer: String, owner: String) throws -> ClusterReport {
+        let slots = [owner: "0", "b": "1", "c": "2"]
+        let lines = ["old", "new", "b", "c"].map { "\($0) 1.1.1.1:1@2 \($0 == viewer ? "myself," : "")master - 0 0 0 connected \(slots[$0] ?? "")" }
+        return try #require(ClusterReport(lines.joined(separator: "\n")))
+    }
+
+    @Test("without a higher epoch, a claim wins only if the nodes agree", arguments: [0, 5]) func agreement(oldEpoch: Int) throws {
+        var claims = SlotClaims()
+        let new = try claim("new", 0, "0")
+        for node in try [claim("old", oldEpoch, "0"), claim("b", 0, "1"), claim("c", 0, "2"), new] { _ = claims.heard(node) }
+        let minority = try ["new", "b"].map { try view(of: $0, owner: "new") }
+        let divided = try minority + [view(of: "c", owner: "old")]
+        let all = try minority + [view(of: "c", owner: "new")]
+        _ = claims.heardAgreement(on: new, in: divided)
+        if oldEpoch > 0 { _ = claims.heardAgreement(on: new, in: minority) }
+        #expect(claims[0] == "old")
+        let losers = claims.heardAgreement(on: new, in: all)
+        #expect(losers == ["old"] && claims[0] == "new")
+    }
+
     @Test("a higher epoch takes a slot, and tells who lost it") func succession() throws {
         var claims = SlotClaims()
         _ = try claims.heard(claim("a", 1, "0-9"))

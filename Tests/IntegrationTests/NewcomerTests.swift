@@ -178,7 +178,7 @@ extension RealServers {
             #expect(try standing.command("SET", "k", "v") == .ok)
             redis.process.signal(SIGSTOP)
             // By then the proxy's last check of the default user is too old.
-            try Patience.wait("the watch to notice", seconds: 10) { try proxy.admin("/readyz").status == 503 }
+            try Patience.wait("the watch to notice", seconds: 10) { try proxy.admin("/readyz").text.contains("is slow") }
             for requests in [
                 [["APPEND", "k", "bad"]], [["SELECT", "1"], ["APPEND", "k", "bad"]], [["SCAN", "0"]], [["HELLO", "3"], ["APPEND", "k", "bad"]],
                 [["INFO"]],

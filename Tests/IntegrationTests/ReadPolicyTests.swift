@@ -151,16 +151,6 @@ extension RealServers {
             for client in try clients + (0..<4).map({ _ in try proxy.resp() }) { #expect(try client.command("SET", "k", "v") == .ok) }
         }
 
-        @Test("reads that a frozen master owes run at a replica", arguments: ["any", "prefer_master"]) func frozenMaster(policy: String) throws {
-            let group = try Group()
-            let proxy = try group.mastergate(policy)
-            try Patience.wait("the master") { try answering(proxy).contains("master") }
-            let clients = try (0..<9).map { _ in try proxy.resp() }
-            for client in clients { _ = try client.command("GET", "who") }
-            group.master.process.signal(SIGSTOP)
-            for client in clients { #expect(try client.command("GET", "who").text?.hasPrefix("replica") == true) }
-        }
-
         @Test("reads go on without an error when a replica ends, freezes, or all are gone") func losses() throws {
             let group = try Group()
             let proxy = try group.mastergate("prefer_replica")

@@ -169,7 +169,7 @@ extension RealServers {
             return line.flatMap { Int($0.drop { $0 != "=" }.dropFirst().prefix { $0 != "," }) } ?? 0
         }
 
-        @Test("a server is checked with PING once and not with every ROLE") func aServerIsCheckedWithPINGOnceAndNotWithEveryROLE() throws {
+        @Test("a server is checked with PING less often than with ROLE") func fewPings() throws {
             let redis = try RedisServer()
             let direct = try redis.client()
             // With a password configured the proxy does not have to test whether Redis serves clients without one.
@@ -178,7 +178,7 @@ extension RealServers {
             #expect(try proxy.resp().command("SET", "k", "v") == .ok)
             let (pings, roles) = (try calls("ping", direct), try calls("role", direct))
             try Patience.wait("ten questions more", seconds: 10) { try calls("role", direct) >= roles + 10 }
-            #expect(try calls("ping", direct) == pings)
+            #expect(try calls("ping", direct) - pings < calls("role", direct) - roles)
         }
 
         @Test("a monitor that starts while the proxy opens links sees only the clients' commands")

@@ -15,6 +15,15 @@ import Testing
             "role:slave\r\nmaster_link_status:\(link)\r\nslave_repl_offset:\(offset)\r\nmaster_replid:\(history)\r\nmaster_repl_offset:\(offset)\r\n")
     }
 
+    @Test("a replica of a former master is cut off, and one of an unrelated master is a stranger") func strangers() throws {
+        var progress = ReplicaProgress()
+        for history in ["a", "b"] { progress.masterAnswered(try #require(master(5, history: history)), askedAt: 1) }
+        for (history, expected) in [("b", [true]), ("a", [false]), ("foreign", [])] {
+            progress.replicaAnswered(one, try #require(replica(5, history: history)))
+            #expect(progress.usable().map(\.isConnected) == expected)
+        }
+    }
+
     @Test("a master's replicas are read with their places, unless they are still being filled")
     func report() throws {
         let text = """
@@ -31,7 +40,7 @@ import Testing
     func firstCopy() throws {
         var progress = ReplicaProgress()
         progress.masterAnswered(try #require(master(5000)), askedAt: 100)
-        for (history, downSince, expected) in [("b", "-1", 0), ("b", "3", 1), ("a", "-1", 1)] {
+        for (history, downSince, expected) in [("b", "-1", 0), ("b", "3", 0), ("a", "3", 1), ("a", "-1", 1)] {
             let text = "role:slave\r\nmaster_link_status:down\r\nmaster_link_down_since_seconds:\(downSince)\r\nmaster_replid:\(history)\r\n"
             progress.replicaAnswered(one, try #require(ReplicationReport(text)))
             #expect(progress.usable().count == expected, "\(history) \(downSince)")

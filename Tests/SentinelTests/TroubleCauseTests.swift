@@ -47,7 +47,7 @@ import Testing
 
     @Test(
         "an error with many possible causes has no explanation",
-        arguments: ["closed by the server", "connect: Network is unreachable", "ERR anything", "", "LOADING Redis is loading"])
+        arguments: ["closed by the server", "connect: Network is unreachable", "ERR anything", ""])
     func unknown(text: String) {
         #expect(TroubleCause.words(text, of: .redis, Self.plain) == nil)
     }

@@ -2,8 +2,8 @@ import Routing
 
 /// Who owns each slot: the master that claims it for itself under the highest epoch.
 ///
-/// Nodes that are cut off go on claiming what they have lost. The cluster gives a new epoch to every new claim, so an older claim
-/// never wins, however late or often it is heard. What a node says about others' slots counts for nothing.
+/// Nodes that are cut off go on claiming what they have lost. A failover or a migration brings a new epoch, so an older claim
+/// does not win by being heard late or often. CLUSTER ADDSLOTS brings none, and some servers have no epochs: such a claim wins when the nodes agree.
 ///
 /// Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#configuration-epoch
 public struct SlotClaims: Sendable {
@@ -18,6 +18,9 @@ public struct SlotClaims: Sendable {
     /// What each node said last. Most reports bring nothing new.
     private var last: [String: ClusterReport.Node] = [:]
 
+    /// The nodes that may claim slots of another owner.
+    private var rivals: Set<String> = []
+
     public init() {}
 
     /// The id of the node that owns `slot`; nil for nobody.
@@ -27,6 +30,28 @@ public struct SlotClaims: Sendable {
     public mutating func heard(_ node: ClusterReport.Node) -> Set<String>? {
         guard last[node.id] != node else { return nil }
         last[node.id] = node
+        return assignSlots(to: node, isAgreed: false)
+    }
+
+    /// Gives `node` its slots whatever its epoch, if the cluster agrees. Returns the same as ``heard(_:)``.
+    ///
+    /// - Parameter reports: the last report of every node that answers.
+    public mutating func heardAgreement(on node: ClusterReport.Node, in reports: @autoclosure () -> [ClusterReport]) -> Set<String>? {
+        guard rivals.contains(node.id) else { return nil }
+        let reports = reports()
+        guard reports.allSatisfy({ $0.nodes.contains { $0.id == node.id && $0.slots == node.slots } }) else { return nil }
+        // The nodes that answer may be a minority that has missed a failover. Owners that the cluster has forgotten have no vote.
+        let members = Set(reports.flatMap(\.nodes).map(\.id))
+        let voters = owners.map(\.id).filter(members.contains)
+        let votes = voters.count { id in reports.contains { $0.myself?.id == id } }
+        guard voters.isEmpty || 2 * votes > voters.count || node.slots.joined().allSatisfy({ claims[$0].epoch <= node.epoch }) else { return nil }
+        // A former owner that returns with its higher epoch is heard anew.
+        last = [:]
+        return assignSlots(to: node, isAgreed: true)
+    }
+
+    private mutating func assignSlots(to node: ClusterReport.Node, isAgreed: Bool) -> Set<String>? {
+        rivals.remove(node.id)
         guard node.isMaster, !node.slots.isEmpty else { return nil }
         let index = Int32(index(of: node.id))
         var losers: Set<String> = []
@@ -37,12 +62,16 @@ public struct SlotClaims: Sendable {
                 claims[slot].epoch = max(known.epoch, node.epoch)
                 continue
             }
-            guard known.node < 0 || node.epoch > known.epoch else { continue }
+            guard known.node < 0 || node.epoch > known.epoch || isAgreed else {
+                rivals.insert(node.id)
+                continue
+            }
             if known.node >= 0 { losers.insert(ids[Int(known.node)]) }
             claims[slot] = Claim(node: index, epoch: node.epoch)
             isChanged = true
         }
         guard isChanged else { return nil }
+        rivals.formUnion(losers)
         owners = counted()
         return losers
     }
@@ -87,7 +116,7 @@ public struct SlotClaims: Sendable {
     }
 
     /// Whether every slot has an owner.
-    public var isComplete: Bool { claims.allSatisfy { $0.node >= 0 } }
+    public var isComplete: Bool { owners.reduce(0) { $0 + $1.slotCount } == HashSlot.count }
 
     private mutating func index(of id: String) -> Int {
         if let index = ids.firstIndex(of: id) { return index }

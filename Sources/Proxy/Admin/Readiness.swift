@@ -23,13 +23,17 @@ enum Readiness {
     static func problem(of pool: WatchedPool, _ control: ControlPlane) -> String? {
         let routes = pool.context.routes
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
+        let masterProblem = pool.watch.masterProblem.map { "the master \($0)" }
+        if pool.watch.topology.masterState == .loading { return masterProblem }
         if !routes.isOpen, routes.holds != [.pause] { return "the master is being changed" }
         if let cluster = pool.watch.cluster {
             // At the start, slots have no master only until it is heard.
             guard cluster.isComplete || cluster.unownedSlots.isEmpty else { return "not all nodes have answered yet" }
-            guard cluster.shards.contains(where: \.isAnswering) else { return "no master of the cluster answers" }
+            guard cluster.shards.contains(where: \.isAnswering) else {
+                return "no master of the cluster answers" + (cluster.problem.map { ": \($0)" } ?? "")
+            }
         }
-        if !pool.watch.isAnswering { return "the master does not answer" }
+        if !pool.watch.isAnswering { return masterProblem }
         return control.pools.areLinksRefused(of: pool) ? "Redis refuses the links of clients: see \(pool.context.linkCredentials)" : nil
     }
 
@@ -67,8 +71,10 @@ enum Readiness {
     }
 
     private static func degradation(of pool: WatchedPool, _ control: ControlPlane) -> String? {
+        if let problem = pool.watch.masterProblem { return "the master \(problem)" }
         if let problem = pool.watch.cluster?.problem ?? control.pools.writeFacts(of: pool).compactMap(\.problem).first { return problem }
         if pool.watch.topology.isPaused { return "paused" }
-        return pool.settings.source == .sentinels && !pool.watch.topology.hasQuorum ? "no majority of sentinels answers" : nil
+        return pool.settings.source == .sentinels && !pool.watch.topology.hasQuorum
+            ? "no majority of sentinels answers" : pool.watch.topology.failoverObstacle
     }
 }

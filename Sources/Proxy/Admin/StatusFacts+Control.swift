@@ -83,7 +83,7 @@ extension StatusFacts.Master {
         } else if topology.isPaused {
             problem = "paused by an operator"
         } else if !isAnswering, topology.master != nil {
-            problem = "does not answer"
+            problem = topology.masterState.problem ?? "does not answer"
         }
         isPaused = topology.isPaused
         sentinels = topology.sentinels.map { state in

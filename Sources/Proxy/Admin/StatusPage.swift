@@ -81,6 +81,7 @@ enum StatusPage {
         member("name", topology.masterName)
         member("master", topology.master?.endpoint.description)
         output.append(utf8: ",\"epoch\":\(topology.master?.epoch ?? 0),\"since_ms\":\(topology.sinceMilliseconds)")
+        member("state", topology.masterState == .unknown ? nil : topology.masterState.name)
         if case .unavailable(let reason) = topology.availability { member("unavailable", reason) }
         output.append(utf8: ",\"answering\":\(isAnswering),\"quorum\":\(topology.hasQuorum),\"majority\":\(topology.majority)")
         output.append(utf8: ",\"replicas\":[")
@@ -134,6 +135,7 @@ enum StatusPage {
         for (index, shard) in cluster.shards.enumerated() {
             output.append(utf8: "\(index > 0 ? "," : ""){\"master\":")
             JSONString.append(shard.address, to: &output)
+            output.append(utf8: ",\"state\":\"\(shard.state)\"")
             output.append(utf8: ",\"answering\":\(shard.isAnswering),\"epoch\":\(shard.epoch),\"links\":\(shard.linkCount),\"slots\":[")
             output.append(utf8: shard.slots.map { "[\($0.lowerBound),\($0.upperBound)]" }.joined(separator: ","))
             output.append(utf8: "],\"replicas\":[")

@@ -17,7 +17,7 @@ enum StatusText {
                 lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += cluster.shards.flatMap(shard)
             } else {
-                lines += master(topology, isAnswering: pool.watch.isAnswering, now: now)
+                lines += master(topology, problem: pool.watch.masterProblem, now: now)
                 lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += topology.sentinels.map { sentinel($0, topology) }
                 lines += (pool.watch.knownReplicas ?? []).map(replica)
@@ -54,7 +54,7 @@ enum StatusText {
 
     private static let failoversMax = 5
 
-    private static func master(_ topology: Topology, isAnswering: Bool, now: Int) -> [String] {
+    private static func master(_ topology: Topology, problem: String?, now: Int) -> [String] {
         guard let master = topology.master else {
             // Keys are divided among other pools, each of which has its own lines.
             guard case .unavailable(let reason) = topology.availability else { return ["\(topology.masterName): leads to other pools"] }
@@ -62,13 +62,13 @@ enum StatusText {
         }
         var line = "\(topology.masterName): \(master.endpoint), epoch \(master.epoch), for \(DurationText.text(now - topology.sinceMilliseconds))"
         if topology.isPaused { line += ", paused" }
-        if !isAnswering { line += ", does not answer" }
+        if let problem { line += ", \(problem)" }
         if case .unavailable(let reason) = topology.availability { line += ", held: \(reason)" }
         return [line]
     }
 
     private static func shard(_ shard: ClusterState.Shard) -> [String] {
-        ["  \(shard.address): slots \(ClusterState.text(shard.slots)), \(shard.linkCount) links\(shard.isAnswering ? "" : ", does not answer")"]
+        ["  \(shard.address): slots \(ClusterState.text(shard.slots)), \(shard.linkCount) links\(shard.problem.map { ", \($0)" } ?? "")"]
             + shard.replicas.map { "    replica \($0.address)\($0.isAnswering ? "" : ": does not answer")" }
     }
 

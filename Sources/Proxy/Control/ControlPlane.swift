@@ -48,7 +48,7 @@ final class ControlPlane {
         return WatchContext(
             loop, log, pool: index, settingsPrefix: pool.isDescribed ? "pools.\(pool.name)" : "redis", settings, tls, lookups, self, self)
     }
-    private lazy var lookups: NameLookups = NameLookups(loop) { [mailbox] work in mailbox.post { work($0.lookups) } }
+    private lazy var lookups: NameLookups = NameLookups(loop, log) { [mailbox] work in mailbox.post { work($0.lookups) } }
     private(set) var documents: KubernetesWatch?
     private var generator = SystemRandomNumberGenerator()
     /// Whether the process is ending and therefore no longer ready.

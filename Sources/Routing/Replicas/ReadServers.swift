@@ -56,7 +56,7 @@ public struct ReadServers: Sendable, Equatable {
     /// Whether a client must find what it has written, and not see older data when its replica is replaced.
     public let isConsistent: Bool
     public let replicas: [Replica]
-    /// Whether the master answers nobody while its replicas do.
+    /// Whether the master is unreachable although its links are open. A master that is only slow is not.
     public let isMasterSilent: Bool
     /// Whether every replica has been asked. Before that, the first reads wait a moment.
     public let isComplete: Bool

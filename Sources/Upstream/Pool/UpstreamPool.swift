@@ -123,6 +123,7 @@ public final class UpstreamPool {
     /// Why nothing can be sent, as shown to clients.
     public var unavailableReason: String {
         if topology.isPaused { return Hold.pause.reason }
+        if topology.masterState == .loading { return "the master is loading its data" }
         if let hold = gate.hold { return hold.reason }
         if case .unavailable(let reason) = topology.availability { return reason }
         if !hasRoute { return "the master is being changed" }

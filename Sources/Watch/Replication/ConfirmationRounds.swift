@@ -39,7 +39,7 @@ final class ConfirmationRounds {
     private let name = "watch:" + String(UInt64.random(in: 0 ... .max), radix: 36)
     private var hasKey = false
     /// Ask silent replicas whether they have been promoted.
-    private var probes: [Endpoint: (connection: ServerConnection<ReplicationQuestions>, isMaster: Bool)] = [:]
+    private var probes: [Endpoint: (interest: ServerInterest, isMaster: Bool)] = [:]
     /// What the master has last refused for good, by command.
     private(set) var refusals: [String: String] = [:]
     private var triedAt = 0
@@ -181,7 +181,7 @@ final class ConfirmationRounds {
         arbiter.askArbiters()
         for replica in silent {
             probes[replica] = probes[replica] ?? (probe(replica), false)
-            probes[replica]?.connection.ask()
+            probes[replica]?.interest.ask()
         }
         let dropped = replicas.dropSilent(now: now, limit: limit) { replica, since in
             if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, isMasterBacked: true) }
@@ -195,13 +195,18 @@ final class ConfirmationRounds {
         }
     }
 
-    private func probe(_ replica: Endpoint) -> ServerConnection<ReplicationQuestions> {
-        ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self] answer in
-            if case .found(let report, _, _) = answer { self?.probes[replica]?.isMaster = report.isMaster }
+    private func probe(_ replica: Endpoint) -> ServerInterest {
+        context.observers.observe(replica, .role) { [weak self] event in
+            guard case .answered(let report, _) = event else { return }
+            switch report.role {
+            case .master: self?.probes[replica]?.isMaster = true
+            case .replica: self?.probes[replica]?.isMaster = false
+            case .sentinel, .undisclosed, .refused: break
+            }
         }
     }
 
     func closeProbes(where isDone: (Endpoint) -> Bool) {
-        for replica in probes.keys where isDone(replica) { probes.removeValue(forKey: replica)?.connection.close() }
+        for replica in probes.keys where isDone(replica) { probes.removeValue(forKey: replica)?.interest.cancel() }
     }
 }

@@ -8,7 +8,7 @@ import EventLoop
 final class MasterReplacement {
     private static let retryMilliseconds = 100
 
-    private var connections: [ServerConnection<ReplicationQuestions>] = []
+    private var interests: [ServerInterest] = []
     private var unanswered: Set<Endpoint>
     private var isWorthwhile = false
     /// Whether a sentinel has been asked, and has not refused.
@@ -21,15 +21,19 @@ final class MasterReplacement {
         gaveUp: @escaping (String) -> Void
     ) {
         unanswered = Set(replicas)
-        connections = replicas.map { replica in
-            ServerConnection(context, replica, ReplicationQuestions(asksForZone: false)) { [weak self, weak arbiter] answer in
+        interests = replicas.map { replica in
+            context.observers.observe(replica, .replication) { [weak self, weak arbiter] event in
                 guard let self, let arbiter else { return }
+                switch event {
+                case .answered(let report, _): if report.information.sample.id == historyID { isWorthwhile = true }
+                case .lost, .overdue: break
+                case .interrupted: return
+                }
                 unanswered.remove(replica)
-                if case .found(let report, _, _) = answer, report.historyID == historyID { isWorthwhile = true }
                 request(from: arbiter)
             }
         }
-        for connection in connections { connection.ask() }
+        for interest in interests { interest.ask() }
         let deadline = context.loop.nowMilliseconds + limit
         timer = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds, repeating: true) { [weak self, weak arbiter] in
             guard let self, let arbiter else { return }
@@ -41,7 +45,7 @@ final class MasterReplacement {
 
     func cancel() {
         timer = nil
-        for connection in connections { connection.close() }
+        for interest in interests { interest.cancel() }
     }
 
     private func request(from arbiter: any FailoverArbiter) {

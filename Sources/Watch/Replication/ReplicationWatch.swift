@@ -4,8 +4,8 @@ import EventLoop
 import Observability
 import RESP
 
-/// Follows the replication stream of whichever master the route of one pool leads to, on a connection of its own. It reports lost writes,
-/// keeps an empty master from being served, and runs the ``ConfirmationRounds``.
+/// Follows the replication stream of whichever master the route of one pool leads to. It reports lost writes, and keeps an empty master
+/// from being served. It reads the master's observer, unless it runs ``ConfirmationRounds``: these block, and need a connection of their own.
 ///
 ///     a route opens ──▶ identifying ──it continues the former master, or the loss is reported──▶ surveying and confirming
 ///                         ▲    └──it has started again without its data──▶ being replaced            │
@@ -17,8 +17,9 @@ package final class ReplicationWatch {
         let generation: UInt64
     }
 
-    /// The time between two surveys while the data change. They show the writes that the loops have not sampled.
-    private static let busyMilliseconds = 25
+    /// The time between two surveys while writes wait for a new master's replicas.
+    private static let urgentMilliseconds = 25
+    private static let retryMilliseconds = 50
     /// How long the loops may take to tell the last offsets of a former master.
     private static let reportMilliseconds = 20
     /// How old the last survey may be for a round to count. A master needs longer to become a replica, copy other data and take over again.
@@ -29,6 +30,9 @@ package final class ReplicationWatch {
     private weak var arbiter: (any FailoverArbiter)?
     private var place: Place?
     private var connection: ServerConnection<ScriptedQuestions>?
+    private var interest: ServerInterest?
+    /// The observer's connection on which the master was identified.
+    private var connectionNumber = 0
     private var timer: LoopTimer?
     private let rounds: ConfirmationRounds
     private var history = ReplicationHistory()
@@ -40,8 +44,8 @@ package final class ReplicationWatch {
     private var isIdentified = false
     /// The process that could not be replaced.
     private var toleratedID: String?
-    private var survey: ServerSurvey?
-    private var (surveyedAt, surveyPause) = (0, busyMilliseconds)
+    private var survey: ServerInformation?
+    private var (surveyedAt, surveyPause) = (0, ServerObserver.informationMilliseconds)
     /// The master's `min-replicas-to-write`, and until when writes wait for a new master to have as many.
     private var (replicasMin, goodReplicasDueAt) = (0, 0)
     private var lastRoundsAt = 0
@@ -53,6 +57,8 @@ package final class ReplicationWatch {
     private var isRetired = false
     /// Whether the master has replicas, or may get some. Without them it has no stream, and is not asked.
     var expectsReplicas = true { didSet { if expectsReplicas, !oldValue { connect() } } }
+    /// The server that the route leads to. Set it before the route opens.
+    var master: Endpoint?
     /// See ``Protection``.
     var markerTag: String? = "" { didSet { publish() } }
     var holdMilliseconds: Int? { didSet { publish() } }
@@ -63,6 +69,8 @@ package final class ReplicationWatch {
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
     /// Links that a reload has cut are settled even if it has turned confirmation off.
     private var runsRounds: Bool { confirms || now < lastRoundsAt }
+    private var reportsLosses: Bool { context.settings.redis.writes.reportsLosses }
+    private var isWatching: Bool { connection != nil || interest != nil }
     private var limit: Int { holdMilliseconds ?? context.settings.failover.holdMilliseconds }
     private var replacesEmptyMaster: Bool { context.settings.redis.writes.replacesEmptyMaster && arbiter?.candidates != nil }
 
@@ -147,34 +155,78 @@ package final class ReplicationWatch {
     }
 
     /// Begins anew with the present route.
-    private func connect() {
+    func connect() {
+        interest.take()?.cancel()
         connection?.close()
         (connection, timer, isIdentified) = (nil, nil, false)
         rounds.closeProbes { _ in true }
         add(rounds.takeAsked())
         defer { publish() }
         guard let place, arbiter != nil, successor == nil, expectsReplicas || runsRounds else { return }
+        guard runsRounds else { return observeMaster() }
         let questions = ScriptedQuestions { [unowned self] in script(isConnectionNew: $0) }
         connection = ServerConnection(context, Endpoint(host: place.serverName, port: place.address.endpoint.port), at: place.address, questions) {
             [unowned self] answer in
             switch answer {
             case .found(_, _, let askedAt): roundEnded(beganAt: askedAt)
-            case .lost(let reason): lost(reason)
+            case .lost(_, let isTimeout): lost(isTimeout: isTimeout)
             }
         }
-        ask(after: process == nil || runsRounds || replicasMin != 0 ? 0 : Self.reportMilliseconds)
+        connection?.ask()
     }
 
     private func ask(after milliseconds: Int) {
-        guard milliseconds > 0 else { return connection?.ask() ?? () }
-        timer = LoopTimer(context.loop, milliseconds: milliseconds) { [weak self] in self?.connection?.ask() }
+        guard milliseconds == 0 else {
+            timer = LoopTimer(context.loop, milliseconds: milliseconds) { [weak self] in self?.ask(after: 0) }
+            return
+        }
+        connection?.ask()
+        guard !isIdentified else { return }
+        interest?.topics = .information
+        interest?.ask()
     }
 
-    private func lost(_ reason: String) {
+    private func lost(isTimeout: Bool) {
         isIdentified = false
         // A master that is only slow may need a SCRIPT KILL.
-        if replacesEmptyMaster, process != nil, reason != ServerConnection<ScriptedQuestions>.silence { context.routes.hold(.restart) }
-        ask(after: 50)
+        if replacesEmptyMaster, process != nil, !isTimeout { context.routes.hold(.restart) }
+        ask(after: Self.retryMilliseconds)
+    }
+
+    // MARK: The observer
+
+    private func observeMaster() {
+        guard let master else { return }
+        // Without topics, no report comes before the first request.
+        interest = context.observers.observe(master, []) { [unowned self] event in
+            switch event {
+            case .answered(let report, let address): observed(report, from: address)
+            case .interrupted, .lost: lost(isTimeout: interest?.observer.isOverdue == true)
+            case .overdue: break
+            }
+        }
+        ask(after: process == nil || replicasMin != 0 ? 0 : Self.reportMilliseconds)
+    }
+
+    private func observed(_ report: ServerReport, from address: SocketAddress) {
+        if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { isIdentified = false }
+        // The master's name has moved, and the route has not followed yet.
+        guard address == place?.address else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
+        if !isIdentified {
+            guard report.topics.contains(.information) else { return ask(after: 0) }
+            identify(report.information)
+        } else if report.information.isUsableMaster {
+            note(report.information, report.information.sample)
+        } else {
+            surveyPause = context.settings.redis.probeIntervalMilliseconds
+        }
+        let needsSurveys = reportsLosses || replacesEmptyMaster || goodReplicasDueAt > now || replicasMin < 0
+        interest?.intervalMilliseconds = isIdentified && needsSurveys ? surveyPause : nil
+        guard isIdentified else { return }
+        interest?.topics = .replication
+        interest?.commands = replicasMinQuestion
+        if replicasMin < 0 { interest?.ask() }
+        publish()
     }
 
     // MARK: Rounds
@@ -190,14 +242,18 @@ package final class ReplicationWatch {
             concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
         }
         return (runsRounds ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : [])
-            + (isDue ? surveying(["replication", "persistence"]) : [])
+            + (isDue ? surveying(confirms ? ["replication"] : ["replication", "persistence"]) : [])
     }
 
     private func surveying(_ sections: [String]) -> ScriptedQuestions.Script {
-        (survey, surveyedAt) = (ServerSurvey(), now)
+        (survey, surveyedAt) = (ServerInformation(), now)
         let lines = sections.map { ScriptedQuestions.line("INFO", $0) { [unowned self] in survey?.add($0) } }
-        guard replicasMin < 0 else { return lines }
-        return lines + [
+        return lines + replicasMinQuestion
+    }
+
+    private var replicasMinQuestion: ScriptedQuestions.Script {
+        guard replicasMin < 0 else { return [] }
+        return [
             ScriptedQuestions.line("CONFIG", "GET", "min-replicas-to-write") { [unowned self] in
                 replicasMin = $0.elements?.last?.text.flatMap { Int($0) } ?? 1
             }
@@ -206,12 +262,13 @@ package final class ReplicationWatch {
 
     private func roundEnded(beganAt: Int) {
         guard let arbiter else { return }
+        guard runsRounds else { return connect() }
         guard isIdentified else { return survey.map(identify) ?? () }
-        if runsRounds, let survey, survey.isUsableMaster, history.wasInterrupted(before: survey.sample) {
+        if let survey, survey.isUsableMaster, history.wasInterrupted(before: survey.sample) {
             note(survey, survey.sample)
             return context.routes.reopen()
         }
-        if runsRounds, let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
+        if let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
             history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
         }
         if let survey, survey.isUsableMaster {
@@ -227,11 +284,11 @@ package final class ReplicationWatch {
             }
         }
         publish()
-        ask(after: runsRounds ? min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)) : surveyPause)
+        ask(after: min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)))
     }
 
     /// Finds out which server has answered, and what it has of the former one.
-    private func identify(_ survey: ServerSurvey) {
+    private func identify(_ survey: ServerInformation) {
         guard let place, replacement == nil else { return }
         concerns.isBlind = survey.refusal?.isWithheld == true
         guard concerns.isBlind || survey.refusal == nil && survey.isUsableMaster else {
@@ -255,30 +312,36 @@ package final class ReplicationWatch {
         if let former = processIDs[place.generation], former != id || wasReplica, confirms { return context.routes.reopen() }
         processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }
         processIDs[place.generation] = id
-        guard runsRounds || !concerns.isBlind else { return connection.take()?.close() ?? publish() }
+        guard runsRounds || !concerns.isBlind else {
+            interest.take()?.cancel()
+            connection.take()?.close()
+            return publish()
+        }
         isIdentified = true
         publish()
-        ask(after: runsRounds ? 0 : surveyPause)
+        connection?.ask()
     }
 
-    private func note(_ survey: ServerSurvey, _ sample: ReplicationHistory.Sample) {
+    private func note(_ survey: ServerInformation, _ sample: ReplicationHistory.Sample) {
         report(history.verdict(on: sample))
         let hasChanged = history.note(sample, areAcknowledged: !confirms, wallMilliseconds: MonotonicClock.wallMilliseconds())
         let good = survey.number("min_slaves_good_slaves:")
         // -1 until the number is known.
         if good == nil { replicasMin = 0 } else if replicasMin == 0 { replicasMin = -1 }
         if good ?? 0 >= abs(replicasMin) { goodReplicasDueAt = 0 }
-        let isBusy = hasChanged && !confirms && sample.offset > 0 || goodReplicasDueAt > now
-        surveyPause = isBusy ? Self.busyMilliseconds : min(2 * surveyPause, context.settings.redis.probeIntervalMilliseconds)
+        // While the data change, the surveys show the writes that the loops have not sampled.
+        let isBusy = hasChanged && reportsLosses && !confirms && sample.offset > 0
+        let calmPause = min(2 * surveyPause, context.settings.redis.probeIntervalMilliseconds)
+        surveyPause = goodReplicasDueAt > now ? Self.urgentMilliseconds : max(ServerObserver.informationMilliseconds, isBusy ? 0 : calmPause)
     }
 
     private func publish() {
         var protection = Protection()
         (protection.generation, protection.markerTag, protection.holdMilliseconds) = (place?.generation ?? 0, markerTag, holdMilliseconds)
         protection.hasReplicaInStep = rounds.isMaster && rounds.replicas.count > 0
-        protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && connection != nil
-        protection.isWatched = connection != nil
-        protection.wantsOffsets = connection != nil && !confirms && history.hasStream
+        protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && isWatching
+        protection.isWatched = isWatching
+        protection.wantsOffsets = isWatching && reportsLosses && !confirms && history.hasStream
         guard arbiter != nil, exchange(&published, with: protection) != protection else { return }
         context.events.tell(loop: nil, .protection(protection), ofPool: context.pool)
     }
@@ -286,6 +349,7 @@ package final class ReplicationWatch {
     // MARK: Losses
 
     private func report(_ verdict: ReplicationHistory.Verdict) {
+        guard reportsLosses else { return }
         let master = place.map { "\($0.address)" } ?? ""
         switch verdict {
         case .continues: break

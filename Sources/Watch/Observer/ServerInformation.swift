@@ -1,11 +1,19 @@
 import Bytes
 import Durability
 import RESP
+import Sentinel
 
-/// Sections of a master's INFO. Only the fields that are asked for are read, because a busy master is surveyed often.
+/// Sections of a server's INFO. Only the fields that are asked for are read, because a busy master is surveyed often.
 ///
 /// Source: https://redis.io/docs/latest/commands/info/
-struct ServerSurvey {
+struct ServerInformation {
+    struct Identity {
+        let processID: String
+        /// Valkey names its availability zone.
+        let zone: String?
+        let isSentinel: Bool
+    }
+
     private var text: [UInt8] = [ASCII.lineFeed]
     /// The error for a section; nil if all were given.
     private(set) var refusal: ReplyValue?
@@ -26,6 +34,13 @@ struct ServerSurvey {
 
     func number(_ name: StaticString) -> Int? { self[name].flatMap { Int($0) } }
 
+    /// Needs the section `server`.
+    var identity: Identity {
+        let mode = self["redis_mode:"] ?? self["server_mode:"]
+        return Identity(processID: self["run_id:"] ?? "", zone: self["availability_zone:"], isSentinel: mode == "sentinel")
+    }
+
+    var replication: ReplicationReport? { ReplicationReport(String(decoding: text, as: UTF8.self)) }
     var isUsableMaster: Bool { self["role:"] == "master" && self["loading:"] != "1" }
     var majorVersion: Int { self["redis_version:"].flatMap { Int($0.prefix { $0 != "." }) } ?? 0 }
     /// Needs the section `keyspace`.

@@ -1,0 +1,84 @@
+import EventLoop
+
+/// What one part of the watch wants to know of a server, and how often. It lasts until ``cancel()``.
+final class ServerInterest {
+    enum Event {
+        /// The answers of a round that covers the topics, whoever has asked for that round.
+        case answered(ServerReport, from: SocketAddress)
+        /// No reply has come for another `redis.probe_timeout`. The question stands.
+        case overdue
+        /// The connection has ended, and the observer asks again on a new one.
+        case interrupted
+        /// The server is unreachable, for this reason.
+        case lost(String)
+    }
+
+    let observer: ServerObserver
+    var topics: ServerReport.Topics
+    /// The time between two reports; nil for reports on request only.
+    var intervalMilliseconds: Int? { didSet { if intervalMilliseconds != oldValue { observer.schedule() } } }
+    /// Commands for the next round. They are sent at most once.
+    var commands: ScriptedQuestions.Script = []
+    /// Whether the round in flight was begun for this interest.
+    private(set) var isAsked = false
+    private var isRequested = false
+    /// Whether the round in flight is recent enough.
+    private var acceptsRound = false
+    private var servedAt: Int
+    private var handler: ((Event) -> Void)?
+
+    init(_ observer: ServerObserver, _ topics: ServerReport.Topics, now: Int, _ handler: @escaping (Event) -> Void) {
+        self.observer = observer
+        self.topics = topics
+        self.handler = handler
+        servedAt = now
+    }
+
+    var isWaiting: Bool { isAsked || isRequested }
+
+    /// Requests a report, unless one is on its way. The handler is never called before this has returned.
+    func ask() { if !isWaiting { askAfresh() } }
+
+    /// Requests a report, and ignores the answers to questions that have been sent already.
+    func askAfresh() {
+        acceptsRound = false
+        isAsked = false
+        isRequested = true
+        observer.schedule()
+    }
+
+    func cancel() {
+        handler = nil
+        observer.remove(self)
+    }
+
+    // MARK: For the observer
+
+    /// When the next round is needed, in monotonic milliseconds; nil for never.
+    var dueAt: Int? { isWaiting ? 0 : intervalMilliseconds.map { servedAt + $0 } }
+
+    func join(_ round: inout ObserverQuestions.Round) {
+        acceptsRound = true
+        guard let dueAt, dueAt <= round.now else { return }
+        isAsked = true
+        isRequested = false
+        round.topics.formUnion(topics)
+        round.commands += exchange(&commands, with: [])
+    }
+
+    func deliver(_ event: Event, now: Int) {
+        switch event {
+        case .answered(let report, _):
+            guard acceptsRound, report.topics.contains(topics), isAsked || !topics.isEmpty else { return }
+            isAsked = false
+            servedAt = report.askedAt
+        case .lost:
+            isAsked = false
+            isRequested = false
+            servedAt = now
+        case .interrupted: isRequested = isRequested || intervalMilliseconds != nil
+        case .overdue: break
+        }
+        handler?(event)
+    }
+}

@@ -1,0 +1,168 @@
+import Access
+import Bytes
+import EventLoop
+import Logs
+import RESP
+import Sentinel
+
+/// Asks one server, on one connection, what all parts of the watch want to know, and feeds its ``ServerHealth``.
+///
+/// One round is in flight at a time, so a slow server gets fewer questions. A late reply is awaited on the same connection.
+final class ServerObserver {
+    /// The shortest regular interval for INFO, which keeps it below ten a second.
+    static let informationMilliseconds = 110
+    /// The pause between connection attempts during a gap in the network.
+    private static let gapRetryMilliseconds = 100
+    private static let serverNamesMax = 4
+
+    private let context: WatchContext
+    private let endpoint: Endpoint
+    private var connection: ServerConnection<ObserverQuestions>?
+    private var interests: [ServerInterest] = []
+    private var health = ServerHealth()
+    private var roundTimer: LoopTimer?
+    private var overdueTimer: LoopTimer?
+    private var isDelivering = false
+    private var needsNewConnection = false
+    private var refusalBackoff = ReconnectBackoff(minMilliseconds: 250, maxMilliseconds: 5000)
+    private var pausedUntil = 0
+    /// The names for which the server's certificate is accepted, in the order in which they are tried.
+    private var serverNames: [String]
+    private var loggedState = ServerState.healthy
+    private var logPace = LinePace(linesMax: 6, milliseconds: 60_000)
+
+    init(_ context: WatchContext, _ endpoint: Endpoint) {
+        self.context = context
+        self.endpoint = endpoint
+        serverNames = [endpoint.host]
+        let questions = ObserverQuestions { [unowned self] in nextRound() }
+        connection = ServerConnection(context, endpoint, questions) { [unowned self] in roundEnded($0) }
+    }
+
+    private var now: Int { context.loop.nowMilliseconds }
+
+    var state: ServerState { health.state }
+    var isOverdue: Bool { health.isOverdue }
+    var isUnused: Bool { interests.isEmpty }
+    /// The name by which TLS checks the server.
+    var serverName: String { connection?.serverName ?? endpoint.host }
+
+    func add(_ interest: ServerInterest) { interests.append(interest) }
+
+    func remove(_ interest: ServerInterest) {
+        interests.removeAll { $0 === interest }
+        // Until then another interest may take over the connection, as when a candidate is adopted.
+        if isUnused { context.loop.atTurnEnd { [context] in context.observers.closeUnused() } }
+    }
+
+    func close() {
+        roundTimer = nil
+        overdueTimer = nil
+        connection.take()?.close()
+    }
+
+    // MARK: What others know of the server
+
+    func calledDown() { health.calledDown() }
+
+    func identified(asStranger: Bool) { health.identified(asStranger: asStranger) }
+
+    /// Accepts a certificate for `name` as well. A name that has worked stays in use.
+    func addServerName(_ name: String) {
+        guard context.tls.redis != nil, !serverNames.contains(name) else { return }
+        serverNames = [name] + serverNames.suffix(Self.serverNamesMax - 1)
+        if connection?.isIdle == true, !state.isServing { connection?.serverName = name }
+        pausedUntil = 0
+    }
+
+    /// Uses a new connection from the next round on, because the name or address may lead to another server by now.
+    func renewConnection() { needsNewConnection = true }
+
+    /// Connects anew if the server's name no longer leads to the address in use.
+    func checkAddress() {
+        guard connection?.address != nil else { return }
+        context.resolve(endpoint, isUrgent: false) { [weak self] result in
+            guard let self, case .success(let addresses) = result, let address = connection?.address, !addresses.contains(address) else { return }
+            connection?.restart()
+            schedule()
+        }
+    }
+
+    // MARK: Rounds
+
+    /// Begins the next round, now or when it is due.
+    func schedule() {
+        roundTimer = nil
+        guard let connection, connection.askedAt == nil, !isDelivering, let dueAt = interests.compactMap(\.dueAt).min() else { return }
+        let hasOtherLogin = connection.login != context.redisLogin.shown
+        let wait = max(dueAt, hasOtherLogin && !isOverdue ? 0 : pausedUntil) - now
+        guard wait <= 0 else {
+            // A reload may bring another password before a pause is over.
+            let milliseconds = min(wait, context.settings.redis.probeIntervalMilliseconds)
+            roundTimer = LoopTimer(context.loop, milliseconds: milliseconds) { [weak self] in self?.schedule() }
+            return
+        }
+        if exchange(&needsNewConnection, with: false) || hasOtherLogin && connection.questions.hasRefusals { connection.restart() }
+        health.asked(now: now)
+        overdueTimer = LoopTimer(context.loop, milliseconds: context.settings.redis.probeTimeoutMilliseconds, repeating: true) { [weak self] in
+            self?.replyBecameOverdue()
+        }
+        connection.ask()
+    }
+
+    private func nextRound() -> ObserverQuestions.Round {
+        var round = ObserverQuestions.Round(now: now)
+        for interest in interests { interest.join(&round) }
+        return round
+    }
+
+    private func replyBecameOverdue() {
+        guard connection?.askedAt != nil else { return }
+        health.replyBecameOverdue()
+        checkAddress()
+        deliver(.overdue)
+    }
+
+    private func roundEnded(_ answer: ServerConnection<ObserverQuestions>.Answer) {
+        overdueTimer = nil
+        switch answer {
+        case .found(let report, let address, _):
+            refusalBackoff.succeeded()
+            health.answered(report.condition, now: now)
+            deliver(.answered(report, from: address))
+        case .lost(let reason, isTimeout: true):
+            pausedUntil = now + Self.gapRetryMilliseconds
+            let action = health.connectionTimedOut(gapMilliseconds: context.gapMilliseconds, now: now)
+            deliver(action == .retry ? .interrupted : .lost(reason))
+        case .lost(let reason, isTimeout: false):
+            let isAboutCertificate = reason.contains("certificate")
+            if isAboutCertificate, takeNextServerName() { return schedule() }
+            let action = health.connectionClosed()
+            if isAboutCertificate || ErrorText.refusesPassword(reason) { pausedUntil = now + refusalBackoff.next(random: context.random()) }
+            deliver(action == .retry ? .interrupted : .lost(reason))
+        }
+    }
+
+    /// Returns false if all names have been tried, so that the first one is next.
+    private func takeNextServerName() -> Bool {
+        let next = serverNames.drop { $0 != serverName }.dropFirst().first
+        connection?.serverName = next ?? serverNames[0]
+        return next != nil
+    }
+
+    private func deliver(_ event: ServerInterest.Event) {
+        isDelivering = true
+        for interest in interests { interest.deliver(event, now: now) }
+        isDelivering = false
+        logState()
+        schedule()
+    }
+
+    /// An unreachable server is logged by the watch of its pool, which knows the likely cause.
+    private func logState() {
+        guard state != loggedState, state != .unknown, state != .unreachable, logPace.takes(now: now) else { return }
+        loggedState = state
+        context.log.log(
+            level: state == .healthy ? .info : .warning, "a server \(state.problem ?? "is healthy again")", metadata: ["redis": "\(endpoint)"])
+    }
+}

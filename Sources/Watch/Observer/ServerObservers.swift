@@ -1,0 +1,28 @@
+import Bytes
+
+/// The observers of one pool's servers. A server has one for as long as any part of the watch is interested in it.
+final class ServerObservers {
+    private unowned let context: WatchContext
+    private var observers: [Endpoint: ServerObserver] = [:]
+
+    init(_ context: WatchContext) { self.context = context }
+
+    /// Registers an interest in `server`. The first round follows on request, or after `milliseconds`.
+    func observe(
+        _ server: Endpoint, _ topics: ServerReport.Topics, every milliseconds: Int? = nil, _ handler: @escaping (ServerInterest.Event) -> Void
+    ) -> ServerInterest {
+        let observer = observers[server] ?? ServerObserver(context, server)
+        observers[server] = observer
+        let interest = ServerInterest(observer, topics, now: context.loop.nowMilliseconds, handler)
+        observer.add(interest)
+        interest.intervalMilliseconds = milliseconds
+        return interest
+    }
+
+    func closeUnused() {
+        for (server, observer) in observers where observer.isUnused {
+            observer.close()
+            observers[server] = nil
+        }
+    }
+}

@@ -1,0 +1,33 @@
+import RESP
+import Sentinel
+
+/// What a server has answered in one round of its observer. Only the fields of the round's topics are filled.
+struct ServerReport {
+    struct Topics: OptionSet {
+        let rawValue: Int
+
+        static let role = Topics(rawValue: 1 << 0)
+        /// A PING in this very round. Otherwise ``ServerReport/condition`` may be a second old.
+        static let condition = Topics(rawValue: 1 << 1)
+        /// The sections `replication` and `persistence` of INFO.
+        static let replication = Topics(rawValue: 1 << 2)
+        /// All default sections of INFO.
+        static let information: Topics = [.replication, Topics(rawValue: 1 << 3)]
+        static let slowLog = Topics(rawValue: 1 << 4)
+        static let clusterNodes = Topics(rawValue: 1 << 5)
+    }
+
+    var topics: Topics = []
+    /// When the round began, in monotonic milliseconds.
+    var askedAt = 0
+    /// Reports with the same number come from the same connection, and so from the same process.
+    var connectionNumber = 0
+    var condition = ServerHealth.Condition.working
+    var role = ServerRole.refused("no answer")
+    var information = ServerInformation()
+    var slowLog: ReplyValue?
+    var clusterNodes: ReplyValue?
+    /// What stays the same on a connection; nil if the server does not tell.
+    var identity: ServerInformation.Identity?
+    var nodeTimeoutMilliseconds: Int?
+}

@@ -1,0 +1,269 @@
+"""What the watch makes of a server that is slow, loading, broken or a stranger, and how much it asks."""
+
+import contextlib
+import re
+import subprocess
+import time
+
+from clients import RESP2, is_error
+from gate import Gate
+from matrix import expect, expect_equal, needs_version, promise
+from processes import HOST, Workspace, eventually, wait_until
+from servers import Sentinel, Server
+from shards import Shard
+from stages import CALM
+from topologies import Cluster, Layout, OneServer, Routed
+
+LAYOUTS = {"fixed": OneServer, "watched": Layout, "sharded": Cluster, "routed": Routed}
+IMPATIENT = {"redis.probe_timeout": "200ms"}
+
+
+def alone(**variants):
+    """These promises damage their servers or count all commands, so each starts its own."""
+    return promise(CALM, [RESP2], where=lambda layout: layout is OneServer, **variants)
+
+
+class Rig:
+    def __init__(self, cell):
+        self.cell = cell
+        self.workspace = Workspace(cell.scene.workspace.subfolder(cell.name), cell.scene.workspace.ports)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        self.workspace.close()
+
+    def start(self, kind, replicas=1, **options):
+        self.layout = LAYOUTS[kind](self.workspace, replicas, **options)
+        for shard in self.layout.shards:
+            shard.settle()
+        self.key = self.layout.home.prefix + "key"
+        return self.layout.home
+
+    def launch(self, settings):
+        return Gate(self.workspace, self.cell.scene.program, self.layout.settings() | settings)
+
+    def serve(self, settings):
+        self.gate = self.launch(settings)
+        self.gate.await_ready()
+        client = self.cell.connect(self.gate)
+        client.must("SET", self.key, "ours")
+        return client
+
+    def expect_readiness(self, status, words):
+        expect(eventually(lambda: words in self.gate.admin("GET", "/readyz")), f"/readyz says {self.gate.admin('GET', '/readyz')}")
+        expect_equal(self.gate.status_of(self.gate.admin_port, "GET", "/readyz"), status, "/readyz")
+
+
+@contextlib.contextmanager
+def frozen(server):
+    server.process.freeze()
+    yield
+    server.process.thaw()
+
+
+def rates(server, action=lambda: None):
+    """Commands per second. A busy machine can only lower them."""
+    began = time.monotonic()
+    server.direct.must("CONFIG", "RESETSTAT")
+    for _ in range(75):
+        action()
+        time.sleep(0.02)
+    return {name: (count - 1) / (time.monotonic() - began) for name, count in server.calls().items()}
+
+
+def observers(server):
+    """The addresses from which the server is asked again and again. Sentinels are known by their names."""
+    sentinels = re.findall(r" addr=(\S+) .* name=sentinel", server.direct.must("CLIENT", "LIST"))
+    with contextlib.closing(server.connect()) as monitor:
+        monitor.must("MONITOR")
+        lines = [monitor.receive() for _ in range(20)]
+    askers = re.findall(r'(\S+)\] "(?:role|info|cluster)"', "\n".join(lines).lower())
+    return {address for address in askers if askers.count(address) > 2} - set(sentinels)
+
+
+@alone(kind=list(LAYOUTS))
+def test_stalled_master_stays_ready_and_keeps_its_one_observer(cell, kind):
+    with Rig(cell) as rig:
+        home = rig.start(kind)
+        client = rig.serve(IMPATIENT | {"redis.read_policy": "prefer_master"})
+        before = observers(home.master)
+        expect_equal(len(before), 1, "the watch's connections")
+        with frozen(home.master):
+            client.send("GET", rig.key)
+            rig.expect_readiness(200, "is slow")
+            time.sleep(0.6)
+        expect_equal(client.receive(), "ours", "the reply")
+        expect_equal(home.replicas[0].calls().get("get", 0), 0, "reads at the replica")
+        expect_equal(observers(home.master), before, "the watch's connections")
+
+
+@alone(kind=["fixed", "watched", "sharded"])
+def test_master_that_is_always_late_is_adopted(cell, kind):
+    with Rig(cell) as rig:
+        master = rig.start(kind).master
+        with contextlib.closing(master.connect()) as sleeper:
+            sleeper.send("DEBUG", "SLEEP", 0.5)
+            gate = rig.launch({"redis.probe_timeout": "20ms"})
+
+            def is_ready():
+                time.sleep(0.05)
+                sleeper.send("DEBUG", "SLEEP", 0.2)
+                sleeper.receive()
+                return gate.admin("GET", "/readyz").count("is slow")
+
+            expect(eventually(is_ready), "the master is not adopted")
+        expect_equal(cell.connect(gate).call("SET", rig.key, 1), "OK", "the reply")
+
+
+@alone()
+def test_reads_leave_a_master_that_is_called_down(cell):
+    with Rig(cell) as rig:
+        home = rig.start("watched")
+        client = rig.serve(IMPATIENT | {"redis.read_policy": "prefer_master"})
+        home.settle()
+        wait_until(lambda: f"replicas={home.replicas[0].address}" in rig.gate.log(), "the replica may answer reads")
+        home.sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2, "down-after-milliseconds", 500)
+        with frozen(home.master):
+            expect_equal(cell.connect(rig.gate).call("GET", rig.key), "ours", "the reply")
+            rig.expect_readiness(503, "does not answer")
+        client.must("PING")
+
+
+@alone()
+def test_slow_master_is_left_only_for_a_promoted_replica(cell):
+    with Rig(cell) as rig:
+        home = rig.start("fixed")
+        rival = Server(rig.workspace)
+        client = rig.serve(IMPATIENT | {"upstream": [home.master.address, rival.address, home.replicas[0].address]})
+        rival.start()
+        home.settle()
+        wait_until(lambda: rival.calls().get("role"), "the second master is observed")
+        with frozen(home.master):
+            rig.expect_readiness(200, "is slow")
+            home.replicas[0].direct.must("REPLICAOF", "NO", "ONE")
+            expect_equal(client.call("GET", rig.key), "ours", "the reply")
+
+
+@alone(kind=list(LAYOUTS))
+def test_loading_master_is_called_so(cell, kind):
+    with Rig(cell) as rig:
+        master = rig.start(kind).master
+        client = rig.serve({"failover.hold": "1s"})
+        master.direct.must("DEBUG", "POPULATE", 10000, rig.key, 100)
+        master.direct.must("SAVE")
+        master.kill()
+        master.configuration += ["key-load-delay 5000", "loading-process-events-interval-bytes 1024"]
+        master.start()
+        rig.expect_readiness(200 if kind == "sharded" else 503, "is loading")
+        reply = client.call("GET", rig.key)
+        expect(is_error(reply, "NOMASTER", "LOADING") and "loading" in str(reply), f"the reply: {reply}")
+        expect(eventually(lambda: "is loading" in rig.gate.log()), "the log does not say it")
+
+
+@alone(kind=["fixed", "watched", "sharded"])
+def test_master_that_cannot_save_is_degraded(cell, kind):
+    with Rig(cell) as rig:
+        master = rig.start(kind, replicas=0).master
+        client = rig.serve({})
+        (master.folder / "dump.rdb").mkdir()
+        master.direct.must("CONFIG", "SET", "save", "3600 1")
+        master.direct.must("BGSAVE")
+        rig.expect_readiness(200, "MISCONF")
+        expect_equal(client.call("GET", rig.key), "ours", "a read")
+        expect(is_error(client.call("SET", rig.key, 1), "MISCONF"), "a write does not get the server's error")
+
+
+@alone(kind=["fixed", "watched"])
+def test_replica_of_another_master_answers_no_reads(cell, kind):
+    with Rig(cell) as rig:
+        home = rig.start(kind)
+        listed = {"upstream": [server.address for server in home.servers]} if kind == "fixed" else {}
+        rig.serve(listed | {"redis.read_policy": "prefer_replica"})
+        other = Shard(rig.workspace, "", 0)
+        other.start()
+        other.master.direct.must("SET", rig.key, "theirs")
+        home.replicas[0].direct.must("REPLICAOF", HOST, other.master.port)
+        expect(eventually(lambda: "belongs to another master" in rig.gate.log()), "the stranger is not noticed")
+        expect_equal({cell.connect(rig.gate).call("GET", rig.key) for _ in range(4)}, {"ours"}, "the replies")
+
+
+@alone(kind=["watched", "sharded"])
+def test_busy_master_gets_few_questions(cell, kind):
+    with Rig(cell) as rig:
+        master = rig.start(kind).master
+        client = rig.serve({"redis.read_policy": "prefer_replica"})
+        asked = rates(master, lambda: client.must("SET", rig.key, 1))
+        expect(asked["info"] <= 10, f"commands a second: {asked}")
+
+
+@alone()
+def test_loss_report_can_be_turned_off(cell):
+    with Rig(cell) as rig:
+        master = rig.start("fixed").master
+        client = rig.serve({"writes.report_losses": False})
+        asked = rates(master, lambda: client.must("SET", rig.key, 1))
+        expect(asked.get("info", 0) < 1 and asked["role"] <= 5, f"commands a second: {asked}")
+
+
+@alone()
+def test_refused_questions_become_rare(cell):
+    with Rig(cell) as rig:
+        master = rig.start("fixed").master
+        master.direct.must("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-@dangerous")
+        rig.serve({"redis.user": "app", "redis.password": "secret", "redis.probe_interval": "10ms"})
+        rates(master)
+        expect(int(master.info("stats")["total_error_replies"]) <= 6, f"the errors: {master.info('errorstats')}")
+
+
+@alone()
+def test_lost_shard_is_polled_calmly_and_replaced_without_an_epoch(cell):
+    needs_version(7, 0, feature="ADDSLOTSRANGE")
+    with Rig(cell) as rig:
+        home = rig.start("sharded")
+        client = rig.serve({})
+        lost = rig.layout.bare
+        name = lost.master.direct.must("CLUSTER", "MYID")
+        lost.master.kill()
+        rig.expect_readiness(200, "does not answer")
+        client.send("SET", lost.prefix, 1)
+        time.sleep(0.5)
+        asked = rates(home.master)
+        expect(asked["cluster|nodes"] <= 10, f"commands a second: {asked}")
+        new = Server(rig.workspace, clustered=True)
+        new.start()
+        new.direct.must("CLUSTER", "ADDSLOTSRANGE", 16384 * 2 // 3, 16383)
+        survivors = home.servers + rig.layout.other.servers
+        for node in survivors:
+            node.direct.must("CLUSTER", "FORGET", name)
+        for node in survivors:
+            new.direct.must("CLUSTER", "MEET", HOST, node.port, node.bus)
+        expect_equal(client.receive(), "OK", "the reply")
+
+
+@alone()
+def test_planned_failover_avoids_a_sentinel_in_tilt(cell):
+    with Rig(cell) as rig:
+        home = rig.start("watched")
+        tilted = Sentinel(rig.workspace, "mymaster", home.master, home.replicas)
+        tilted.configuration.append("sentinel myid " + "0" * 40)
+        tilted.start()
+        rig.serve({"sentinel": {"addresses": [home.sentinel.address, tilted.address]}})
+        with frozen(tilted):
+            time.sleep(2.2)
+        wait_until(lambda: tilted.info("sentinel")["sentinel_tilt"] == "1", "the sentinel is in TILT mode")
+        command = [cell.scene.program, "failover", "--admin", f"{HOST}:{rig.gate.admin_port}"]
+        wait_until(lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, "the failover is done")
+        expect("+try-failover" not in tilted.process.log.read_text(), "the sentinel in TILT mode was asked")
+
+
+@alone()
+def test_dead_sentinels_count_against_the_majority(cell):
+    with Rig(cell) as rig:
+        sentinel = rig.start("watched").sentinel
+        sentinel.kill()
+        sentinel.configuration += [f"sentinel known-sentinel mymaster {HOST} {rig.workspace.port()} {digit * 40}" for digit in "12"]
+        sentinel.start()
+        rig.serve({})
+        rig.expect_readiness(200, "1 of the 3")
