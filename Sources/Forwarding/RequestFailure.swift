@@ -6,6 +6,8 @@ public enum RequestFailure: Sendable, Hashable {
     case cutShort
     /// It did not run: there was no master for the hold time.
     case noMasterInPool, noMasterInCluster
+    /// It did not run: its master was still loading at the end of the hold time.
+    case masterLoading
 
     /// The error for a Redis client. Its first word is meant for programs.
     public var reply: [UInt8] {
@@ -15,6 +17,7 @@ public enum RequestFailure: Sendable, Hashable {
             case .cutShort: "NOMASTER the link to the master was lost while the command was being sent"
             case .noMasterInPool: "NOMASTER the pool of this command has no master"
             case .noMasterInCluster: "NOMASTER a part of the cluster has no master"
+            case .masterLoading: "NOMASTER the master is loading its data"
             }
         return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
     }

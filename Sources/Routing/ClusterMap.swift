@@ -13,6 +13,7 @@ public final class ClusterMap: Sendable {
         public var epoch: UInt64 = 0
         public var (migrating, importing): ([Int], [Int]) = ([], [])
         public var isAnswering = true
+        public var isLoading = false
         /// A time after it has last got slots from another shard, in monotonic milliseconds; 0 for never.
         public var gainedAt = 0
         /// Whether slots are leaving it, so that any of the others may be on its way by now.

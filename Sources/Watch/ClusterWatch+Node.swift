@@ -41,6 +41,7 @@ extension ClusterWatch {
         var state = ClusterMap.MasterState()
         /// See ``ClusterMap/MasterState``.
         var gainedAt = 0
+        var isLoading = false
         var givesSlotsUntil = 0
         /// The number of slots in its last report.
         var slotCount = 0

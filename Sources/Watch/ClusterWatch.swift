@@ -178,6 +178,8 @@ final class ClusterWatch: PoolWatch {
         case .lost(let reason): failed(node, reason)
         case .interrupted: return
         }
+        let isLoading = node.health == .loading
+        if exchange(&node.isLoading, with: isLoading) != isLoading, node.id.map(isOwner) == true { publishMap() }
         let isNewStandby = followStandby(node)
         if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
         mapChecks.heard(node.endpoint, isLost: !node.isAnswering || !node.state.isAnswering || node.id == nil)
@@ -436,6 +438,7 @@ final class ClusterWatch: PoolWatch {
             guard let pool = node.links?.pool else { continue }
             states[pool] = node.state
             states[pool]?.gainedAt = node.gainedAt
+            states[pool]?.isLoading = node.isLoading
         }
         var addresses: [String: Int] = [:]
         for node in nodes.values where !node.isShared {

@@ -101,6 +101,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         return !seed.isMultiple(of: 3)
     }
 
+    func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
 
     func canSend(to node: Int) -> Bool {

@@ -28,6 +28,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     var closed: Set<Int> = []
 
     func canSend(to node: Int) -> Bool { !closed.contains(node) }
+    func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { true }
     func linkNumber(of node: Int) -> Int { 1 }
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: Int) { sent[node, default: ""] += String(decoding: requests, as: UTF8.self) }

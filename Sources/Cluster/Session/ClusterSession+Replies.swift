@@ -99,7 +99,7 @@ extension ClusterSession {
 
     func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
         // Only a split transaction must know that a master is gone: none of its parts may run then.
-        if units[place]?.isTrial == true, failure != noMaster || observers[place] == nil { return acceptTrial(place) }
+        if units[place]?.isTrial == true, failure != noMaster && failure != .masterLoading || observers[place] == nil { return acceptTrial(place) }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
         if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }

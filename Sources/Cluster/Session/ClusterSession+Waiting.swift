@@ -219,7 +219,8 @@ extension ClusterSession {
         }
         if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
             if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
-            failed(request.place, request.part, noMaster)
+            let isLoading = node(for: request).map { map.states[$0]?.isLoading ?? links.isLoading($0) } ?? false
+            failed(request.place, request.part, isLoading ? .masterLoading : noMaster)
             return true
         }
         if map.isAcrossPools, request.slot >= 0, !map.masters.contains(request.slot), !request.request.isEmpty { return startElsewhere(request) }

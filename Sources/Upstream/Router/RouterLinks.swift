@@ -212,6 +212,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
+    func isLoading(_ node: ClusterMap.Node) -> Bool { server(node)?.topology.masterState == .loading }
     func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
 
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
