@@ -5,6 +5,7 @@ import re
 import subprocess
 import time
 
+import pytest
 from clients import RESP2, is_error
 from gate import Gate
 from matrix import expect, expect_equal, needs_version, promise
@@ -26,6 +27,7 @@ def alone(**variants):
 class Rig:
     def __init__(self, cell):
         self.cell = cell
+        self.program = cell.scene.program
         self.workspace = Workspace(cell.scene.workspace.subfolder(cell.name), cell.scene.workspace.ports)
 
     def __enter__(self):
@@ -42,7 +44,7 @@ class Rig:
         return self.layout.home
 
     def launch(self, settings):
-        return Gate(self.workspace, self.cell.scene.program, self.layout.settings() | settings)
+        return Gate(self.workspace, self.program, self.layout.settings() | settings)
 
     def serve(self, settings):
         self.gate = self.launch(settings)
@@ -267,3 +269,50 @@ def test_dead_sentinels_count_against_the_majority(cell):
         sentinel.start()
         rig.serve({})
         rig.expect_readiness(200, "1 of the 3")
+
+
+@alone(kind=["fixed", "watched", "sharded"])
+def test_name_that_stops_resolving_keeps_its_address(cell, kind):
+    unshare = ["unshare", "--map-root-user", "--mount"]
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode:
+        pytest.skip("a hosts file of its own needs a mount namespace")
+    with Rig(cell) as rig:
+        master = rig.start(kind).master
+        folder = rig.workspace.folder
+        (folder / "hosts").write_text(f"{HOST} redis.test\n")
+        (folder / "nsswitch.conf").write_text("hosts: files\n")
+        mounts = " && ".join(f"mount --bind {folder / name} /etc/{name}" for name in ("hosts", "nsswitch.conf"))
+        rig.program = folder / "confined"
+        rig.program.write_text(f"#!/bin/sh\nexec {' '.join(unshare)} sh -c '{mounts} && exec \"$@\"' sh {cell.scene.program} \"$@\"\n")
+        rig.program.chmod(0o755)
+        client = rig.serve({"redis.address_map": [f"{master.address}=redis.test:{master.port}"]})
+        (folder / "hosts").write_text("")
+        master.direct.must("CLIENT", "KILL", "TYPE", "normal")
+        expect(eventually(lambda: "no longer resolves" in rig.gate.log()), "the log does not say it")
+        expect(eventually(lambda: observers(master)), "the watch does not come back")
+        expect_equal(client.call("GET", rig.key), "ours", "the reply")
+
+
+@alone(certified=["name", "address"])
+def test_nodes_that_announce_host_names_are_reached_by_tls(cell, certified):
+    needs_version(7, 0, feature="cluster-announce-hostname")
+    with Rig(cell) as rig:
+        host, subject = ("localhost", "DNS:localhost") if certified == "name" else (HOST, f"IP:{HOST}")
+        certificate = rig.workspace.folder / "certificate"
+        key = rig.workspace.folder / "key"
+        request = f"openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName={subject}".split()
+        subprocess.run([*request, "-keyout", key, "-out", certificate], capture_output=True, check=True)
+        nodes = {rig.workspace.port(): Server(rig.workspace, clustered=True) for _ in range(2)}
+        for index, (port, node) in enumerate(nodes.items()):
+            node.configuration += [f"tls-port {port}", f"tls-cert-file {certificate}", f"tls-ca-cert-file {certificate}", f"tls-key-file {key}"]
+            node.configuration += ["tls-auth-clients no", "tls-cluster yes", "cluster-announce-hostname localhost"]
+            node.start()
+            if not eventually(lambda node=node: re.search("Ready to accept|FATAL", node.process.log.read_text()))[0].startswith("Ready"):
+                pytest.skip("the server is built without TLS")
+            node.direct.must("CLUSTER", "ADDSLOTSRANGE", 8192 * index, 8192 * index + 8191)
+        seed, other = nodes
+        nodes[other].direct.must("CLUSTER", "MEET", HOST, seed, nodes[seed].bus)
+        settings = {"cluster": [f"{host}:{seed}"], "redis.tls_ca": str(certificate), "redis.address_map": [f"localhost:{seed}={HOST}:{seed}"]}
+        wait_until(lambda: all("state:ok" in node.direct.must("CLUSTER", "INFO") for node in nodes.values()), "the cluster is up")
+        client = cell.connect(Gate(rig.workspace, rig.program, settings))
+        expect_equal([client.call("SET", name, 1) for name in "ab"], ["OK", "OK"], "the replies of both nodes")

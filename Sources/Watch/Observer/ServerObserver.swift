@@ -11,8 +11,8 @@ import Sentinel
 final class ServerObserver {
     /// The shortest regular interval for INFO, which keeps it below ten a second.
     static let informationMilliseconds = 110
-    /// The pause between connection attempts during a gap in the network.
-    private static let gapRetryMilliseconds = 100
+    /// The pause between connection attempts during a gap in the network, or if the server closes one connection after another.
+    private static let retryMilliseconds = 100
     private static let serverNamesMax = 4
 
     private let context: WatchContext
@@ -26,6 +26,7 @@ final class ServerObserver {
     private var needsNewConnection = false
     private var refusalBackoff = ReconnectBackoff(minMilliseconds: 250, maxMilliseconds: 5000)
     private var pausedUntil = 0
+    private var interruptedAt = 0
     /// The names for which the server's certificate is accepted, in the order in which they are tried.
     private var serverNames: [String]
     private var loggedState = ServerState.healthy
@@ -131,13 +132,14 @@ final class ServerObserver {
             health.answered(report.condition, now: now)
             deliver(.answered(report, from: address))
         case .lost(let reason, isTimeout: true):
-            pausedUntil = now + Self.gapRetryMilliseconds
+            pausedUntil = now + Self.retryMilliseconds
             let action = health.connectionTimedOut(gapMilliseconds: context.gapMilliseconds, now: now)
             deliver(action == .retry ? .interrupted : .lost(reason))
         case .lost(let reason, isTimeout: false):
             let isAboutCertificate = reason.contains("certificate")
             if isAboutCertificate, takeNextServerName() { return schedule() }
             let action = health.connectionClosed()
+            if action == .retry { pausedUntil = exchange(&interruptedAt, with: now) + Self.retryMilliseconds }
             if isAboutCertificate || ErrorText.refusesPassword(reason) { pausedUntil = now + refusalBackoff.next(random: context.random()) }
             deliver(action == .retry ? .interrupted : .lost(reason))
         }

@@ -78,7 +78,8 @@ final class ConfirmationRounds {
     /// - Parameter isSameProcess: whether a link of that generation was to the present server; nil if that is not known.
     func script(markerTag: String?, isSameProcess: (Asked, UInt64) -> Bool?) -> ScriptedQuestions.Script {
         (takenCount, goal, offsets) = (asked.count, nil, nil)
-        var script: ScriptedQuestions.Script = !refusals.isEmpty && now - triedAt >= Self.retrialMilliseconds ? trial(markerTag: markerTag) : []
+        let isRetrial = !refusals.isEmpty && now - triedAt >= Self.retrialMilliseconds
+        var script: ScriptedQuestions.Script = isRetrial ? trial(markerTag: markerTag) : []
         for (index, one) in asked.enumerated() where one.goal == nil {
             guard case .settle(_, let marker, let linkID, let generation) = one.request, let isSame = isSameProcess(one, generation) else { continue }
             // What the lost link has sent could still run here.
@@ -106,7 +107,14 @@ final class ConfirmationRounds {
         if replicas.count > 0 {
             script.append(ScriptedQuestions.line("WAIT", "\(replicas.count)", "\(limit)") { [unowned self] in note($0, to: "WAIT") })
         }
-        return script + [ScriptedQuestions.line("ROLE") { [unowned self] in if case .master(_, let listed) = ServerRole($0) { offsets = listed } }]
+        script.append(ScriptedQuestions.line("ROLE") { [unowned self] in if case .master(_, let listed) = ServerRole($0) { offsets = listed } })
+        return isRetrial || refusals.isEmpty ? script : script.filter { !awaitsRetrial($0.command[0].uppercased()) }
+    }
+
+    /// Returns whether a command of every round is left out, because each refusal would count in the master's errors.
+    private func awaitsRetrial(_ name: String) -> Bool {
+        guard ["SET", "ROLE", "WAIT"].contains(name), let error = refusals[name] else { return false }
+        return error.hasPrefix("NOPERM") || error.hasPrefix("ERR unknown command")
     }
 
     private func reading(_ marker: Marker, for index: Int, killing linkID: Int?) -> ScriptedQuestions.Script {

@@ -237,7 +237,7 @@ package final class ReplicationWatch {
         guard isIdentified else {
             return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial(markerTag: markerTag) : [])
         }
-        let isDue = (!runsRounds || now - surveyedAt >= (rounds.asked.isEmpty ? surveyPause : Self.trustMilliseconds)) && !concerns.isBlind
+        let isDue = now - surveyedAt >= (rounds.asked.isEmpty ? surveyPause : Self.trustMilliseconds) && !concerns.isBlind
         let isSameProcess = { [self] (asked: ConfirmationRounds.Asked, generation: UInt64) -> Bool? in
             concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
         }
@@ -340,7 +340,7 @@ package final class ReplicationWatch {
         (protection.generation, protection.markerTag, protection.holdMilliseconds) = (place?.generation ?? 0, markerTag, holdMilliseconds)
         protection.hasReplicaInStep = rounds.isMaster && rounds.replicas.count > 0
         protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && isWatching
-        protection.isWatched = isWatching
+        protection.isWatched = connection != nil
         protection.wantsOffsets = isWatching && reportsLosses && !confirms && history.hasStream
         guard arbiter != nil, exchange(&published, with: protection) != protection else { return }
         context.events.tell(loop: nil, .protection(protection), ofPool: context.pool)
