@@ -283,7 +283,7 @@ def test_name_that_stops_resolving_keeps_its_address(cell, kind):
         (folder / "nsswitch.conf").write_text("hosts: files\n")
         mounts = " && ".join(f"mount --bind {folder / name} /etc/{name}" for name in ("hosts", "nsswitch.conf"))
         rig.program = folder / "confined"
-        rig.program.write_text(f"#!/bin/sh\nexec {' '.join(unshare)} sh -c '{mounts} && exec \"$@\"' sh {cell.scene.program} \"$@\"\n")
+        rig.program.write_text(f'#!/bin/sh\nexec {" ".join(unshare)} sh -c \'{mounts} && exec "$@"\' sh {cell.scene.program} "$@"\n')
         rig.program.chmod(0o755)
         client = rig.serve({"redis.address_map": [f"{master.address}=redis.test:{master.port}"]})
         (folder / "hosts").write_text("")
