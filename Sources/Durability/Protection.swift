@@ -9,7 +9,7 @@ public struct Protection: Sendable, Equatable {
     public var markerTag: String? = ""
     /// How long writes wait, in milliseconds; nil for as long as the pool's commands do.
     public var holdMilliseconds: Int?
-    /// Whether the watch has a connection to the master for all this.
+    /// Whether the watch has a connection for confirmation rounds, besides the observer's.
     public var isWatched = false
     /// Whether it wants to know the offsets of writes that are acknowledged without a round.
     public var wantsOffsets = false

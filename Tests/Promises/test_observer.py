@@ -80,8 +80,14 @@ def observers(server):
     sentinels = re.findall(r" addr=(\S+) .* name=sentinel", server.direct.must("CLIENT", "LIST"))
     with contextlib.closing(server.connect()) as monitor:
         monitor.must("MONITOR")
-        lines = [monitor.receive() for _ in range(20)]
-    askers = re.findall(r'(\S+)\] "(?:role|info|cluster)"', "\n".join(lines).lower())
+        lines = (monitor.receive().lower() for _ in range(1000))
+        questions = filter(None, (re.search(r'(\S+)\] "(?:role|info|cluster)"', line) for line in lines))
+        # A new link asks once.
+        askers = []
+        for question in questions:
+            askers.append(question[1])
+            if askers.count(question[1]) == 10:
+                break
     return {address for address in askers if askers.count(address) > 2} - set(sentinels)
 
 
