@@ -5,6 +5,8 @@ import Glibc
 public struct ConnectOptions {
     /// Timeout for the connect and the TLS handshake together.
     public var timeoutMilliseconds: Int
+    /// Whether the timeout ends with the connect. The kernel accepts a connection, but only the server itself can shake hands.
+    public var waitsForSlowHandshake = false
     /// How long sent bytes may stay unacknowledged before the kernel drops the connection (`TCP_USER_TIMEOUT`).
     public var userTimeoutMilliseconds: Int
     /// How long the peer may be silent before the kernel sends keepalive probes; 0 leaves it to the system.

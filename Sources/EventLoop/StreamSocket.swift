@@ -82,7 +82,8 @@ public final class StreamSocket: SocketEventHandler {
             }
         }
         watchWritable()
-        deadline = LoopTimer(loop, milliseconds: options.timeoutMilliseconds) { [unowned self] in
+        deadline = LoopTimer(loop, milliseconds: options.timeoutMilliseconds) { [unowned self, waits = options.waitsForSlowHandshake] in
+            if waits, phase == .handshaking { return }
             self.fail(.connectFailed(IOError("connect to \(address)", ETIMEDOUT)))
         }
     }

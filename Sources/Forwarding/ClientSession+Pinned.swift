@@ -4,14 +4,15 @@ import RESP
 /// Requests of a pinned client. They all go over its own link in the order sent, except for those that the proxy answers.
 extension ClientSession {
     mutating func nextPinned(_ bytes: Span<UInt8>, from start: Int) -> Step {
-        // A request on a link for itself is answered first.
-        guard let box = pinBox, inFlight == 0 else { return .wait }
+        guard let box = pinBox else { return .wait }
+        // What is on another link is answered first. Only scans can join each other there.
+        guard inFlight == 0 else { return nextScan(bytes, from: start, box) }
         if box.session.isEnding { return .wait }
         if let failure = box.failure { return closeWhenAnswered(failure, from: start, box) }
         var end = start
         let (kinds, limits) = (rules.kinds, rules.limits)
-        let awaitedMax = rules.allowance < ownAwaitedMax ? min(ownAwaitedMax, box.session.awaited.count + rules.allowance) : ownAwaitedMax
-        while partial == nil, box.session.awaited.count < awaitedMax {
+        let awaitedMax = rules.allowance < ownWindow ? min(ownWindow, box.session.awaited.count + rules.allowance) : ownWindow
+        while partial == nil, hasRoom(box, awaitedMax: awaitedMax) {
             let rest = bytes.extracting(end..<bytes.count)
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
             let kind = kinds.kind(of: rest.extracting(frame.name), second: rest.extracting(frame.second))
@@ -30,12 +31,22 @@ extension ClientSession {
         return end > start ? .forward(end: end) : nextUnusual(bytes, from: start, box)
     }
 
+    private func nextScan(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox) -> Step {
+        let rest = bytes.extracting(start..<bytes.count)
+        guard partial == nil, inFlight < windowNow, box.session.tie == .none, let frame = RequestScanner.wholeRequest(rest, limits: rules.limits),
+            Request(frame, in: rest, rules.kinds).kind == .scan
+        else { return .wait }
+        return .translate(.cursor, nil, end: start + frame.byteCount)
+    }
+
     /// Whether the next reply on the own link is that to INFO.
     public var awaitsInformation: Bool { pinBox?.session.awaited.first == .information }
 
-    /// The most requests in flight on the own link. Fewer while replies are large: Redis produces all of them at once, whether
-    /// the client reads or not, and serves nobody else meanwhile.
-    private var ownAwaitedMax: Int { largeCountdown > 0 ? min(Self.windowMin, rules.inFlightMax) : rules.inFlightMax }
+    /// Returns whether the own link takes another request. A long pipeline goes on only while its requests can be kept for a failover.
+    private func hasRoom(_ box: PinnedBox, awaitedMax: Int) -> Bool {
+        let count = box.session.awaited.count
+        return count < awaitedMax && (count < rules.inFlightMax || box.sent.totalBytes < rules.clientMemoryBytes / 4 * 3)
+    }
 
     private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox) -> Step {
         let rest = bytes.extracting(start..<bytes.count)
@@ -61,7 +72,7 @@ extension ClientSession {
                 guard mayAnswer(box) else { return .wait }
                 if let step = answer(request, end: end, box) { return step }
             }
-            if box.session.mustWait(request.kind) || box.session.awaited.count >= ownAwaitedMax { return .wait }
+            if box.session.mustWait(request.kind) || !hasRoom(box, awaitedMax: ownWindow) { return .wait }
             if request.kind == .waitsForReplicas, let step = waitForReplicas(request, rest.extracting(0..<frame.byteCount), end: end, box) {
                 return step
             }

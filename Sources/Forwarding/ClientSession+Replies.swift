@@ -3,17 +3,31 @@ import RESP
 
 /// Replies to a client.
 extension ClientSession {
-    /// Average size up to which replies do not reduce the window, in bytes.
-    static let usualReplyBytes = 4 << 10
-    /// Commands in flight that are allowed however large the replies are.
-    static let windowMin = 4
+    /// How many times as many commands may be in flight on own links as on a shared one.
+    private static let ownWindowFactor = 16
     /// Small replies after a large one until the client may use the shared link again.
     static let smallRepliesUntilShared: UInt8 = 32
 
     /// Whether the client's replies have proved to be of usual size, so that others may wait behind its pipelines.
-    public var isProven: Bool { window > NewcomerWindow.usualMax }
-    /// The most requests that may be in flight on the shared link now.
-    var windowNow: Int { isProven ? window : min(window, rules.newcomers.size) }
+    public var isProven: Bool { !replySizes.isEmpty && replySizes.window(bytesMax: rules.newcomers.awaitedBytesMax) > NewcomerWindow.usualMax }
+
+    /// The most requests that may be in flight on the shared link now, or at the router.
+    @inline(__always) var windowNow: Int {
+        if largeCountdown > 0, rules.run != nil { return ownWindow }
+        let window = min(rules.inFlightMax, replySizes.window(bytesMax: rules.newcomers.awaitedBytesMax))
+        if replySizes.areKnown { return window }
+        return min(window, isProven ? 2 * NewcomerWindow.usualMax : rules.newcomers.size)
+    }
+
+    /// The most requests in flight on own links. A client that does not read gets no replies from there, and so sends no more.
+    var ownWindow: Int { min(rules.inFlightMax * Self.ownWindowFactor, replySizes.window(bytesMax: ReplySizes.apartBytesMax)) }
+
+    /// Lets the rest of a pipeline use own links. Returns false if it does so already, or if links are scarce.
+    @inline(never) mutating func leavesSharedLink() -> Bool {
+        guard largeCountdown == 0, !isOverdue, !isRerunning, rules.hasRoomForLinks() else { return false }
+        largeCountdown = Self.smallRepliesUntilShared
+        return true
+    }
 
     /// Whether the own link may owe more replies than were counted; see ``CommandKind/mayForgeReplies``.
     public var linkMayOweReplies: Bool { pinBox.map { $0.session.hasSent.script && ($0.hasError || $0.session.hasSent.transaction) } ?? false }
@@ -22,16 +36,14 @@ extension ClientSession {
     public mutating func repliesArrived(_ count: Int, bytes: Int = 0) {
         inFlight = max(0, inFlight &- count)
         if largeCountdown > 0, rules.run != nil { largeCountdown -= UInt8(min(count, Int(largeCountdown))) }
-        window = min(rules.inFlightMax, window &+ count)
-        guard count > 0, bytes > count &* Self.usualReplyBytes else { return }
-        window = min(window, max(Self.windowMin, rules.newcomers.awaitedBytesMax / (bytes / count)))
+        replySizes.add(bytes: bytes, completed: count)
     }
 
+    /// Notes bytes of replies that ``repliesArrived(_:bytes:)`` does not get: those on the own link, and those that pass unread.
+    public mutating func replyBytesPassed(_ count: Int) { replySizes.add(bytes: count, completed: 0) }
+
     /// Notes a reply so large that the next commands should use the client's own link.
-    public mutating func sawLargeReply() {
-        largeCountdown = Self.smallRepliesUntilShared
-        window = min(Self.windowMin, rules.inFlightMax)
-    }
+    public mutating func sawLargeReply() { largeCountdown = Self.smallRepliesUntilShared }
 
     /// When the oldest unanswered request on the client's own link was sent, in monotonic milliseconds.
     public var oldestOwnSentAt: Int? { pinBox?.sent.firstSentAt }
@@ -43,6 +55,7 @@ extension ClientSession {
     public mutating func ownReplyArrived(marker: UInt8, edges: ReplyEdges) -> OwnReplyEffect {
         guard let box = pinBox else { return .none }
         if largeCountdown > 0 { largeCountdown -= 1 }
+        replySizes.add(bytes: 0, completed: 1)
         if marker == UInt8(ascii: "-") {
             rules.tally.countError(box.sent.firstKind ?? .unknown)
             box.hasError = true

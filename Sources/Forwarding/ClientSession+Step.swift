@@ -17,8 +17,8 @@ extension ClientSession {
         case callScript(ShortScripts.Name, CommandKind, end: Int)
         /// Send one request in this form over the shared link, then call ``shared(_:)``.
         case shareRewritten([UInt8], end: Int, reads: Int)
-        /// Send the request up to `end` over a link for itself and translate its reply, then call ``shared(_:)``. If the request
-        /// was inline, it is given in RESP.
+        /// Send the request up to `end` and translate its reply, then call ``shared(_:)``. All but scans need a link for
+        /// themselves. If the request was inline, it is given in RESP.
         case translate(ReplyTranslation, [UInt8]?, end: Int)
         /// Give the request up to `end` to the client's router, then call ``shared(_:)``. If it was inline, it is given in RESP. Behind routes
         /// or a cluster, this takes the place of ``translate(_:_:end:)`` and of all that needs an own link.
@@ -40,7 +40,7 @@ extension ClientSession {
         /// Send this WAIT or WAITAOF over the client's own link as a ``ReplicaWait``; nothing else is in flight. `isQueued` means that
         /// a transaction is open.
         case waitForReplicas([UInt8], isQueued: Bool, end: Int)
-        /// The client chose this database. Once Redis has accepted it, call ``selected(_:)``.
+        /// The client chose this database. Once Redis has accepted it, call ``selected(_:)``. A router may have requests in flight.
         case select(Int, end: Int)
         /// The client chose this protocol version, and perhaps a name. Once Redis has accepted it, call ``greeted(_:name:)``.
         case greet(version: Int, name: [UInt8]?, end: Int)

@@ -27,12 +27,12 @@ public struct ClientSession: ~Copyable {
     public var state = SessionState()
     // Every idle client has these, so the small ones are declared together.
     var flags = Flags<Flag>()
-    /// Replies to wait for until the client may use the shared link again, because one was large.
+    /// Replies to wait for until the client may use the shared link again, because one was large, or a pipeline did not fit there.
     var largeCountdown: UInt8 = 0
     /// The kind of the command that caused the last ``Step/needLink(end:)``.
     var unsharedKind = CommandKind.plain
     private var inFlightNumber: Int32 = 0
-    private var windowNumber: Int32
+    var replySizes: ReplySizes
 
     /// Unanswered requests on the shared link, or at the router.
     public internal(set) var inFlight: Int {
@@ -40,16 +40,10 @@ public struct ClientSession: ~Copyable {
         set { inFlightNumber = Int32(clamping: newValue) }
     }
 
-    /// The most that are allowed.
-    var window: Int {
-        get { Int(windowNumber) }
-        set { windowNumber = Int32(clamping: newValue) }
-    }
-
     /// - Parameter isProven: whether the client may send as many commands at once as one whose replies are known to be small.
     public init(_ rules: SessionRules, isProven: Bool = false) {
         self.rules = rules
-        windowNumber = Int32(clamping: isProven ? rules.inFlightMax : min(NewcomerWindow.usualMax, rules.inFlightMax))
+        replySizes = ReplySizes(areKnown: isProven)
         isAuthenticated = rules.authentication == nil
     }
 
@@ -84,7 +78,7 @@ public struct ClientSession: ~Copyable {
     public var awaitsOneReplyAlone: Bool { pinBox.map { $0.session.awaited.count == 1 && $0.session.leavesNothing } ?? false }
     /// Whether a part of an incomplete request was sent to Redis.
     public var isMidRequest: Bool { pinBox?.session.isStreaming ?? partial?.isPassing ?? false }
-    /// Whether a recent reply was so large that the next ones should not hold up other clients.
+    /// Whether recent replies were so large or so many that the next ones should not hold up other clients.
     public var expectsLargeReplies: Bool { largeCountdown > 0 }
     /// Whether a transaction is open on the own link.
     public var isInTransaction: Bool { pinBox?.session.isInTransaction ?? false }
@@ -202,10 +196,11 @@ public struct ClientSession: ~Copyable {
             if pinBox != nil { return nextPinned(bytes, from: start) }
             if partial?.isPassing == true { return nextPiece(bytes, from: start) }
         }
-        guard isAuthenticated, detour.isNone, largeCountdown == 0 else { return nextUnusual(bytes, from: start, nil, routed) }
+        guard isAuthenticated, detour.isNone, largeCountdown == 0 || rules.run != nil else { return nextUnusual(bytes, from: start, nil, routed) }
         // Read outside the loop, because each access to the rules costs reference counting.
         let (kinds, limits, run) = (rules.kinds, rules.limits, rules.run)
-        let allowed = min(windowNow &- inFlight, rules.allowance)
+        let room = windowNow &- inFlight
+        let allowed = min(room, rules.allowance)
         var (end, count, reads) = (start, 0, 0)
         run?.removeAll()
         while count < allowed {
@@ -222,6 +217,8 @@ public struct ClientSession: ~Copyable {
             end &+= frame.byteCount
             count &+= 1
         }
+        // In parts, a long pipeline would take a round trip for each.
+        if count >= room, end < bytes.count, replySizes.areKnown, leavesSharedLink() { return next(bytes, from: start, routed) }
         return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, routed)
     }
 
@@ -230,8 +227,10 @@ public struct ClientSession: ~Copyable {
         let (kind, end) = (request.kind, start &+ request.frame.byteCount)
         if kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: countMax) { return transaction }
         if rules.run == nil, let translation = kind.translation(of: bytes.extracting(start..<end)) {
-            return inFlight == 0 ? .translate(translation, nil, end: end) : .wait
+            return inFlight == 0 || translation == .cursor ? .translate(translation, nil, end: end) : .wait
         }
+        // A shared link has one database, so each SELECT within a pipeline would wait for the replies before it.
+        if kind == .select, !rules.confirmsWrites, inFlight > 0, end < bytes.count, rules.run == nil { _ = leavesSharedLink() }
         guard kind.needsOwnLinkAsItIs else { return nextUnusual(bytes, from: start, request.frame, routed) }
         unsharedKind = kind
         rules.run?.set(request)
@@ -274,6 +273,8 @@ public struct ClientSession: ~Copyable {
                 return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
             }
             if rules.run != nil, let step = route(request, rest.extracting(0..<frame.byteCount), end: end, routed) { return step }
+            if rules.run != nil, request.kind == .select, let database = request.database { return .select(database, end: end) }
+            if rules.run == nil, request.kind == .scan { return .translate(.cursor, request.encoded, end: end) }
             return inFlight > 0 ? .wait : unshared(request, end: end)
         }
     }
@@ -363,6 +364,7 @@ public struct ClientSession: ~Copyable {
         case .clusterQuestion: return .describeCluster(request.arguments, end: end)
         case .quit: return .close(LocalReply.ok)
         case .reset: return request.argumentCount == 1 ? .reset(LocalReply.reset, end: end) : .answer(LocalReply.wrongCount("reset"), end: end)
+        case .select where largeCountdown > 0 && rules.run == nil: return .needLink(end: end)
         case .select: return request.database.map { .select($0, end: end) } ?? .needLink(end: end)
         case .hello: return hello(request, end: end)
         case .auth:

@@ -17,6 +17,7 @@ public struct DefaultUserAccess: Sendable {
     static let attentionMilliseconds = 2000
 
     private var last: (isServed: Bool, at: Int)?
+    private var lastAskedAt = Int.min
     private var newcomerAt: Int?
     /// Whether a client has connected since the last ``forget(now:)``.
     private var isAwaited = false
@@ -31,10 +32,13 @@ public struct DefaultUserAccess: Sendable {
     public init() {}
 
     /// Notes whether Redis served a link that was opened at `at`, in monotonic milliseconds.
-    public mutating func saw(served: Bool, at: Int) {
-        if at <= forgottenAt { return }
-        if seenAt == nil, let last, last.at > at { return }
-        (last, seenAt) = ((served, at), nil)
+    ///
+    /// - Parameter answeredAt: when the answer came. Its age counts from then, or the answers of a slow server would all be too old.
+    public mutating func saw(served: Bool, at: Int, answeredAt: Int? = nil) {
+        guard at > forgottenAt, at >= lastAskedAt else { return }
+        lastAskedAt = at
+        last = (served, answeredAt ?? at)
+        seenAt = nil
     }
 
     /// Whether any client has ever connected for which this matters.

@@ -1,7 +1,7 @@
 /// The states in which idle links are kept ready for clients that need their own, and how many links of each.
 ///
-/// The default state has all of them from the start. Another one begins with a few and gets twice as many each time that none was
-/// left, so that one client in an unusual database does not cost the server a dozen connections.
+/// A state has none until a client needs one. It begins with a few and gets twice as many each time that none was left, so that an idle server,
+/// or one client in an unusual database, does not cost a dozen connections.
 public struct LinkDemand {
     /// How many states are remembered.
     private static let statesMax = 3
@@ -9,7 +9,7 @@ public struct LinkDemand {
     private static let countMax = 1 << 10
 
     /// Latest first.
-    private var wanted = [(state: SessionState(), count: countMax)]
+    private var wanted: [(state: SessionState, count: Int)] = []
 
     public init() {}
 
@@ -21,6 +21,9 @@ public struct LinkDemand {
         wanted.insert((state.shared, former?.count ?? Self.countAtFirst), at: 0)
         if wanted.count > Self.statesMax { wanted.removeLast() }
     }
+
+    /// Keeps one link with `state`, unless others are kept: for the pool's own questions, and to show that the server answers.
+    public mutating func keepOne(_ state: SessionState) { if wanted.isEmpty, state.identity <= 0 { wanted.append((state.shared, 1)) } }
 
     /// Notes that a client needed a link with `state`, and that there was none.
     public mutating func wasShort(of state: SessionState) {

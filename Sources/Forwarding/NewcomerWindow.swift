@@ -1,7 +1,7 @@
 /// Limits how many commands new clients may have in flight on a shared link while the size of their replies is unknown.
 ///
 /// Everything after a command waits until its reply has been read, so new clients share one short queue. A single one may fill
-/// it; many at a time get one command each. Each reply of usual size allows one more. After recent large replies, new clients get
+/// it; many at a time get one command each. Their first replies decide the rest (``ReplySizes``). After recent large replies, new clients get
 /// less and use separate links (``isCautious``).
 ///
 /// Each loop has one.

@@ -94,7 +94,16 @@ struct PinnedSession: ~Copyable {
         if awaited.last == .monitor || awaited.last == .reset || awaited.asksForLogin { return true }
         switch first {
         case .subscribe, .unsubscribe: return !Self.isAboutSubscriptions(kind) || isInTransaction
-        default: return !kind.leavesLinkClean
+        default: return !kind.leavesLinkClean && !joinsPipeline(kind)
+        }
+    }
+
+    /// Returns whether the effect of a command that may change the connection can be followed without the earlier replies.
+    private func joinsPipeline(_ kind: CommandKind) -> Bool {
+        switch kind {
+        case .spending: true
+        case .select, .clientSetInfo, .clientSetName, .clientGetName: !asksForTransaction && !isInTransaction
+        default: false
         }
     }
 

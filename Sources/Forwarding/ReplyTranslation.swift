@@ -1,4 +1,4 @@
-/// How the reply to a command is changed so that it is valid for a client of the proxy. Such a command runs on a link for itself.
+/// How the reply to a command is changed so that it is valid for a client of the proxy.
 public enum ReplyTranslation: Sendable, Equatable {
     /// The cursor of SCAN, HSCAN, SSCAN or ZSCAN (``ScanCursor``).
     case cursor

@@ -230,7 +230,9 @@ public struct RequestLedger: ~Copyable {
             }
             offset += Int(entry.byteCount)
             let kept = KeptRequest.all(in: bytes.span).dropFirst(Int(entry.answered))
-            guard isWanted(entry.owner), kept.count == Int(entry.left), kept.allSatisfy({ KeptRequest.kind(of: $0.span, kinds) == .read }) else {
+            guard isWanted(entry.owner), kept.count == Int(entry.left),
+                kept.allSatisfy({ [.read, .scan].contains(KeptRequest.kind(of: $0.span, kinds)) })
+            else {
                 others.insert(entry.owner)
                 continue
             }

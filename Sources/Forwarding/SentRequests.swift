@@ -20,7 +20,7 @@ struct SentRequests: ~Copyable {
     private var bytes = ByteBuffer()
     private var entries = FirstInFirstOut<Entry>()
     /// The length of all requests, kept or not.
-    private var totalBytes = 0
+    private(set) var totalBytes = 0
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 

@@ -27,6 +27,10 @@ public final class SessionRules {
     let run: RequestRun?
     /// The most requests that the next step may take. Lowered for a client whose rate is limited.
     public var allowance = Int.max
+    /// Returns whether a client may take a link of its own that it could do without.
+    public var hasRoomForLinks: () -> Bool = { false }
+    /// Whether writes are confirmed. A link needs a new marker after each SELECT then, which takes longer than a change of link.
+    public var confirmsWrites = false
 
     /// - Parameter authentication: nil if the proxy has no password for clients; AUTH then goes to Redis.
     public init(

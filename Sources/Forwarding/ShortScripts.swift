@@ -47,6 +47,8 @@ public final class ShortScripts {
     public var usersWithoutEval: Set<Int> = []
     /// The longest short call, in microseconds; 0 if no script shares a link.
     public var limitMicroseconds: Int
+    /// What any reply may take, for the way to the server and back. That is not the script's time.
+    public var travelMicroseconds = 0
 
     public init(limitMicroseconds: Int = 0) { self.limitMicroseconds = limitMicroseconds }
 
@@ -63,7 +65,9 @@ public final class ShortScripts {
     ///   - now: monotonic microseconds.
     public func called(_ name: Name, by owner: RequestLedger.Owner, after repliesBefore: Int, now: Int) {
         defer { callCount &+= 1 }
-        if let oldest = timings.first, now - oldest.since > Self.overdueMicroseconds { credits[timings.removeFirst().name] = nil }
+        if let oldest = timings.first, now - oldest.since - travelMicroseconds > Self.overdueMicroseconds {
+            credits[timings.removeFirst().name] = nil
+        }
         guard limitMicroseconds > 0, timings.count < Self.timingsMax, !timings.contains(where: { $0.name == name || $0.owner == owner }) else {
             return
         }
@@ -80,7 +84,7 @@ public final class ShortScripts {
             return
         }
         let timing = timings.remove(at: index)
-        let microseconds = (now - timing.since) / max(1, min(Self.overlapMax, callCount &- timing.callsBefore))
+        let microseconds = (now - timing.since - travelMicroseconds) / max(1, min(Self.overlapMax, callCount &- timing.callsBefore))
         let credit = credits[timing.name] ?? 0
         if microseconds >= limitMicroseconds {
             let isLost = credit <= Self.penalty || microseconds / Self.overlapMax >= limitMicroseconds

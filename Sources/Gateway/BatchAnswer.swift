@@ -17,11 +17,6 @@ import Rendering
 public final class BatchAnswer: Equatable {
     /// Bytes collected before a part is sent.
     private static let partBytes = 64 << 10
-    /// Most commands in flight at a time; the second value applies while replies are large.
-    private static let windowUsual = 64
-    private static let windowLarge = 4
-    /// Smallest size of a large reply.
-    private static let largeReplyBytes = 64 << 10
     private static let tooLarge: StaticString = "the answer is larger than http.max_reply allows"
 
     public private(set) var isTransaction: Bool
@@ -39,8 +34,6 @@ public final class BatchAnswer: Equatable {
     /// The error of the first command of the transaction that was not queued.
     private var queueError: [UInt8] = []
     private var status = 200
-    /// Most commands in flight at a time; fewer while replies are large.
-    public private(set) var window = BatchAnswer.windowUsual
 
     /// - Parameter bytesMax: approximate limit of the whole body. The errors for commands beyond it are added on top.
     init(count: Int, _ presentation: ReplyPresentation, _ look: UpstashRules, isTransaction: Bool, bytesMax: Int) {
@@ -92,7 +85,6 @@ public final class BatchAnswer: Equatable {
 
     private func addOne(_ reply: Span<UInt8>) -> Bool {
         remaining -= 1
-        window = reply.count >= Self.largeReplyBytes ? Self.windowLarge : min(Self.windowUsual, window + 1)
         guard isTransaction else {
             appendSeparator()
             if isFull {

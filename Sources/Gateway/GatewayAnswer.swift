@@ -121,8 +121,6 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
     /// 502: Redis rejects the user that a rule assigns to this login.
     public static let redisUserRefused = GatewayAnswer(
         status: 502, message: "Redis refuses the user and password that http.acl gives to this login; the command was not run")
-    /// 503: commands run as too many different Redis users.
-    public static let tooManyRedisUsers = GatewayAnswer(status: 503, message: "there are too many users of Redis; the command was not run")
     /// 401: the token is not valid.
     public static let wrongToken = GatewayAnswer(status: 401, message: "Unauthorized", fields: "WWW-Authenticate: Bearer\r\n")
     /// 401: the password in a request for a token is wrong.

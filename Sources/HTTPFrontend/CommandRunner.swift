@@ -119,6 +119,7 @@ struct CommandRunner {
     @inline(never) private func place(_ command: borrowing GatewayCommand, _ known: Request, _ seen: Dispatcher.Client) -> Bool {
         let (request, kind) = (command.arguments.span, known.kind)
         if kind == .unknown { context.commands.met(request.extracting(known.frame.name), second: request.extracting(known.frame.second), at: pool) }
+        if kind == .scan, !command.isLarge, !command.isRerun { return scan(command, seen) }
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let script = kind.callsScript && translation == nil && !command.isLarge ? ShortScripts.Name(request.extracting(known.frame.second)) : nil
         let isShared = kind.isShareable(blocks: kind.blocks(request), serverIsPaused: pool.serverIsPaused)
@@ -142,6 +143,19 @@ struct CommandRunner {
         return true
     }
 
+    /// Sends a scan behind the client's other commands.
+    private func scan(_ command: borrowing GatewayCommand, _ seen: Dispatcher.Client) -> Bool {
+        if client.inFlight.isEmpty { client.sending.mayBlock = false }
+        let answer = client.dispatcher.linkForScan(at: pool, for: seen)
+        guard case .ready(let link) = answer, !link.isDedicated else { return send(command, .scan, by: answer, seen, .cursor) }
+        let isSent = link.submitTranslated(command.arguments, by: .cursor, written: command.arguments, for: client.owner)
+        guard isSent || client.inFlight.isEmpty else { return false }
+        noteInFlight(command, .scan)
+        pool.tally.count(.scan)
+        if !isSent { ScanCursor.staleReply.withUnsafeBytes { client.receivedRouted($0, completing: 1) } }
+        return true
+    }
+
     /// Returns nil if the client has left, for which nothing should block.
     private func dedicatedLink(_ use: DedicatedUse, mayBlock: Bool, _ seen: Dispatcher.Client) -> Dispatcher.Answer? {
         guard client.inFlight.isEmpty else { return .awaitsReplies }
@@ -157,9 +171,9 @@ struct CommandRunner {
         let (request, owner) = (command.arguments, client.owner)
         if !kind.leavesLinkCleanAlone { link.spend() }
         if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
-        if link.translation != nil {
+        if let translation = link.translation {
             // The cursor is another server's.
-            if !link.submitTranslated(request, written: request, for: owner) {
+            if !link.submitTranslated(request, by: translation, written: request, for: owner) {
                 ScanCursor.staleReply.withUnsafeBytes { client.receivedRouted($0, completing: 1) }
             }
             return
@@ -213,7 +227,7 @@ struct CommandRunner {
             let refused: (answer: GatewayAnswer, shown: ReplyPresentation)
             switch (part, batch.answer.refusal) {
             case (.command(let command), nil):
-                guard client.inFlight.count < min(batch.answer.window, client.pipelineMax), client.hasRoomForReplies, run(command) else {
+                guard client.inFlight.count < client.batchWindow, client.hasRoomForReplies, run(command) else {
                     return false
                 }
                 batch.advance()
@@ -285,11 +299,7 @@ struct CommandRunner {
         client.sending.isSharedTransaction = false
         if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.cluster?.heed(syncToken: token, of: client.owner) }
         if let user = shown.redisUser {
-            guard let known = pool.users.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true) else {
-                if isAlone { client.responder.respond(.tooManyRedisUsers, copy shown) }
-                return isAlone
-            }
-            identity = known
+            identity = pool.users.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true)
         }
         guard identity == 0, !client.sending.isServed else { return nil }
         switch pool.access.verdictOnNewcomers() {

@@ -44,6 +44,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Replies of usual size since the last large one, as far as they are counted.
     var usualReplies: UInt8 = 0
     private var serviceNumber: UInt16
+    private var replySizes = ReplySizes()
     /// When something was last sent or received.
     private var lastActivity: ShortStamp
 
@@ -100,7 +101,16 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var hasRoomForReplies: Bool { bufferedBytes <= context.comfortableOutputBytes }
 
     /// The most commands that may be in flight.
-    var pipelineMax: Int { hasRepliesOfUsualSize ? http.pipelineMax : min(http.pipelineMax, context.newcomers.size) }
+    var pipelineMax: Int { window(countMax: http.pipelineMax) }
+    /// The same for the commands of a batch, which is one request.
+    var batchWindow: Int { window(countMax: context.settings.listen.maxPipeline) }
+
+    @inline(__always) private func window(countMax: Int) -> Int {
+        // Responses are rendered whole, so a client that does not read costs more here than over RESP.
+        let window = min(countMax, replySizes.window(bytesMax: ReplySizes.apartBytesMax / 2))
+        if hasRepliesOfUsualSize || replySizes.areKnown { return window }
+        return min(window, replySizes.isEmpty ? context.newcomers.size : NewcomerWindow.usualMax)
+    }
 
     func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
 
@@ -390,6 +400,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard !inFlight.isEmpty else { return }
         unfinished?.returned?.replyArrived()
         pool.timeScripts(bytes, completing: count, for: owner)
+        replySizes.add(bytes: bytes.count, completed: count)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
         if count > 0, ReplicaRefusal.matches(bytes), unfinished?.replies?.hasPart != true { return replies.fail(.noReplica) }
         if count > 0, unfinished?.replies?.isEmpty != false { responder.respondToOldest(bytes) } else { replies.take(bytes, isWhole: count > 0) }
@@ -404,7 +415,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) {
         guard link === dispatcher.link, hasRepliesOfUsualSize, unfinished?.replies?.isEmpty != false, webSocket == nil, !pool.shortScripts.isTiming
         else { return (0, 0) }
-        return responder.respondToLeading(bytes, countMax: min(countMax, inFlight.count - 1))
+        let taken = responder.respondToLeading(bytes, countMax: min(countMax, inFlight.count - 1))
+        replySizes.add(bytes: taken.byteCount, completed: taken.count)
+        return taken
     }
 
     func receivesLargeReply(from link: SharedLink) { receivesLargeReply() }

@@ -38,11 +38,19 @@ struct ConnectionCommands {
     }
 
     func select(_ database: Int) -> StepResult {
+        guard client.session.inFlight == 0 else { return selectInPipeline(database) }
         var wanted = client.session.state
         wanted.database = database
         // Every server has the first database, so a client need not wait for a pool that it may never use.
         let isCertain = pool.cluster != nil && database == 0 && !client.isAccessOverdue
         return (isCertain ? nil : awaitLink(carrying: wanted)) ?? finish(with: client.session.selected(database))
+    }
+
+    private func selectInPipeline(_ database: Int) -> StepResult {
+        guard pool.links.arePlentiful, client.dispatcher.takesRouterNext(), client.router?.selectInPipeline(database) == true else { return .waits }
+        client.session.state.database = database
+        client.session.shared(1)
+        return .done
     }
 
     func greet(_ version: Int, _ name: [UInt8]?) -> StepResult {
@@ -100,11 +108,7 @@ struct ConnectionCommands {
             noteRefusalByRedis(user: user)
             result = finish(with: Array("-\(text)\r\n".utf8))
         default:
-            guard let identity = pool.users.identity(user: user, password: password) else {
-                state.login = nil
-                return finish(with: Array("-ERR too many users are logged in at this proxy\r\n".utf8))
-            }
-            client.loggedIn(as: identity)
+            client.loggedIn(as: pool.users.identity(user: user, password: password))
             result = version.map { greet($0, name) } ?? finish(with: LocalReply.ok)
         }
         if result == .done { state.login = nil }

@@ -22,6 +22,10 @@ final class OwnLink: UpstreamLinkOwner {
     private var receivedAt = 0
     /// Whether the server has refused the first request in flight, and the link's marker is asked about the others.
     private var isSettlingRest = false
+    /// Whether the link has the client's database, protocol and name. One that was opened for a login may not.
+    private var hasClientState = true
+    /// Whether the link is kept only because no other client may get it, and this one may need it again.
+    private var isLingering = false
     private static let listenerPatienceMilliseconds = 2000
 
     private var pool: UpstreamPool { client.pool }
@@ -54,6 +58,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Pins the client to its own link. Returns false if there is none, or none yet.
     static func take(for client: RESPConnection) -> Bool {
         let (state, isForLogin) = (client.session.state, client.session.needsLinkForLogin)
+        if client.own?.link.map({ $0.carried != state || !$0.mayTakeRequests }) == true { client.own?.dropIfLingering() }
         // A link that is held for the client's name may still have its former user. One that is settling has the state of that time.
         if let link = client.own?.link,
             link.carried.identity != state.identity && !client.session.isPinned || !link.isReady && link.carried != state && !isForLogin
@@ -65,12 +70,14 @@ final class OwnLink: UpstreamLinkOwner {
                 link.abandon("it is another user's")
                 return false
             }
+            client.own?.isLingering = false
             link.prepare(state, preparation)
         } else {
             guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { client.pool.links.link(carrying: wanted, for: $0) }) != nil
             else {
                 return false
             }
+            client.own?.hasClientState = wanted.named(as: state) == state
         }
         client.session.pinned(now: client.context.loop.nowMilliseconds)
         client.dropSharedLink()
@@ -104,6 +111,7 @@ final class OwnLink: UpstreamLinkOwner {
     static func showName(of client: RESPConnection) -> Bool {
         let state = client.session.state
         guard client.pool.cluster == nil, !client.isRefusing, !exchange(&client.begunSlowPath.isNameHidden, with: false) else { return true }
+        client.own?.dropIfLingering()
         if client.own == nil, !state.name.isEmpty {
             OwnLink(for: client, showsName: true) { client.pool.dedicatedLinks.namedLink(carrying: state, for: $0) }
         }
@@ -135,8 +143,9 @@ final class OwnLink: UpstreamLinkOwner {
         return false
     }
 
-    /// Lets redirected invalidations follow their client to another link.
+    /// Closes a link that has lingered for long enough, and lets redirected invalidations follow their client to another link.
     func sweep(now: Int) {
+        if isLingering, now - receivedAt > UpstreamLink.lingerMilliseconds || !pool.links.arePlentiful { return drop() }
         if let listenerAwaitedSince, now - listenerAwaitedSince > Self.listenerPatienceMilliseconds { return client.leave() }
         if client.session.hasListenerMoved, client.session.awaitedCount == 0, let link {
             link.discard()
@@ -185,6 +194,8 @@ final class OwnLink: UpstreamLinkOwner {
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         guard let socket = client.socket, !isSettlingRest else { return }
+        guard !isLingering else { return drop() }
+        client.session.replyBytesPassed(bytes.count)
         client.noteActivity()
         noteIfLate()
         outdateTouchedKeys()
@@ -324,13 +335,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Handles a login that Redis has accepted.
     private func authenticated(_ user: [UInt8]?, _ password: [UInt8], on link: UpstreamLink) {
-        guard let identity = pool.users.identity(user: user, password: password) else {
-            // The client stays on this link, which must get the state that it had before.
-            let state = client.session.state
-            if let preparation = LinkPreparation(from: link.carried.named(as: state), to: state) { link.prepare(state, preparation) }
-            return client.session.pinForGood(isIrreplaceable: true)
-        }
-        client.loggedIn(as: identity)
+        client.loggedIn(as: pool.users.identity(user: user, password: password))
         link.carried = client.session.state
     }
 
@@ -362,7 +367,8 @@ final class OwnLink: UpstreamLinkOwner {
             noteTraces()
             client.session.unpinned()
             // The client keeps a link whose id it knows, and one that shows its name, unless that is spent.
-            if !client.session.keepsLink, !showsName || link?.isSpent == true, let link = forget() {
+            isLingering = mayLinger
+            if !isLingering, !client.session.keepsLink, !showsName || link?.isSpent == true, let link = forget() {
                 // Otherwise an unrequested message is still arriving.
                 if replies.isClean { pool.idle.takeBack(link) } else { link.release() }
                 pool.ownReplies.recycle(replies)
@@ -371,6 +377,12 @@ final class OwnLink: UpstreamLinkOwner {
             return
         }
         client.processPending()
+    }
+
+    /// Whether the link would be closed now, and is fit for its client's next command.
+    private var mayLinger: Bool {
+        guard let link, link.isSpent, !link.mayOweReplies, !link.isUnblocking else { return false }
+        return hasClientState && !showsName && !client.session.keepsLink && replies.isClean && pool.links.arePlentiful
     }
 
     /// Reads a new link until the client's state is restored.
@@ -426,8 +438,14 @@ final class OwnLink: UpstreamLinkOwner {
         if showsName, client.session.isOwnLinkClean, link.isReady, replies.isClean { pool.idle.takeBack(link) } else { link.release() }
     }
 
+    func dropIfLingering() { if isLingering { drop() } }
+
     /// The client does not notice the link's end if it had neither state nor requests there.
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
+        guard !isLingering else {
+            forget()
+            return
+        }
         outdateTouchedKeys()
         if isSettlingRest { return lost(unsentBytes: link.unsentBytes, firstRanNot: true) }
         if client.session.isLinkEnding { return unreadLinkEnded() }
@@ -492,9 +510,10 @@ final class OwnLink: UpstreamLinkOwner {
         client.requeue(requests)
     }
 
-    /// False if state from its last link could not be restored, or the commands after a refused MULTI would run outside a transaction.
-    private var survivesRefusal: Bool {
-        !client.session.needsRestoration && !client.hasReturnedRequests && !client.session.isMidRequest && !client.session.needsLinkForTransaction
+    /// False if state from its last link could not be restored, or if a transaction is refused for good. One that meets a busy server is aborted.
+    private func survivesRefusal(isBusy: Bool) -> Bool {
+        guard !client.session.needsRestoration, !client.hasReturnedRequests, !client.session.isMidRequest else { return false }
+        return isBusy || !client.session.needsLinkForTransaction
     }
 
     /// Returns Redis's error text if it refused the link because of the client's own state.
@@ -503,7 +522,7 @@ final class OwnLink: UpstreamLinkOwner {
         return switch reason {
         // These states are temporary, and the link is opened again later.
         case .handshake(.refused(let words)) where words.hasPrefix("LOADING") || pool.users.findsIntroducer(state, words): nil
-        case .handshake(.refused(let words)) where words.hasPrefix("BUSY") && !survivesRefusal: nil
+        case .handshake(.refused(let words)) where words.hasPrefix("BUSY") && !survivesRefusal(isBusy: true): nil
         case .handshake(.refused(let words)): words
         case .handshake(.full) where state.identity == SessionState.unauthenticated && !client.session.needsLinkForLogin: RedisUsers.wantsPassword
         case .handshake(.authentication(let words)) where state.identity != 0: words
@@ -515,7 +534,7 @@ final class OwnLink: UpstreamLinkOwner {
     private func refused(_ reply: [UInt8]) {
         let isUserRefused = ClientAuthentication.isRefusal(reply)
         if isUserRefused { ConnectionCommands(client: client).noteRefusal(reply, of: Span()) }
-        guard isUserRefused || !survivesRefusal else { return client.refusePending(.link(reply)) }
+        guard isUserRefused || !survivesRefusal(isBusy: reply.starts(with: "-BUSY".utf8)) else { return client.refusePending(.link(reply)) }
         client.answer(reply)
         client.leave()
     }

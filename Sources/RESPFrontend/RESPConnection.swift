@@ -388,6 +388,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === dispatcher.link ? socket : nil }
 
     func noteSpliced(_ count: Int) {
+        session.replyBytesPassed(count)
         context.countBytes(count, to: owner)
         noteActivity()
     }

@@ -36,6 +36,7 @@ struct RequestSender {
     func share(_ requests: UnsafeRawBufferPointer, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
         let (count, pool) = (unit.count, pool)
         if client.isAccessOverdue { return refuseIfOverdue(count) }
+        if client.session.expectsLargeReplies, pool.cluster != nil { return route(requests, by: router(), count: count, hasMore: hasMore) }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
         let answer =
             isRerun && pool.cluster == nil
@@ -66,7 +67,7 @@ struct RequestSender {
         return result
     }
 
-    /// Sends a request on a link for itself, and translates its reply.
+    /// Sends a request whose reply is translated: a scan over the shared link, any other over a link for itself.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
         if client.isAccessOverdue { return refuseIfOverdue(1) }
         var (translation, sent) = (client.fitting(translation), request)
@@ -80,18 +81,21 @@ struct RequestSender {
             if found == nil || named.action == .killOthers && named.number == client.number { translation = .client(named.spared) }
         }
         let (use, seen) = (DedicatedUse(isRerun: client.session.isRerunning, translation: translation), seen(with: client.session.state))
-        let answer = client.dispatcher.dedicatedLink(use, at: pool, for: seen)
+        let answer =
+            translation == .cursor && !use.isRerun
+            ? client.dispatcher.linkForScan(at: pool, for: seen) : client.dispatcher.dedicatedLink(use, at: pool, for: seen)
         guard case .ready(let link) = answer else { return withoutLink(answer) }
         client.stopWaiting()
-        if link.submitTranslated(sent, written: request, for: client.owner) {
+        if link.submitTranslated(sent, by: translation, written: request, for: client.owner) {
             client.sent(translation)
             context.countCommands(1, of: client.owner)
             pool.tally.count(translation.kind)
             client.session.shared(1)
         } else {
+            guard client.session.inFlight == 0 else { return .waits }
             client.answer(ScanCursor.staleReply)
         }
-        link.retire()
+        if link.isDedicated { link.retire() }
         return .done
     }
 
@@ -176,7 +180,10 @@ struct RequestSender {
         case .full:
             client.dispatcher.wait(for: .room, at: pool, client)
             return .waits
-        case .awaitsLink: return refuseIfOverdue(count)
+        case .awaitsLink:
+            // Otherwise each of many users would hold two connections.
+            client.own?.dropIfLingering()
+            return refuseIfOverdue(count)
         case .needsDedicatedLink: return client.session.inFlight > 0 ? .waits : useOwnLink(endsHere: true)
         case .refused(let text):
             client.stopWaiting()

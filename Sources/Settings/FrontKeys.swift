@@ -23,7 +23,7 @@ extension SettingKey {
 
     package static let listenMaxPipeline = SettingKey(
         "listen.max_pipeline", .integer(1...1_000_000), default: "1024",
-        "Maximum number of commands of one client that Redis has yet to answer on a shared connection; more wait")
+        "Maximum number of commands of one client that Redis has yet to answer on a shared connection; a longer pipeline gets its own")
 
     package static let listenProxyProtocol = proxyProtocol("listen.proxy_protocol")
     package static let listenProxyProtocolFrom = proxyProtocolFrom("listen.proxy_protocol_from")

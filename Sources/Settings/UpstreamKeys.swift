@@ -74,7 +74,7 @@ extension SettingKey {
         "redis.address_map", .addressMap, default: "",
         "Where to reach servers, sentinels and cluster nodes that announce other addresses: announced=reachable, for addresses or hosts")
     package static let redisConnectTimeout = SettingKey(
-        "redis.connect_timeout", .duration(SettingBounds.wait), default: "1s", "How long a connection to Redis may take")
+        "redis.connect_timeout", .duration(SettingBounds.wait), default: "1s", "How long Redis's machine may take to accept a connection")
     package static let redisProbeInterval = SettingKey(
         "redis.probe_interval", .duration(10...60_000), default: "250ms", "How often the master is asked whether it still is one, by ROLE")
     package static let redisProbeTimeout = SettingKey(
@@ -83,7 +83,7 @@ extension SettingKey {
         "redis.shared_links", .integer(1...64), default: "1", "Connections that clients share, per worker thread and database")
     package static let redisWarmLinks = SettingKey(
         "redis.warm_links", .integer(0...1000), default: "16",
-        "Spare connections for clients that need one of their own, per worker thread and master")
+        "The most spare connections for clients that need one of their own, per worker thread and master; opened once needed")
     package static let redisNamedLinks = SettingKey(
         "redis.named_links", .integer(0...100_000), default: "16",
         "How many clients with a name get a connection of their own, so that CLIENT LIST shows them; per worker thread and master")
@@ -100,7 +100,7 @@ extension SettingKey {
         "What becomes of a transaction with keys of several slots of a cluster: split runs one for each slot, and is atomic for each only")
     package static let redisCommandTimeout = SettingKey(
         "redis.command_timeout", .duration(SettingBounds.optionalWait), default: "30s",
-        "How long Redis may take to answer on a shared connection; 0 for no limit")
+        "How long Redis may take to answer on a shared or a new connection; 0 for no limit")
     package static let redisTCPUserTimeout = SettingKey(
         "redis.tcp_user_timeout", .duration(SettingBounds.optionalWait), default: "1500ms",
         "How long Redis's machine may leave sent bytes unacknowledged before it counts as unreachable. If set, it also ends the links of clients; 0 leaves it to the system"

@@ -226,9 +226,11 @@ final class ReplicaWatch {
         let master = group.master.flatMap { group.servers[$0]?.interest?.observer }
         let isMasterSilent = master?.state == .unreachable && master?.isOverdue == true && !replicas.isEmpty
         let isComplete = isComplete(group)
-        let servers = ReadServers(
+        var servers = ReadServers(
             named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,
             isComplete: isComplete)
+        servers.isMasterSlow =
+            master?.state == .slow && states.contains { $0.isConnected && group.servers[$0.endpoint]?.interest?.observer.state == .healthy }
         guard servers != group.published else { return }
         if servers.replicas.map(\.node) != group.published?.replicas.map(\.node) {
             let names = states.map { "\($0.endpoint)" }.joined(separator: ", ")

@@ -47,20 +47,28 @@ import Testing
         #expect(session.next(input, from: 16 * one.count) == .wait)
         session.repliesArrived(16, bytes: 16 * 100)
         expect(session.isProven)
-        #expect(session.next(input) == .share(end: 32 * one.count, count: 32, reads: 32))
-        session.shared(32)
-        session.repliesArrived(31)
-        session.sawLargeReply()
-        session.repliesArrived(1)
+        #expect(session.next(input) == .share(end: input.count, count: 1000, reads: 1000))
+        session.shared(16)
+        session.repliesArrived(16, bytes: 4 << 20)
+        #expect(session.next(input) == .share(end: 7 * one.count, count: 7, reads: 7))
+    }
+
+    @Test("a pipeline that does not fit on the shared link takes one of its own, unless links are scarce", arguments: [true, false])
+    func longPipeline(hasRoom: Bool) {
+        let one = request("GET k")
+        let input = (0..<3000).flatMap { _ in one }
+        let rules = SessionRules(limits: RESPLimits(), authentication: nil)
+        rules.hasRoomForLinks = { hasRoom }
+        var session = ClientSession(rules, isProven: true)
+        #expect(session.next(input) == (hasRoom ? .needLink(end: one.count) : .share(end: 1024 * one.count, count: 1024, reads: 1024)))
         session.pinned()
-        session.unpinned()
-        #expect(session.next(input) == .share(end: 5 * one.count, count: 5, reads: 5))
+        #expect(session.next(input) == .forward(end: input.count))
     }
 
     @Test(
         "the limit corresponds to a constant number of reply bytes, however large each reply is",
         arguments: [
-            (100, 1000), (4 << 10, 1000), (10 << 10, 102), (60_000, 17), (900_000, 4),
+            (100, 1000), (4 << 10, 1000), (10 << 10, 103), (60_000, 17), (900_000, 4),
         ])
     func awaitedBytes(replyBytes: Int, countMax: Int) {
         let one = request("GET k")
@@ -117,7 +125,7 @@ import Testing
         #expect(inFlight() == 32)
         window.lostBusyLink(now: 0)
         window.lostBusyLink(now: 1000)
-        #expect(inFlight() == 2)
+        #expect(inFlight() == 8)
         window.timePassed(now: 31_000)
         window.noteQueue(0)
         #expect(inFlight() == 8)
@@ -134,6 +142,7 @@ import Testing
         let one = request("GET k")
         let input = (0..<100).flatMap { _ in one }
         var session = session()
+        session.repliesArrived(16, bytes: 32 << 20)
         session.sawLargeReply()
         #expect(session.next(input) == .needLink(end: one.count))
         session.pinned()

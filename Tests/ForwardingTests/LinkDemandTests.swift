@@ -3,11 +3,13 @@ import Testing
 @testable import Forwarding
 
 @Suite("Demand for idle links") struct LinkDemandTests {
-    @Test("the default state has all links from the start, another one as many as clients have needed")
+    @Test("a state has as many links as clients have needed")
     func demandGrowsWithUse() {
         var demand = LinkDemand()
         let other = SessionState(database: 9, protocolVersion: 3)
-        #expect(demand.count(of: SessionState(), most: 8) == 8)
+        #expect(demand.count(of: SessionState(), most: 8) == 0)
+        demand.keepOne(SessionState())
+        #expect(demand.count(of: SessionState(), most: 8) == 1)
         #expect(demand.count(of: other, most: 8) == 0)
         demand.expect(other)
         #expect(demand.count(of: other, most: 8) == 2)

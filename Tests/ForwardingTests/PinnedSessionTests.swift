@@ -320,7 +320,7 @@ import Testing
     @Test("the number of commands in flight is limited on the own link too")
     func bounded() {
         var session = ForwardingTests.session(inFlightMax: 3)
-        for line in ["FCALL f 0", "GET a", "GET b"] { session.sends(line) }
+        for line in ["FCALL f 0"] + Array(repeating: "GET a", count: 3 * 16 - 1) { session.sends(line) }
         #expect(session.next(request("GET c")) == .wait)
         session.answered("*-1\r\n")
         #expect(session.next(requests("GET c", "GET d")) == .forward(end: request("GET c").count))

@@ -170,10 +170,11 @@ extension RealServers {
             #expect(try third.reply().elements?.first == .bulk("subscribe"))
             let monitor = try proxy.resp(timeoutMilliseconds: 20_000)
             #expect(try monitor.command("MONITOR") == .ok)
-            try killWithCommandsInFlight(cluster, proxy, commands: 2) {
-                try reader.send("XREAD", "BLOCK", "0", "STREAMS", "s", "0")
-                try taker.send("BLPOP", "q", "0")
-            }
+            try reader.send("XREAD", "BLOCK", "0", "STREAMS", "s", "0")
+            try taker.send("BLPOP", "q", "0")
+            let direct = try cluster.client(cluster.servers[0])
+            try Patience.wait("both to block") { try direct.command("INFO", "clients").text?.contains("blocked_clients:2") == true }
+            cluster.servers[0].process?.kill9()
             // BLPOP may have taken an element, so its client is disconnected. Job queue clients reconnect after that, while an
             // error would end them.
             #expect(throws: (any Error).self) { try taker.reply() }

@@ -49,6 +49,20 @@ extension RealServers {
             Set(try (0..<12).compactMap { _ in try proxy.resp().command("GET", "who").text })
         }
 
+        @Test("new reads avoid a frozen master", arguments: ["any", "prefer_master"]) func frozenMaster(policy: String) throws {
+            let group = try Group()
+            let proxy = try group.mastergate(policy)
+            try Patience.wait("the master") { try answering(proxy).contains("master") }
+            let clients = try (0..<9).map { _ in try proxy.resp() }
+            for client in clients { _ = try client.command("GET", "who") }
+            group.master.process.signal(SIGSTOP)
+            try Patience.wait("the master to be slow") { try proxy.admin("/readyz").text.contains("degraded") }
+            try Patience.wait("the loops to know") {
+                (try? proxy.resp(timeoutMilliseconds: 500).command("GET", "who"))?.text?.hasPrefix("replica") == true
+            }
+            for client in clients { #expect(try client.command("GET", "who").text?.hasPrefix("replica") == true) }
+        }
+
         @Test("each policy has its servers") func policies() throws {
             let group = try Group()
             let wanted: [(String, Set<String>)] = [

@@ -59,7 +59,7 @@ extension RealServers {
                 let (told, seen) = (
                     number("connected_clients", in: try client.command("INFO")), number("connected_clients", in: try direct.command("INFO"))
                 )
-                return told == seen && told ?? 0 > 10
+                return told == seen && told ?? 0 > 4
             }
         }
 

@@ -147,11 +147,12 @@ class Cell:
                 raise Starved(f"Mastergate has stood still, and then: {broken}") from broken
             raise
 
-    def sides(self, settings=None, relayed=True):
+    def sides(self, settings=None, relayed=True, latency_seconds=0):
         """The direct side, and one with a Mastergate of its own."""
         name = f"{self.name}.{len(self.own_sides)}"
         direct = Side(self.layout, f"{name}.direct", RESP2 if self.protocol == HTTP else self.protocol)
         proxied = ProxiedSide(self.layout, f"{name}.proxied", self.protocol)
+        proxied.network.latency_seconds = latency_seconds
         self.own_sides += [direct, proxied]
         self.scene.sides += [direct, proxied]
         self.last_gate = self.own_gate((settings or {}) | ({"redis.address_map": proxied.network.address_map()} if relayed else {}))

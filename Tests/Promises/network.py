@@ -75,6 +75,15 @@ class Network:
         """How often the servers have been sent this text."""
         return sum(each.requests.count(text.encode()) for each in self.connections)
 
+    @property
+    def closed(self):
+        return sum(each.client.is_closing() for each in self.connections)
+
+    @property
+    def opened_for_clients(self):
+        """Mastergate greets those with HELLO, and not the ones that watch a server."""
+        return sum(b"HELLO" in each.requests[:100] for each in self.connections)
+
     def carry(self, action):
         self.has_moved = True
         if self.held is None:

@@ -62,7 +62,8 @@ class Side:
             before = self.network.opened
             for thread in threads * 3:
                 eventually(functools.partial(is_asleep, thread), patience=1)
-            time.sleep(0.05)
+            # Mastergate looks after its spare links every 50 ms, and opens one after the other.
+            time.sleep(0.12 + 2 * self.network.latency_seconds)
             return self.network.opened == before
 
         wait_until(is_settled, "no more connections are opened")

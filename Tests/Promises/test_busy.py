@@ -32,6 +32,17 @@ def test_busy_is_passed_on_without_a_link(cell, request):
     yield from expect_busy(cell, client, *(["INCR"] if request == "command" else ["EVAL", "return 1", 1]), cell.key())
 
 
+@promise(ENDLESS_SCRIPT, [RESP2], where=lambda layout: layout.has_databases)
+def test_transaction_without_a_link_is_refused_whole(cell):
+    client = cell.connect(cell.gate({"redis.warm_links": 0}, purpose="transaction"))
+    client.select(4)
+    yield Moment.BUSY
+    replies = client.pipeline(["MULTI"], ["INCR", cell.key()], ["EXEC"])
+    expect(is_error(replies[-1]), f"the replies: {replies}")
+    yield Moment.IDLE
+    expect_equal(client.call("INCR", cell.key()), 1, "the next INCR")
+
+
 @promise(ENDLESS_SCRIPT, [RESP2], command=["DBSIZE", "RANDOMKEY"])
 def test_read_of_all_masters_is_busy_too(cell, command):
     client = cell.connect(cell.gate(purpose="busy"))

@@ -16,9 +16,9 @@ def expect_cost_as_direct(cell, workload):
     assert limit.round_trips and limit.commands, f"the network has missed something: {limit}"
     operation = workload(proxied)
     expect_as_direct(operation(), wanted)
-    proxied.settle()
     # Links that are opened once are no cost of the workload.
     for _ in range(ATTEMPTS):
+        proxied.settle()
         replies, cost = proxied.measure(operation)
         expect_as_direct(replies, wanted)
         # The cache asks for the lifetime of each key that it fetches.
@@ -46,14 +46,14 @@ def test_far_handshake_takes_one_connection(cell, workload):
 @promise(FAR, [RESP2, HTTP])
 def test_far_short_script_shares_links(cell):
     # The limit is below the distance, and far above what a busy machine usually adds.
-    direct, proxied = cell.sides({"scripts.shared_below": "50ms"})
+    direct, proxied = cell.sides({"scripts.shared_below": "50ms"}, latency_seconds=0.06)
     wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
-    proxied.network.latency_seconds = 0.06
     clients = [proxied.open() for _ in range(100)]
     all_at_once(clients, lambda _: ["EXISTS", proxied.key()])
     call = ["EVAL", SHORT_SCRIPT, 1, proxied.key()]
     for _ in range(16):
         clients[0].must(*call)
+    proxied.settle()
     before = proxied.network.opened
     expect_as_direct(all_at_once(clients, lambda _: call), [wanted] * len(clients))
     opened = proxied.network.opened - before
@@ -109,3 +109,32 @@ def test_far_idle_master_gets_no_spare_links(cell):
     held = proxied.network.open_at(cell.layout.bare.master)
     # One shared link for each thread, and the connections that watch the server.
     expect(held <= threads + 3, f"{held} connections at a master that no client uses")
+
+
+@promise(FAR, [RESP2], where=lambda layout: layout.has_databases)
+def test_far_pipeline_may_change_its_database(cell):
+    """Behind a router, its links are closed afterwards, so only round trips are compared."""
+    costs = []
+    for side in cell.sides():
+        commands = [command for number in range(20) for command in (["INCR", side.key()], ["SELECT", (number + 1) % 2])]
+        operation = workloads.pipelined(side, commands)
+        expect_as_direct(operation()[::2], [number // 2 + 1 for number in range(20)])
+        runs = [side.measure(operation) for _ in range(ATTEMPTS)]
+        expect_as_direct(runs[-1][0][::2], [10 * ATTEMPTS + number // 2 + 1 for number in range(20)])
+        costs.append(min(cost.round_trips for _, cost in runs))
+    expect(costs[1] <= costs[0] + 3, f"{costs[1]} round trips, directly {costs[0]}")
+
+
+@promise(FAR, [RESP2])
+def test_far_subscriber_keeps_its_links_between_subscriptions(cell):
+    direct, proxied = cell.sides()
+    commands = [["SUBSCRIBE", cell.name], ["UNSUBSCRIBE", cell.name]] * 5
+    judge, client = direct.connect(), proxied.connect()
+    wanted = [judge.call(*command) for command in commands]
+    # Spare links are opened for the first one.
+    for command in commands[:2]:
+        client.call(*command)
+    proxied.settle()
+    replies, cost = proxied.measure(lambda: [client.call(*command) for command in commands * 4])
+    expect_as_direct(replies, wanted * 4)
+    expect(cost.connections < 10, f"{cost.connections} connections for 20 subscriptions")

@@ -10,6 +10,7 @@ from matrix import expect, expect_as_direct, expect_equal, promise
 from network import can_drop_packets
 from servers import WRITER
 from stages import GAP, SLOW, SLOW_TO_CONNECT, STALLED, VERY_SLOW
+from topologies import Routed
 from workloads import all_at_once
 
 BOTH = [RESP2, HTTP]
@@ -97,6 +98,14 @@ def test_stalled_master_holds_up_no_new_client_of_another(cell):
         yield from expect_newcomers_as_direct([direct, proxied], shard=cell.layout.bare, patience=REPLY_SECONDS)
 
 
+def expect_same_connections(proxied, opened, closed):
+    expect_equal(proxied.network.closed - closed, 0, "the connections that were given up")
+    # With replica reads, the client may use one of the servers for the first time.
+    allowed = 3 if "read_policy" in str(proxied.gate.settings) else 0
+    added = proxied.network.opened_for_clients - opened
+    expect(added <= allowed, f"{added} connections were opened")
+
+
 @promise(SLOW, BOTH)
 def test_slow_server_runs_each_read_once(cell):
     direct, proxied = sides = cell.sides(DEFAULT_TIMERS)
@@ -107,14 +116,14 @@ def test_slow_server_runs_each_read_once(cell):
         return [clients[side].call("BITCOUNT", side.key(f"read{number}")) for number in range(6)]
 
     yield Condition.BEGUN
-    opened = proxied.network.opened
+    opened, closed = proxied.network.opened_for_clients, proxied.network.closed
     wanted, replies = [in_background(read, side) for side in sides]
     yield Condition.BEGUN
     with cell.unless_starved():
         expect_as_direct(replies.result(), wanted.result())
         yield Condition.OVER
-        expect_equal(proxied.network.mentions(proxied.key("read")), direct.network.mentions(direct.key("read")), "the reads at the servers")
-        expect_equal(proxied.network.opened - opened, 0, "the connections that were opened")
+        expect_equal(proxied.network.mentions("BITCOUNT"), direct.network.mentions("BITCOUNT"), "the reads at the servers")
+        expect_same_connections(proxied, opened, closed)
 
 
 @promise(VERY_SLOW, BOTH)
@@ -141,7 +150,7 @@ def test_slow_master_stays_ready_and_connected(cell):
         return gate.status_of(gate.admin_port, "GET", "/readyz")
 
     yield Condition.BEGUN
-    opened = proxied.network.opened
+    opened, closed = proxied.network.opened_for_clients, proxied.network.closed
     wanted, replies = [in_background(write, side) for side in (direct, proxied)]
     statuses = in_background(lambda: {readiness() for _ in range(30)})
     yield Condition.LASTING
@@ -149,7 +158,7 @@ def test_slow_master_stays_ready_and_connected(cell):
     with cell.unless_starved():
         expect_as_direct(replies.result(), wanted.result())
         expect_equal(statuses.result(), {200}, "/readyz")
-        expect_equal(proxied.network.opened - opened, 0, "the connections that were opened")
+        expect_same_connections(proxied, opened, closed)
 
 
 @promise(SLOW_TO_CONNECT, BOTH)
@@ -171,5 +180,6 @@ def test_slow_handshakes_fail_no_client(cell):
     yield Condition.BEGUN
     expect_as_direct(replies.result(), wanted.result())
     opened = proxied.network.opened - before
-    # Some more are spare links.
-    expect(opened <= 1.1 * direct.network.opened, f"{opened} connections were opened, directly {direct.network.opened}")
+    # Behind routes, a channel is heard in every pool. Some more are spare links.
+    pools = len(cell.layout.shards) if isinstance(cell.layout, Routed) else 1
+    expect(opened <= 1.1 * pools * direct.network.opened, f"{opened} connections were opened, directly {direct.network.opened}")

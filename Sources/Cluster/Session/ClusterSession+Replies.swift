@@ -55,6 +55,7 @@ extension ClusterSession {
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
         if !isEnd, next.place == head, !gathered.isEmpty { stopGatheringIfLarge(lane) }
         if next.place < head {
+            if next.isSelect, bytes.first == UInt8(ascii: "-") { links.databaseWasRefused() }
             if isEnd { lane.awaited.dropFirst() }
         } else if let answer = gathered[next.place] {
             answer.append(bytes, to: max(0, Int(next.part)))

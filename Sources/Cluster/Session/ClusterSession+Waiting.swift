@@ -132,6 +132,7 @@ extension ClusterSession {
     /// Tries waiting requests again, because links or time have changed.
     public func pump(now: Int) {
         self.now = now
+        if !unreadyNodes.isEmpty { unreadyNodes = [] }
         if spreading?.isTried == true { spreading.take()?.run(in: self) }
         if !patience.isEmpty { giveUpOnSilentAnswers() }
         if delayedCount > 0 { beginDelays() }
@@ -175,7 +176,7 @@ extension ClusterSession {
                 substitutes[place] = nil
                 continue
             }
-            guard now >= substitute.at else { continue }
+            guard now >= substitute.at + usualReplyMilliseconds else { continue }
             let asked = lanes.first { $0.awaited.all.contains { $0.place == place } }?.node
             let other = map.masters.first { $0 != asked ?? oneMaster && links.isServing($0) && links.canSend(to: $0) }
             guard let other else { continue }
@@ -186,7 +187,9 @@ extension ClusterSession {
 
     /// Lets later replies pass those that nobody gets, if they take too long.
     private func giveUpOnSilentAnswers() {
-        for (place, end) in patience where now >= end {
+        for (place, end) in patience where now >= end + 2 * usualReplyMilliseconds {
+            // Its links may have to be opened first.
+            if now < end + 2 * usualReplyMilliseconds + Self.substituteMilliseconds, waiting.contains(where: { $0.place == place }) { continue }
             patience[place] = nil
             waitingBytes -= waiting.reduce(0) { $1.place == place ? $0 + $1.request.count : $0 }
             waiting.removeAll { $0.place == place }
@@ -207,6 +210,8 @@ extension ClusterSession {
 
     /// Sends a request if that is possible now, or gives it up. Returns false if it must wait.
     private func start(_ request: WaitingRequest) -> Bool {
+        let outerPlace = exchange(&databases.sendingPlace, with: request.place)
+        defer { databases.sendingPlace = outerPlace }
         if request.precondition?.state == .failed {
             drop(request.place)
             return true
@@ -217,7 +222,7 @@ extension ClusterSession {
             probe.target = .owner
             return start(probe)
         }
-        if request.since > 0, now - request.since > map.holdMilliseconds ?? holdMilliseconds {
+        if request.since > 0, now - request.since > max(slowServerMilliseconds, map.holdMilliseconds ?? holdMilliseconds) {
             if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
             let isLoading = node(for: request).map { map.states[$0]?.isLoading ?? links.isLoading($0) } ?? false
             failed(request.place, request.part, isLoading ? .masterLoading : noMaster)
@@ -252,7 +257,12 @@ extension ClusterSession {
         }
         guard let node = heir ?? node(for: request) else { return false }
         if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
-        guard links.canSend(to: node) else { return isRefused(request, by: node) }
+        guard !unreadyNodes.contains(node) else { return false }
+        guard links.canSend(to: node) else {
+            if isRefused(request, by: node) { return true }
+            unreadyNodes.append(node)
+            return false
+        }
         // The link may have been replaced just now.
         if case .transaction = request.target, isWatchLost(request.place) {
             answerLostWatch(request.place)

@@ -20,6 +20,10 @@ public final class ClusterSession {
     public var commands: CommandRoutes { learned ?? map.commands }
     /// How long a command waits for a master, in milliseconds.
     public var holdMilliseconds: Int
+    /// How long it waits at least, while a master is there and slow to set up a link; in milliseconds.
+    public var slowServerMilliseconds = 0
+    /// What any reply may take, in milliseconds. Every impatience with a node begins after that.
+    public var usualReplyMilliseconds = 0
     /// The most that nodes may send for one ``CrossSlotRead``, in bytes.
     let crossSlotBytesMax: Int
     /// 2 or 3.
@@ -96,6 +100,9 @@ public final class ClusterSession {
     var copies = FirstInFirstOut<MirrorCopy>()
     /// Whether the client has ever had a blocking command mirrored.
     var hasBlockingCopies = false
+    public internal(set) var databases = RequestDatabases()
+    /// The nodes that have had no link for a request of the current command, or of the current ``pump(now:)``. They are not asked for each one.
+    var unreadyNodes: [ClusterMap.Node] = []
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
 
@@ -127,6 +134,7 @@ public final class ClusterSession {
     public var isIdle: Bool { unansweredCount == 0 && watch == nil && lanes.allSatisfy { $0.awaited.isEmpty } }
     /// Whether a request could not be sent yet.
     public var holdsRequests: Bool { !waiting.isEmpty }
+    public var waitingCount: Int { waiting.count }
     /// Bytes of requests that wait.
     public internal(set) var waitingBytes = 0
     /// Bytes of replies that are not complete, or wait for earlier ones.
@@ -140,6 +148,7 @@ public final class ClusterSession {
     public func submit(_ request: Span<UInt8>, _ known: Request, now: Int) {
         let (frame, kind, tablePlace) = (known.frame, known.kind, known.row)
         self.now = now
+        if !unreadyNodes.isEmpty { unreadyNodes = [] }
         let first = nextPlace
         defer {
             if !companion.isEmpty, transaction == nil { companion = [] }
@@ -329,6 +338,19 @@ public final class ClusterSession {
     /// Sends a request to `node` whose reply nobody needs. ``ClusterLinks/canSend(to:)`` may call this before it returns true.
     public func prepare(_ node: ClusterMap.Node, by request: [UInt8]) {
         lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
+    }
+
+    /// Does the same with a SELECT. If the node refuses it, ``ClusterLinks/databaseWasRefused()`` is called.
+    public func prepare(_ node: ClusterMap.Node, database: Int) {
+        let request = OwnCommand.encode("SELECT", String(database))
+        lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1, isSelect: true))
+    }
+
+    /// Answers a SELECT behind requests that may be unanswered.
+    public func select(_ database: Int) {
+        databases.left(sender.database, at: nextPlace, head: head)
+        sender.database = database
+        answer(ClusterReply.ok)
     }
 
     // MARK: Places

@@ -15,6 +15,8 @@ final class ReplyLane {
         var isWatch = false
         /// Whether it follows an ASKING.
         var isAsking = false
+        /// Whether it is a SELECT of the proxy, on which the requests behind it rely.
+        var isSelect = false
         /// Whether it is a read that a replica may answer.
         var isRead = false
         /// Bytes of its reply in ``held``.

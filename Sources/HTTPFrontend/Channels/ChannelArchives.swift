@@ -26,11 +26,10 @@ package final class ChannelArchives {
     /// Adds a client that subscribes as `user`. It is notified if that is not possible.
     func add(_ listener: ArchiveListener, pool index: Int, as user: RedisUser?) {
         let context = http.context
-        guard let pool = context.pools.indices.contains(index) ? context.pools[index] : nil,
-            let identity = user.map({ pool.users.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) }) ?? 0
-        else {
+        guard let pool = context.pools.indices.contains(index) ? context.pools[index] : nil else {
             return listener.post { ($0.clients[listener.key.owner] as? HTTPConnection)?.stream?.subscriptionsLost() }
         }
+        let identity = user.map { pool.users.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) } ?? 0
         let key = Key(pool: index, identity: identity)
         let archive =
             archives[key]

@@ -58,6 +58,8 @@ public struct ReadServers: Sendable, Equatable {
     public let replicas: [Replica]
     /// Whether the master is unreachable although its links are open. A master that is only slow is not.
     public let isMasterSilent: Bool
+    /// Whether the master is slow while a replica is healthy. New reads avoid the master then; those in flight stay.
+    public var isMasterSlow = false
     /// Whether every replica has been asked. Before that, the first reads wait a moment.
     public let isComplete: Bool
 
@@ -83,7 +85,7 @@ public struct ReadServers: Sendable, Equatable {
         _ history: inout History, turn: @autoclosure () -> Int, now: Int, reshardedAt: Int = 0, isMasterServing: Bool,
         isServing: (ClusterMap.Node) -> Bool
     ) -> Choice {
-        let hasMaster = isMasterServing && !isMasterSilent
+        let hasMaster = isMasterServing && !isMasterSilent && !isMasterSlow
         if policy == .master || (policy == .preferMaster && hasMaster) { return .master }
         if !isComplete, replicas.isEmpty { return .later }
         if history.server == History.master, hasMaster { return .master }

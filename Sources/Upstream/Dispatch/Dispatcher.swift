@@ -117,6 +117,12 @@ public struct Dispatcher {
         return .routed(router)
     }
 
+    /// Lets the next requests go to the router. Returns whether those in flight are there already.
+    public mutating func takesRouterNext() -> Bool {
+        detourCount = .max
+        return link == nil
+    }
+
     /// Returns the shared link of `pool` itself.
     public mutating func sharedLink(at pool: UpstreamPool, for client: Client) -> Answer {
         let isNewcomer = pool.context.isNewcomer(client)
@@ -141,6 +147,16 @@ public struct Dispatcher {
         }
         change(to: next, client.owner)
         return next.hasRoom ? .ready(next) : .full(next)
+    }
+
+    /// Returns the way for a scan, whose cursor must be checked against the server that the link leads to.
+    public mutating func linkForScan(at pool: UpstreamPool, for client: Client) -> Answer {
+        if let group = pool.cluster { return router(of: group, for: client) }
+        switch sharedLink(at: pool, for: client) {
+        case .ready(let link), .full(let link): return link.knowsServer() ? .ready(link) : client.inFlight > 0 ? .awaitsReplies : .awaitsLink
+        case .exhausted: return dedicatedLink(DedicatedUse(translation: .cursor), at: pool, for: client)
+        case let answer: return answer
+        }
     }
 
     /// Returns the way for one request or transaction alone.
@@ -253,7 +269,9 @@ public struct Dispatcher {
     }
 
     /// Returns whether the client has waited so long for a link that its requests are refused.
-    public func isOverdue(at pool: UpstreamPool, now: Int) -> Bool { wait == .link && waitingSince.milliseconds(until: now) >= pool.holdMilliseconds }
+    public func isOverdue(at pool: UpstreamPool, now: Int) -> Bool {
+        wait == .link && waitingSince.milliseconds(until: now) >= pool.pace.waitLimit(hold: pool.holdMilliseconds)
+    }
 
     // MARK: Replies, and requests without one
 

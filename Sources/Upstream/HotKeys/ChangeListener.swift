@@ -5,7 +5,8 @@ import RESP
 /// Listens to the changes of keys at one master, on a link of its own. It asks again and again for what is not reported
 /// (``UnreportedChanges``), which also shows that the link stands.
 ///
-///     connecting ──the server agrees to report──▶ listening ──lost, or silent for too long──▶ connecting
+///     connecting ──the server agrees to report──▶ listening ──lost──▶ connecting
+///                                                    └──silent for too long──▶ not trusted until the server answers
 ///
 /// Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
 final class ChangeListener {
@@ -16,6 +17,7 @@ final class ChangeListener {
     private static let refusalMilliseconds = 10_000
 
     private let link: PersistentLink
+    private let replyTimeoutMilliseconds: Int
     private(set) var isListening = false
     private var isStarted = false
     private var askedAt = 0
@@ -35,6 +37,7 @@ final class ChangeListener {
         refused: @escaping (String) -> Void
     ) {
         link = PersistentLink(pool, context, state: SessionState(protocolVersion: 3))
+        replyTimeoutMilliseconds = pool.settings.replyTimeoutMilliseconds ?? .max
         link.greeting = { [unowned self] in
             (askedAt, isAwaited, isAgreementAwaited, isRefused) = (context.loop.nowMilliseconds, true, true, false)
             unreported = UnreportedChanges()
@@ -78,8 +81,9 @@ final class ChangeListener {
         }
         guard link.isReady else { return true }
         if isAwaited, now - askedAt > Self.silenceMilliseconds {
-            stop()
-            return false
+            let wasListening = exchange(&isListening, with: false)
+            if now - askedAt > replyTimeoutMilliseconds { stop() }
+            return !wasListening
         }
         // The user may get the right, or the server be replaced by a newer one.
         if isRefused, now - askedAt > Self.refusalMilliseconds {

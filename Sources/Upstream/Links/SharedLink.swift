@@ -59,8 +59,7 @@ extension SharedLinkUser {
 public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Reply size from which on no new clients join the link, in bytes.
     private static let retiringReplyBytes = 1 << 20
-    /// A link without a reply for this long is busy with one command, such as a long script. Other clients are served on other
-    /// links, where Redis answers BUSY or ends the script.
+    /// A link whose reply is this much later than usual may be held up by one command (``BlockageProbe``).
     private static let stallMilliseconds = 50
 
     public let state: SessionState
@@ -89,8 +88,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var hasScripts: Bool
     /// When its first large reply arrived; nil again once it no longer keeps others waiting.
     private var heldUpSince: Int?
-    /// Nil unless the beginning of a reply is awaited that must be translated.
-    private var translator: ReplyTranslator?
+    /// Nil unless a reply is awaited that must be translated.
+    private var translations: TranslatedReplies?
+    private var isIdentifying = false
     /// Whether it has ended while its next reply was that of a command that may block.
     private(set) var endedBlocked = false
     /// A large request until it is answered, and how much of it was given to the link.
@@ -98,7 +98,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// When a request was last sent with no other in flight.
     private var busySince = 0
     /// When the oldest unanswered request was sent, or the reply before it arrived.
-    private var waitingSince = 0
+    private(set) var waitingSince = 0
+    /// Until when it is known to be held up, in monotonic milliseconds.
+    var nextExaminationAt = 0
+    /// The only client of an own link, which waits for it to settle.
+    weak var waiter: Router?
     /// The generation of the route, if it was the server that closed the link.
     private var closedByServer: UInt64?
     /// The only user of the link, if the server sends it messages that answer nothing.
@@ -140,7 +144,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             discardedBytesMax: pool.settings.client.largeReplyBytes)
         session.observer = context.traffic
         waitingSince = loop.nowMilliseconds
-        link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, for: self)
+        link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, isShared: !isOwn && !isDedicated, for: self)
         if link == nil { return nil }
         if translation == .cursor { link?.identifyServer() }
     }
@@ -210,20 +214,48 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         sampler.ask(on: self)
     }
 
-    /// Sends a request whose reply is translated. Returns false without sending if its cursor is another server's. The link must be ready, and
-    /// made for that request.
+    /// Returns whether the server is identified, so that cursors can be checked. If not, asks it; waiting clients are notified afterwards.
+    func knowsServer() -> Bool {
+        guard let link, link.serverMark == nil else { return true }
+        guard !exchange(&isIdentifying, with: true) else { return false }
+        link.noteQuestion()
+        begunTranslations.expectIdentification(after: session.ledger.count) { [unowned self] information in
+            isIdentifying = false
+            self.link?.identified(by: information)
+            pool.waiters.wakeLater()
+        }
+        let question = OwnCommand.encode("INFO", "server")
+        submit(question, written: question, for: .nobody)
+        return false
+    }
+
+    /// Sends a request whose reply is translated. Returns false without sending if its cursor is another server's. The link must be ready.
     ///
     /// - Parameter written: the request as the client sent it.
-    public func submitTranslated(_ request: [UInt8], written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
-        guard let translation else { return false }
-        let translator = ReplyTranslator(translation, pool) { [weak link] in link?.serverMark }
+    public func submitTranslated(_ request: [UInt8], by translation: ReplyTranslation, written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
+        let mark = translation == .cursor ? link?.takeServerMark() : nil
+        let translator = ReplyTranslator(translation, pool) { mark }
         guard let sent = translator.request(request) else { return false }
-        self.translator = translator
-        if session.ledger.isEmpty { waitingSince = loop.nowMilliseconds }
+        begunTranslations.expect(translator, savedBytes: max(0, written.count - sent.count), after: session.ledger.count)
+        submit(sent, written: written, for: owner)
+        return true
+    }
+
+    private func submit(_ sent: [UInt8], written: [UInt8], for owner: RequestLedger.Owner) {
+        if session.ledger.isEmpty {
+            waitingSince = loop.nowMilliseconds
+            busySince = waitingSince
+        }
+        if context.watchedKeys != nil { written.withUnsafeBytes { noteWrites($0, count: 1) } }
         // If the link is lost, the original request runs again, and its cursor is checked for the next server.
         written.withUnsafeBytes { session.ledger.append(owner, $0, at: loop.nowMilliseconds) }
         link?.send(sent)
-        return true
+    }
+
+    private var begunTranslations: TranslatedReplies {
+        let begun = translations ?? TranslatedReplies()
+        translations = begun
+        return begun
     }
 
     /// Sends a WAIT or WAITAOF, whose reply goes to `owner`. The link must be ready, used by `owner` only, and between replies.
@@ -269,24 +301,28 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         link?.abandon("no reply for \(limit) ms")
     }
 
-    /// Returns whether one command holds up all after it.
-    func isStalled(now: Int) -> Bool {
+    /// Returns whether one command may hold up all after it. Redis never makes a plain read wait while it serves others.
+    func mayBeHeldUp(now: Int) -> Bool {
+        guard !session.ledger.isEmpty, now - waitingSince > Self.stallMilliseconds + pool.pace.usualReplyMilliseconds else { return false }
         // Another link would make these reads wait just the same.
         if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return false }
-        return !session.ledger.isEmpty && pausedSince == nil && isReady && now - waitingSince > Self.stallMilliseconds
+        return pausedSince == nil && isReady && now >= nextExaminationAt && session.partialBytes == 0 && ![.read, .scan].contains(session.nextKind)
     }
 
     // MARK: Replies
 
-    public func linkBecameReady(_ link: UpstreamLink) { pool.waiters.wake() }
+    public func linkBecameReady(_ link: UpstreamLink) {
+        if let waiter {
+            waiter.linkOpeningEnded(isReady: true)
+        } else if isDedicated || state.identity > 0 {
+            pool.waiters.wakeLater()
+        } else {
+            pool.waiters.wake()
+        }
+    }
 
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
-        if translator != nil {
-            guard let translated = translator?.translated(bytes) else { return }
-            translator = nil
-            return translated.withUnsafeBytes { self.link(link, received: $0) }
-        }
         let span = bytes.bindMemory(to: UInt8.self).span
         if loop.nowMilliseconds &- waitingSince >= Incident.slowMilliseconds { noteLateReplies() }
         (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
@@ -295,15 +331,23 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         var start = 0
         while start < bytes.count {
             let user = session.ledger.next.flatMap { clients[$0] }
-            let taking = user?.replyTaking ?? .together
-            if case .singly = taking, let user {
+            var taking = user?.replyTaking ?? .together
+            if translations != nil {
+                // A router takes its replies with their ends, and translates them itself.
+                if case .together = taking { taking = .singly }
+            } else if case .singly = taking, let user {
                 start &+= offerLeading(span, from: start, to: user)
                 if start == bytes.count { break }
             }
             switch session.read(span, from: start, taking, trust: trust(for: user)) {
             case .replies(let count, let end, let next):
-                if count > 0 { noteAnswered(count) }
-                if end > start { user?.received(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), completing: count, from: self) }
+                let replies = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
+                if translations != nil {
+                    passTranslated(replies, completing: count, to: user)
+                } else {
+                    if count > 0 { noteAnswered(count) }
+                    if end > start { user?.received(replies, completing: count, from: self) }
+                }
                 if end == next, session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
                 start = next
             case .lacksReplicas(let owner, let request, let next):
@@ -330,6 +374,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if session.isDisowned { return endIfAnswered() }
         newcomers.noteQueue(session.ledger.count)
         if isRetired { recycleWhenIdle() }
+    }
+
+    @inline(never) private func passTranslated(_ bytes: UnsafeRawBufferPointer, completing count: Int, to user: (any FrontConnection)?) {
+        let replacement = translations?.replacement(for: bytes)
+        if count > 0 { noteAnswered(count) }
+        func pass(_ part: UnsafeRawBufferPointer) { if !part.isEmpty { user?.received(part, completing: count, from: self) } }
+        if let replacement { replacement.withUnsafeBytes(pass) } else { pass(bytes) }
     }
 
     @inline(never) private func noteLateReplies() {
@@ -362,6 +413,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
         if large != nil { endLarge() }
+        if translations != nil {
+            translations?.answered(count)
+            if translations?.isEmpty == true { translations = nil }
+        }
         if confirmsWrites { link?.confirmed?.answered(count) }
         if !writes.isEmpty { writes.answered(count, .shared) }
         guard timedSince != 0 else { return }
@@ -369,6 +424,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard timedRepliesLeft <= 0 else { return }
         let microseconds = loop.turnStamp &- timedSince
         pool.latencies.record(microseconds)
+        if !isOwn, !isDedicated { pool.roundTrip.replyArrived(afterMicroseconds: microseconds) }
         if servesOtherPools { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
         if timedSample != nil, let name = timedSample.take() { context.traffic.sampleAnswered(name, microseconds: microseconds) }
         if timedWords != nil, let words = timedWords.take() { context.logTimed(words, microseconds, of: timedOwner) }
@@ -410,6 +466,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         // It may have awaited nothing but messages.
         listener.flatMap { clients[$0] }?.requestsReturned([], replyHasBegun: false, from: self)
         pool.sharedLinks.retired(self)
+        waiter?.linkOpeningEnded(isReady: false)
         if isAnswer { pool.waiters.wake() }
     }
 
@@ -426,7 +483,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private func endIfAnswered() {
         guard let link else { return }
         let unsentBytes = unsentBytes(of: link)
-        guard !session.expectsReply(unsentBytes: unsentBytes) else { return }
+        // A rewritten request that was not sent must not be waited for.
+        let savedBytes = unsentBytes > 0 ? translations?.savedBytes ?? 0 : 0
+        guard !session.expectsReply(unsentBytes: unsentBytes + savedBytes) else { return }
         self.link = nil
         link.discard()
         returnRequests(unsentBytes: unsentBytes)
@@ -491,7 +550,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var nextUser: (any SharedLinkUser)? { session.ledger.next.flatMap { context.clients[$0] } }
 
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? {
-        SpliceTarget(translation == nil ? nextUser?.socketForSplicing(from: self) : nil, byteCount: session.skippableBytes)
+        SpliceTarget(translations == nil ? nextUser?.socketForSplicing(from: self) : nil, byteCount: session.skippableBytes)
     }
 
     public func link(_ link: UpstreamLink, spliced count: Int) {
@@ -585,18 +644,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
     }
 
-    /// If large replies hold up other clients, closes the link to new ones, and moves the reads of clients with replies of usual
-    /// size to another link.
+    /// If large replies hold up other clients, closes the link to new ones, and moves their reads to another link. Those of
+    /// newcomers, which may be large too, move only once: to the link for newcomers.
     func relieveKnownClients(now: Int) {
         guard let heldUpSince else { return }
-        guard let next = session.ledger.next, !session.ledger.isOnly(next) else {
+        guard let next = session.ledger.next, !session.ledger.isOnly(next), session.partialBytes > 0 else {
             self.heldUpSince = nil
             return
         }
-        guard now - heldUpSince > Self.largeReplyPatienceMilliseconds, !session.isDisowned, isReady else { return }
+        guard now - heldUpSince > Self.largeReplyPatienceMilliseconds + pool.pace.usualReplyMilliseconds, !session.isDisowned, isReady else { return }
         self.heldUpSince = nil
         retire()
-        handOverReads { $0 != next && context.clients[$0]?.hasRepliesOfUsualSize == true }
+        handOverReads { $0 != next && (!isForNewcomers || context.clients[$0]?.hasRepliesOfUsualSize == true) }
     }
 
     /// Closes a retired link on which only reads of clients that have left are in flight.

@@ -17,6 +17,9 @@ import RESP
 /// | ``abandon(_:)``: the server misbehaves | are dropped | is notified that the link is lost |
 /// | ``fence()``: the server is no longer the master | are dropped, by RST | is notified that it is fenced |
 public final class UpstreamLink: StreamSocketDelegate {
+    /// How long a client keeps a link that no other client may get, in case it needs one again; in milliseconds.
+    public static let lingerMilliseconds = 1000
+
     public let generation: UInt64
     /// The link's state at the server: user, database, protocol version, name.
     public var carried: SessionState
@@ -45,6 +48,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     public var serverID: Int? { session.clientID }
     /// The server's mark in cursors; nil if the server was not identified yet.
     private(set) var serverMark: ScanCursor.Mark?
+    /// Whether the server was too busy to tell, so that the next scan asks again.
+    private var isMarkProvisional = false
     private var mustIdentifyServer = false
     /// Whether its server is no longer the master, and the link is kept only until its blocking command ends.
     public private(set) var isUnblocking = false
@@ -64,6 +69,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private let handshake: UpstreamHandshake
     var socket: StreamSocket?
     private var settleDeadline: LoopTimer?
+    /// When the handshake was sent, in monotonic microseconds; nil once its first reply has come.
+    private var greetedAt: Int?
     /// Replies to the proxy's own requests that are awaited before the owner's.
     var repliesToDiscard = 0
     private var discardFramer: ReplyFramer?
@@ -109,6 +116,9 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Whether sending is held until the master is confirmed.
     var isHeld: Bool { socket?.isWritingHeld ?? (confirmed?.isSettling == true) }
 
+    /// Whether it leads to the master in use, as the user that a new link would have.
+    public var mayTakeRequests: Bool { !isHeld && generation == pool.route?.generation && handshake.user == pool.users.login.shown.user }
+
     /// Lends the settled link to `owner` after `preparation`, whose replies are discarded.
     func lend(to owner: any UpstreamLinkOwner, _ state: SessionState, _ preparation: LinkPreparation) {
         precondition(isReady, "Cannot lend a link that is not settled")
@@ -144,7 +154,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Makes the link ready and notifies its owner, unless the server must be identified first.
     private func becomeReady() {
         guard mustIdentifyServer, serverMark == nil else {
-            settleDeadline = nil
+            endSettleDeadline()
             phase = .ready
             owner?.linkBecameReady(self)
             return
@@ -168,10 +178,30 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
     }
 
+    /// Takes the reply to an `INFO server` that the owner has sent among other requests.
+    func identified(by information: [UInt8]) {
+        endSettleDeadline()
+        serverMark = ScanCursor.mark(inInformation: String(decoding: information, as: UTF8.self)) ?? ScanCursor.unmarked
+        isMarkProvisional = information.starts(with: "-BUSY".utf8)
+    }
+
+    /// Returns the mark for one scan.
+    func takeServerMark() -> ScanCursor.Mark? { exchange(&isMarkProvisional, with: false) ? serverMark.take() : serverMark }
+
+    /// Notes that clients wait for the server's answer to a question of the proxy.
+    func noteQuestion() { pool.links.handshakes[ObjectIdentifier(self)] = pool.loop.nowMilliseconds }
+
     private func startSettleDeadline(_ name: @escaping @autoclosure () -> String) {
-        settleDeadline = LoopTimer(pool.loop, milliseconds: pool.settings.redis.connectTimeoutMilliseconds) { [unowned self] in
+        noteQuestion()
+        guard let limit = pool.settings.replyTimeoutMilliseconds else { return }
+        settleDeadline = LoopTimer(pool.loop, milliseconds: limit) { [unowned self] in
             end(.unreachable("\(name()) did not settle in time"))
         }
+    }
+
+    private func endSettleDeadline() {
+        settleDeadline = nil
+        pool.links.handshakes[ObjectIdentifier(self)] = nil
     }
 
     /// Notes that a client was told the link's id, or its own number in place of it.
@@ -234,7 +264,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// other link.
     public func release() {
         owner = nil
-        settleDeadline = nil
+        endSettleDeadline()
         // Held requests may be meant for a former master.
         let maySend = isReady && socket?.isWritingHeld == false
         if !isSettling { phase = .over }
@@ -265,6 +295,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     // MARK: StreamSocketDelegate
 
     public func streamOpened(_ socket: StreamSocket) {
+        greetedAt = pool.loop.turnStamp
         socket.send(session.opened(handshake))
         tellMonitorsOfSettling()
     }
@@ -347,6 +378,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }
 
     private func settle(_ bytes: UnsafeRawBufferPointer) {
+        if let greetedAt = greetedAt.take() { pool.roundTrip.replyArrived(afterMicroseconds: pool.loop.turnStamp &- greetedAt) }
         switch session.received(bytes) {
         case .settling: break
         case .ask(let bytes): socket?.send(bytes)
@@ -435,7 +467,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     private func forget() {
         let wasSettling = isSettling
         phase = .over
-        settleDeadline = nil
+        endSettleDeadline()
         if let knownID { pool.context.forgetLinkID(knownID.id, as: knownID.number, pool: pool.index) }
         knownID = nil
         unsentAtEnd = socketBytes

@@ -12,6 +12,8 @@ public struct LoopService {
     package init(pool: UpstreamPool, sessionRules: SessionRules, cache: CachedKeys?, chosenName: String? = nil) {
         self.pool = pool
         self.sessionRules = sessionRules
+        sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.arePlentiful }
+        sessionRules.confirmsWrites = pool.settings.confirmsWrites
         hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName
     }

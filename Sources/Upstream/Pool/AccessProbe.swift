@@ -21,7 +21,7 @@ final class AccessProbe: UpstreamLinkOwner {
     private var wasRefused = false
     private var replies = ReplyStream(bytesMax: 4 << 10)
     /// When the unanswered AUTH was sent, in monotonic milliseconds.
-    private var askedAt: Int?
+    private(set) var askedAt: Int?
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
@@ -50,7 +50,7 @@ final class AccessProbe: UpstreamLinkOwner {
     private func ask(_ link: UpstreamLink, _ now: Int) {
         guard link.isReady, !link.isHeld else { return }
         if let askedAt {
-            if now - askedAt > pool.settings.redis.connectTimeoutMilliseconds { link.abandon("no reply to AUTH") }
+            if now - askedAt > pool.settings.replyTimeoutMilliseconds ?? .max { link.abandon("no reply to AUTH") }
             return
         }
         askedAt = now
@@ -85,6 +85,7 @@ final class AccessProbe: UpstreamLinkOwner {
             guard let answer = try replies.next() else { return }
             guard let askedAt else { return link.abandon("bytes that nobody asked for") }
             self.askedAt = nil
+            pool.roundTrip.replyArrived(afterMicroseconds: (pool.loop.nowMilliseconds - askedAt + 1) * 1000)
             link.idleSince = pool.loop.nowMilliseconds
             switch answer {
             case .simpleString:

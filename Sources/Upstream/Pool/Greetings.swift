@@ -19,6 +19,9 @@ public final class Greetings {
         return elements.drop { $0.text != "version" }.dropFirst().first?.text?.split(separator: ".").compactMap { Int($0) }
     }
 
+    /// Since when clients wait for fresh facts, in monotonic milliseconds; nil if none does.
+    var askedAt: Int? { facts.values.lazy.filter(\.isAsking).map(\.at).min() }
+
     func forget() { facts = [:] }
 
     func serverReconfigured() {
@@ -54,12 +57,12 @@ public final class Greetings {
         guard var known = facts[protocolVersion] ?? unasked else { return true }
         if known.isAsking { return false }
         if known.isFresh(now: pool.loop.nowMilliseconds) { return true }
-        let askedAt = pool.loop.nowMilliseconds
         let question = ServerQuestion(CommandWriter.encode("HELLO", "\(protocolVersion)")) { [unowned self] answered in
             facts[protocolVersion]?.isAsking = false
+            if answered == nil { facts[protocolVersion]?.mayHaveChanged = true }
             if let answered {
                 if answered.answer.elements != nil { facts[protocolVersion]?.told = answered.answer }
-                facts[protocolVersion]?.at = askedAt
+                facts[protocolVersion]?.at = pool.loop.nowMilliseconds
                 pool.idle.takeBack(answered.link)
             }
             pool.waiters.wakeLater()
@@ -68,6 +71,7 @@ public final class Greetings {
             return true
         }
         (known.isAsking, known.mayHaveChanged) = (true, false)
+        known.at = pool.loop.nowMilliseconds
         facts[protocolVersion] = known
         if link.isReady { question.linkBecameReady(link) }
         return false

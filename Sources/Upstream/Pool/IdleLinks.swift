@@ -2,7 +2,7 @@ import EventLoop
 import Forwarding
 import RESP
 
-/// Settled links that are ready for clients that need their own: some at all times, and more for a while after use.
+/// Settled links that are ready for clients that need their own: some once a client has needed one, and more for a while after use.
 public final class IdleLinks: UpstreamLinkOwner {
     /// Redis counts its `timeout` in seconds, so a link that was closed sooner had another reason.
     private static let serverTimeoutMillisecondsMin = 900
@@ -16,6 +16,8 @@ public final class IdleLinks: UpstreamLinkOwner {
     private var demand = LinkDemand()
     /// The next idle link, while it is being opened.
     private var settling: UpstreamLink?
+    /// Whether the pool asks a slow server on one of the links. That is no reason to open another.
+    var isOneBorrowed = false
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
@@ -24,7 +26,9 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Opens another link if there are too few, one at a time.
     func warmUp() {
-        guard pool.hasRoute, !pool.census.isMonitored, settling == nil else { return }
+        guard pool.hasRoute, !pool.census.isMonitored, settling == nil, !isOneBorrowed else { return }
+        // A cluster has many nodes, and a loop may never use most of them. But only a new link shows that a lost node is back.
+        if !pool.settings.isClusterNode || pool.links.isLost { demand.keepOne(SessionState()) }
         guard let missing = demand.first(where: { count(carrying: $0) < countWanted(of: $0) }) else { return }
         if missing.identity != 0 || pool.access.mayServeOwnUser { settling = pool.links.open(carrying: missing, for: self) }
     }
@@ -39,15 +43,22 @@ public final class IdleLinks: UpstreamLinkOwner {
     public var holdsOwn: Bool { links.contains { $0.carried.identity == 0 && !$0.isHeld } }
 
     /// Removes and returns a link with the user of `state`, preferably one that already has that state.
-    func take(carrying state: SessionState) -> UpstreamLink? {
-        expect(state)
+    ///
+    /// - Parameter isShared: whether many clients will use it.
+    func take(carrying state: SessionState, isShared: Bool) -> UpstreamLink? {
+        let needsMore = !isShared || !pool.settings.isClusterNode
+        if needsMore { expect(state) } else { demand.keepOne(state) }
+        if state.identity > 0 { demand.keepOne(SessionState()) }
+        defer { if links.isEmpty || isShared, settling == nil { pool.loop.atTurnEnd { [self] in warmUp() } } }
+        // The last link is one too few: the pool needs one to end blocking commands at a failover.
+        defer { if links.isEmpty, needsMore { demand.wasShort(of: state) } }
         // The name can be changed without waiting for the reply, the rest cannot.
         if let index = links.lastIndex(where: { $0.carried == state && !$0.isHeld })
             ?? links.lastIndex(where: { $0.carried.agrees(with: state) && !$0.isHeld })
         {
             return links.remove(at: index)
         }
-        demand.wasShort(of: state)
+        if needsMore, !links.isEmpty { demand.wasShort(of: state) }
         // Other users may not be allowed to change the rest. For them, a new link is set up before it is authenticated.
         return links.lastIndex { $0.carried.identity == state.identity && state.identity <= 0 && !$0.isHeld }.map { links.remove(at: $0) }
     }
@@ -91,7 +102,8 @@ public final class IdleLinks: UpstreamLinkOwner {
         link.mayOweReplies = false
         let word = String(UInt64.random(in: 0 ... .max))
         // A reply that was made up may never end.
-        let deadline = LoopTimer(pool.loop, milliseconds: pool.settings.redis.connectTimeoutMilliseconds) { [weak link] in link?.discard() }
+        let limit = pool.settings.redis.connectTimeoutMilliseconds + pool.pace.usualReplyMilliseconds
+        let deadline = LoopTimer(pool.loop, milliseconds: limit) { [weak link] in link?.discard() }
         let question = ServerQuestion(CommandWriter.encode("PING", word)) { [unowned self] answered in
             deadline.cancel()
             guard let (link, answer) = answered else { return }
@@ -100,7 +112,8 @@ public final class IdleLinks: UpstreamLinkOwner {
         question.ask(on: link)
     }
 
-    private func keep(_ link: UpstreamLink) {
+    /// Takes back a link that is known to be clean.
+    func keep(_ link: UpstreamLink) {
         guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.release() }
         // A user that may not name connections could not remove the name, and the next client would see it.
         guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.release() }
@@ -116,7 +129,6 @@ public final class IdleLinks: UpstreamLinkOwner {
     }
 
     func removeAll() {
-        demand = LinkDemand()
         links = []
         (settling, millisecondsMax) = (nil, .max)
     }

@@ -27,6 +27,15 @@ public final class PoolLinks {
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
+    /// When each link was asked that must answer before it is ready, in monotonic milliseconds.
+    var handshakes: [ObjectIdentifier: Int] = [:]
+    var oldestHandshakeAt: Int? { handshakes.values.min() }
+
+    /// Whether links are so plentiful that a client may have one that it could do without.
+    public var arePlentiful: Bool {
+        pool.cluster?.servers.allSatisfy(\.links.arePlentiful) ?? (!isServerFull && all.count < pool.settings.linksMax / 2)
+    }
+
     var hasRoomToSettle: Bool { settlingCount < min(Self.settlingMax, pool.tls == nil ? .max : Self.firstHandshakesMax + settledCount) }
 
     /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there
@@ -36,13 +45,14 @@ public final class PoolLinks {
     /// - Parameters:
     ///   - mayCallScripts: whether scripts may be called on it, so that a new master must have them first.
     ///   - isNew: whether it must be a new one, which shows that the server answers.
+    ///   - isShared: whether many clients will use it, so that no more such links are needed soon.
     ///   - confirmsName: whether it is ready only when the server shows the name of `state`.
     public func link(
-        carrying state: SessionState, mayCallScripts: Bool = true, isNew: Bool = false, confirmsName: Bool = false,
+        carrying state: SessionState, mayCallScripts: Bool = true, isNew: Bool = false, isShared: Bool = false, confirmsName: Bool = false,
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
         guard pool.hasRoute, !mayCallScripts || !pool.scripts.isLoading else { return nil }
-        guard !isNew, let link = pool.idle.take(carrying: state) else { return open(carrying: state, for: owner) }
+        guard !isNew, let link = pool.idle.take(carrying: state, isShared: isShared) else { return open(carrying: state, for: owner) }
         if link.carried == state {
             link.lend(to: owner)
             return link

@@ -42,8 +42,14 @@ public final class ServerAccess {
             return group.spokesman.map { $0.access.lacksPassword && $0.access.demandsPassword } == true ? .refused : .served
         }
         let verdict = server.access.verdictOnNewcomers()
-        if verdict == .unknown { group.follow(server) }
-        return verdict
+        guard verdict == .unknown else { return verdict }
+        group.follow(server)
+        guard server.pace.isLate, let substitute = group.substitute(for: server) else { return .unknown }
+        // Another server's word must not open the late one's older links to a stranger.
+        if server.access.demandsPassword { return .refused }
+        let other = substitute.access.verdictOnNewcomers()
+        if other == .unknown { group.follow(substitute) }
+        return other
     }
 
     /// Renews what is known of access before new clients have to wait for it.
@@ -52,9 +58,9 @@ public final class ServerAccess {
         probe.keepAlive(now: now)
     }
 
-    /// Notes whether Redis would serve a new client without a password, as asked at `at` on an existing connection.
+    /// Notes whether Redis would serve a new client without a password, as asked at `at`.
     func saw(served isServed: Bool, at: Int) {
-        observed.saw(served: isServed, at: at)
+        observed.saw(served: isServed, at: at, answeredAt: pool.loop.nowMilliseconds)
         demandsPassword = !isServed
     }
 
@@ -76,8 +82,7 @@ public final class ServerAccess {
     /// Notes that a link with the proxy's own identity has settled.
     func served(_ link: UpstreamLink) {
         guard lacksPassword, link.carried.identity == 0 else { return }
-        observed.saw(served: true, at: link.startedAt)
-        demandsPassword = false
+        saw(served: true, at: link.startedAt)
     }
 
     /// Returns whether Redis now treats clients without a password differently than `identity` implies.
@@ -92,13 +97,11 @@ public final class ServerAccess {
     /// Notes a failure that shows how Redis now treats clients without a password. Returns false for any other failure.
     func note(_ link: UpstreamLink, _ failure: HandshakeFailure) -> Bool {
         if failure == .servedWithoutPassword {
-            observed.saw(served: true, at: link.startedAt)
-            demandsPassword = false
+            saw(served: true, at: link.startedAt)
             return true
         }
         guard lacksPassword, link.carried.identity == 0, case .authentication = failure else { return false }
-        observed.saw(served: false, at: link.startedAt)
-        demandsPassword = true
+        saw(served: false, at: link.startedAt)
         return true
     }
 }

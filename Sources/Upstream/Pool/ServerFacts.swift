@@ -7,7 +7,7 @@ struct ServerFacts {
 
     /// Nil if it was not asked in this protocol version yet.
     var told: ReplyValue?
-    /// When the server was asked, in monotonic milliseconds.
+    /// When the server has answered, or was asked if it has not yet; in monotonic milliseconds.
     var at: Int
     /// Whether it is being asked again.
     var isAsking = false

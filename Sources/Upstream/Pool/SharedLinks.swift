@@ -1,18 +1,17 @@
 import Forwarding
-import RESP
 
 /// The links of one pool that many clients share: which one a client gets, and when one is replaced.
 public final class SharedLinks {
     /// How long a refusal of Redis holds for a kind of link.
     private static let refusalMilliseconds = 1000
-    /// Links that may be replaced at a time because a command holds them up.
-    private static let stalledLinksMax = 4
 
     private unowned let pool: UpstreamPool
     private var groups: [SharedLinkGroup]
+    /// Where the groups of clients' own users were last found. There may be thousands.
+    private var indexHints: [SessionState: Int] = [:]
     /// Links that take no more requests and await their last replies.
     private var retiredLinks: [SharedLink] = []
-    private var isAskingServer = false
+    private lazy var blockage = BlockageProbe(pool)
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
@@ -57,8 +56,14 @@ public final class SharedLinks {
     /// Returns the index of the group for `state`, which is created if there is none; nil if there are too many. Clients can name
     /// any database, so the table needs a limit.
     private func groupIndex(_ state: SessionState, _ isForNewcomers: Bool) -> Int? {
-        if let index = groups.firstIndex(where: { $0.state == state && $0.isForNewcomers == isForNewcomers }) { return index }
-        guard groups.count < pool.settings.groupsMax || dropIdleGroup() else { return nil }
+        func fits(_ index: Int) -> Bool { index < groups.count && groups[index].state == state && groups[index].isForNewcomers == isForNewcomers }
+        if state.identity > 0, let index = indexHints[state], fits(index) { return index }
+        if let index = groups.indices.first(where: fits) {
+            if indexHints.count > 2 * groups.count { indexHints = [:] }
+            if state.identity > 0 { indexHints[state] = index }
+            return index
+        }
+        guard groups.count < pool.settings.groupsMax + 2 * pool.users.usedCount || dropIdleGroup() else { return nil }
         groups.append(SharedLinkGroup(state, isForNewcomers: isForNewcomers, count: pool.settings.redis.sharedLinks))
         return groups.count - 1
     }
@@ -139,17 +144,7 @@ public final class SharedLinks {
 
     /// Cuts links with an overdue reply, and replaces those that one command holds up.
     func sweep(now: Int) {
-        var stalledCount = retiredLinks.count { $0.isStalled(now: now) }
-        if stalledCount > 0, pool.hasRoute { askWhetherServerAnswers() }
-        for group in groups {
-            for case let link? in group.links {
-                maintain(link, now: now)
-                // If the server itself does not answer, more links are of no use.
-                guard stalledCount < Self.stalledLinksMax, link.isStalled(now: now) else { continue }
-                stalledCount += 1
-                link.retire()
-            }
-        }
+        for group in groups { for case let link? in group.links { maintain(link, now: now) } }
         for link in retiredLinks { maintain(link, now: now) }
         if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
         dropLinksOfNewcomers()
@@ -163,32 +158,12 @@ public final class SharedLinks {
         link.giveUpOnSlowClient(now: now)
         link.relieveKnownClients(now: now)
         link.closeIfAbandoned()
+        if link.mayBeHeldUp(now: now) { blockage.examine(link) }
     }
 
     /// Lets the reads that a silent master owes run elsewhere.
     func handOverReads() {
         replace()
         for link in retiredLinks { _ = link.handOverReads() }
-    }
-
-    /// How long writes are assumed to be blocked each time one is seen waiting while reads are answered.
-    private static let presumedPauseMilliseconds = 500
-
-    /// Checks whether the server answers on another link while some get no replies. If so, a command holds them up: for example a
-    /// write, during a CLIENT PAUSE that did not come through the proxy. Reads do not wait for that.
-    private func askWhetherServerAnswers() {
-        guard !isAskingServer, let link = pool.idle.takeAny() else { return }
-        isAskingServer = true
-        let question = ServerQuestion(CommandWriter.encode("PING")) { [unowned self] answered in
-            isAskingServer = false
-            guard let answered else { return }
-            pool.idle.takeBack(answered.link)
-            let now = pool.loop.nowMilliseconds
-            var isBehindWrite = false
-            for link in retiredLinks where link.isStalled(now: now) { if link.handOverReads() { isBehindWrite = true } }
-            if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
-            pool.waiters.wake()
-        }
-        question.ask(on: link)
     }
 }

@@ -72,6 +72,8 @@ public final class UpstreamPool {
     public private(set) lazy var promotions = PromotionConnections(self)
     public private(set) lazy var waiters = MasterWaiters(self)
     public private(set) lazy var confirmation = WriteConfirmation(self)
+    private(set) lazy var pace = ServerPace(self)
+    var roundTrip = RoundTripTime()
     /// Nil unless the watch wants to know how far acknowledged writes go.
     var sampler: OffsetSampler?
     var caches = PoolCaches()
@@ -91,11 +93,11 @@ public final class UpstreamPool {
     }
 
     func connectOptions(serverName: String) -> ConnectOptions {
-        ConnectOptions(
-            timeoutMilliseconds: settings.redis.connectTimeoutMilliseconds,
-            userTimeoutMilliseconds: settings.redis.tcpUserTimeoutMilliseconds, keepAliveMilliseconds: settings.redis.tcpKeepAliveMilliseconds,
-            tls: tls,
-            serverName: serverName)
+        var options = ConnectOptions(
+            timeoutMilliseconds: settings.redis.connectTimeoutMilliseconds, userTimeoutMilliseconds: settings.userTimeoutMilliseconds,
+            keepAliveMilliseconds: settings.redis.tcpKeepAliveMilliseconds, tls: tls, serverName: serverName)
+        options.waitsForSlowHandshake = true
+        return options
     }
 
     /// How long commands wait for a master, in milliseconds.
@@ -202,6 +204,7 @@ public final class UpstreamPool {
         unblocking?.end()
         unblocking = isEnd ? nil : beginUnblocking()
         if isEnd { promotions.drop() }
+        roundTrip = RoundTripTime()
         idle.removeAll()
         links.fence()
     }
@@ -244,12 +247,7 @@ public final class UpstreamPool {
     /// Returns whether Redis accepts links with `state`, by opening a shared one. Of several servers, one speaks for all.
     public func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
         guard let cluster else { return sharedLinks.link(carrying: state, slot: slot) }
-        guard let first = cluster.map.isAcrossPools ? cluster.masters.first : cluster.spokesman, let there = cluster.state(state, at: first) else {
-            return .waiting
-        }
-        let answer = first.acceptance(of: there, slot: slot)
-        if case .waiting = answer { cluster.follow(first) }
-        return answer
+        return cluster.acceptance(of: state, slot: slot)
     }
 
     /// Counts what becomes of a request that its server has not answered.
@@ -312,6 +310,9 @@ public final class UpstreamPool {
     /// them give up.
     public func sweep(now: Int) {
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
+        roundTrip.timePassed(now: now)
+        pace.sweep(now: now)
+        shortScripts.travelMicroseconds = pace.usualReplyMicroseconds
         confirmation.sweep(now: now)
         sharedLinks.sweep(now: now)
         idle.sweep(now: now)

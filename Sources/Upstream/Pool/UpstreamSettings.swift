@@ -46,10 +46,21 @@ public struct UpstreamSettings: Sendable {
             confirmsWrites = false
         }
     }
-    /// The most kinds of shared links (user, database, protocol version) at a time.
+    /// The most kinds of shared links (user, database, protocol version) at a time, besides two for each user that is logged in.
     let groupsMax = 64
-    /// The most pairs of user and password of clients that are remembered.
+    /// The most pairs of user and password that are remembered when no client uses them.
     let identitiesMax = 256
+
+    /// How long a server that has accepted a connection may take to answer on it; nil for no limit.
+    var replyTimeoutMilliseconds: Int? {
+        redis.commandTimeoutMilliseconds > 0 ? max(redis.commandTimeoutMilliseconds, redis.connectTimeoutMilliseconds) : nil
+    }
+
+    /// TCP_USER_TIMEOUT of links. Linux applies it to a full receive window too, so by default it is no shorter than a reply may take.
+    var userTimeoutMilliseconds: Int {
+        let isChosen = redis.linkUserTimeoutMilliseconds == redis.tcpUserTimeoutMilliseconds
+        return isChosen ? redis.linkUserTimeoutMilliseconds : replyTimeoutMilliseconds ?? 0
+    }
 
     package init(_ settings: Settings) {
         (redis, client, failover) = (settings.redis, settings.client, settings.failover)

@@ -59,6 +59,9 @@ final class ClusterSubscriptions {
     /// Since when subscriptions may be missing at their masters, in monotonic milliseconds; nil if all stand.
     private var doubtedSince: Int?
     private var isFollowingDue = false
+    /// Since when the links are kept without a subscription, in monotonic milliseconds, and the client's state that they have.
+    private var unusedSince = 0
+    private var stateOfListeners = SessionState()
 
     init(_ router: Router) { (self.router, table) = (router, SubscriptionTable(router.group.map.routes)) }
 
@@ -89,7 +92,7 @@ final class ClusterSubscriptions {
     }
 
     private func isPresent(_ node: ClusterMap.Node) -> Bool { router.links.isServing(node) && context.pools[node].isAnswering }
-    private var holdMilliseconds: Int { map.holdMilliseconds ?? router.pool.holdMilliseconds }
+    private var holdMilliseconds: Int { router.group.waitLimitMilliseconds }
 
     /// Adds what the client listens to.
     func describe(_ client: inout ListedClient) {
@@ -100,6 +103,10 @@ final class ClusterSubscriptions {
     // MARK: Requests
 
     func subscribe(_ kind: Kind, _ names: [[UInt8]], place: Int) {
+        if !isActive {
+            if stateOfListeners != router.links.state || home != router.session.channelMaster { stop() }
+            stateOfListeners = router.links.state
+        }
         let wanted = names.map { Topic(kind: kind, name: $0) }
         if home == nil { home = router.session.channelMaster }
         var added: [Topic] = []
@@ -136,6 +143,7 @@ final class ClusterSubscriptions {
     func monitor(place: Int) {
         // A server ignores a second one, without a reply.
         guard !isMonitoring else { return router.session.complete(place, []) }
+        if !isActive { stop() }
         (monitorPlace, ownTraffic) = (place, context.ownTraffic.view())
         monitors = router.group.servers.map { Monitor($0.census) }
         for node in map.masters { listener(at: node).start() }
@@ -251,7 +259,7 @@ final class ClusterSubscriptions {
     /// Follows channels to the masters that have taken over.
     func mapChanged() {
         if table.routes != map.routes { routesChanged() }
-        guard isActive else { return }
+        guard isActive else { return stop() }
         doubtedSince = doubtedSince ?? context.loop.nowMilliseconds
         let master = router.session.channelMaster
         if home == nil { home = master } else if master != home, master != nil { nextHome = master }
@@ -305,7 +313,7 @@ final class ClusterSubscriptions {
         // Other masters are asked for events about their keys only.
         let isOrdinary = isSource(node, isOfShard: message.extracting(word).spells("smessage"))
         let isEvent = Self.eventPrefixes.contains { message.extracting(channel).begins(with: $0) }
-        guard isOrdinary || isEvent else { return }
+        guard isActive, isOrdinary || isEvent else { return }
         if !message.extracting(word).spells("smessage"), let names = table.keyNames[node], case .bulkString(let payload)? = reader.next(in: message) {
             let heard = Topic(kind: isPattern ? .pattern : .channel, name: [UInt8](message.extracting(name)))
             let messages = names.clientMessages(channel: [UInt8](message.extracting(channel)), payload: [UInt8](message.extracting(payload)))
@@ -355,6 +363,7 @@ final class ClusterSubscriptions {
 
     /// Moves to the master through which messages are published, if that is another one by now, and ends a wait that is too long.
     func follow() {
+        if !isActive, !listeners.isEmpty, context.loop.nowMilliseconds - unusedSince > UpstreamLink.lingerMilliseconds { stop() }
         if isActive, !isMonitoring, nextHome == nil, home != router.session.channelMaster { mapChanged() }
         answerConfirmed()
         if doubtedSince != nil, missingNodes.isEmpty { doubtedSince = nil }
@@ -381,7 +390,7 @@ final class ClusterSubscriptions {
                     return reply(topic, isNew: false, count: table.count(like: topic.kind))
                 }
                 router.session.complete(request.place, output)
-                if !isActive { stop() }
+                unusedSince = context.loop.nowMilliseconds
                 continue
             }
             // Each confirmation counts the subscriptions up to its own.
@@ -396,7 +405,7 @@ final class ClusterSubscriptions {
 
     private func isConfirmed(_ topic: Topic, for request: Request) -> Bool {
         guard let known = table[topic] else { return true }
-        let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds
+        let isPatient = context.loop.nowMilliseconds - request.since < Self.patienceMilliseconds + 2 * router.pool.pace.usualReplyMilliseconds
         var needed = neededNodes(for: topic)
         // A master that is gone has no events to tell, and the next one is asked as soon as it is there.
         if needed.count > 1, !isPatient { needed = needed.filter(isPresent) }

@@ -55,14 +55,14 @@ struct CommandLookup {
         // The master refuses this client whatever it sends.
         if state.identity == 0, group.spokesman?.access.isKnownToWantPassword() == true { return .absent }
         let began = since ?? router.context.loop.nowMilliseconds
-        let turn = (router.context.loop.nowMilliseconds - began) / Self.turnMilliseconds
+        let turn = (router.context.loop.nowMilliseconds - began) / (Self.turnMilliseconds + 2 * group.pool.pace.usualReplyMilliseconds)
         // The nodes of a cluster have the same commands. They are asked in turn, because one may be busy.
         func node(of cluster: ServerGroup) -> UpstreamPool? {
             let serving = cluster.masters.filter(\.isServing)
             return serving.isEmpty ? cluster.spokesman : serving[turn % serving.count]
         }
         let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(node) ?? $0 } : node(of: group).map { [$0] } ?? []
-        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, holdMilliseconds: group.pool.holdMilliseconds) {
+        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, holdMilliseconds: group.waitLimitMilliseconds) {
             group.state(state, at: $0)?.identity ?? 0
         }
         since = verdict == .awaited ? began : nil

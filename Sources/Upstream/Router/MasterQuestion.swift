@@ -9,7 +9,8 @@ public final class MasterQuestion {
     private let state: SessionState?
     private let answered: () -> Void
     private var answer: ReplyValue?
-    private var isAsking = false
+    /// When each server was asked, by its pool's index, in monotonic milliseconds. A server whose link was lost is not listed.
+    private var askedAt: [Int: Int] = [:]
 
     /// - Parameter answered: is called when ``poll()`` has more to tell.
     public init(_ arguments: [[UInt8]], to group: ServerGroup, as state: SessionState?, answered: @escaping () -> Void) {
@@ -18,23 +19,44 @@ public final class MasterQuestion {
 
     /// Returns the answer. Until there is one, asks if it can, also again after a lost link.
     public func poll() -> ReplyValue? {
-        guard answer == nil, !isAsking, let master = group.spokesman else { return answer }
-        let forLogin = SessionState(identity: master.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
-        guard let there = state.map({ group.state($0, at: master) }) ?? forLogin else { return nil }
-        if state != nil, let refusal = master.acceptance(of: there, slot: 0).refusal { return .error(refusal) }
+        guard answer == nil, let master = group.spokesman else { return answer }
+        ask(master, mayRefuse: true)
+        let isLate = master.pace.isLate || askedAt[master.index].map(master.pace.isOverdue) == true
+        if answer == nil, isLate, let substitute = group.substitute(for: master) {
+            // The nodes of a cluster have the same users; pools need not.
+            ask(substitute, mayRefuse: !group.map.isAcrossPools)
+        }
+        return answer
+    }
+
+    /// - Parameter mayRefuse: whether an error of `server` is the answer.
+    private func ask(_ server: UpstreamPool, mayRefuse: Bool) {
+        // Another pool may accept a login, which each link repeats. It cannot grant the right to a command.
+        guard askedAt[server.index] == nil, mayRefuse || state == nil else { return }
+        let forLogin = SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
+        guard let there = state.map({ group.state($0, at: server) }) ?? forLogin else { return }
+        if state != nil, let refusal = server.acceptance(of: there, slot: 0).refusal {
+            answer = .error(refusal)
+            return
+        }
         let question = ServerQuestion(CommandWriter.encode(arguments)) { [weak self, isLogin = state == nil] result in
-            if let link = result?.link { if isLogin { link.discard() } else { master.idle.takeBack(link) } }
-            guard let self else { return }
-            (isAsking, answer) = (false, result?.answer)
-            // A lost master is not tried again at once.
-            if answer != nil { answered() }
+            if let link = result?.link { if isLogin { link.discard() } else { server.idle.takeBack(link) } }
+            self?.received(result?.answer, from: server, mayRefuse: mayRefuse)
         }
-        guard let link = master.links.link(carrying: there, for: question) else {
-            group.follow(master)
-            return nil
-        }
-        isAsking = true
+        guard let link = server.links.link(carrying: there, for: question) else { return group.follow(server) }
+        askedAt[server.index] = server.loop.nowMilliseconds
         if link.isReady { question.linkBecameReady(link) }
-        return nil
+    }
+
+    private func received(_ reply: ReplyValue?, from server: UpstreamPool, mayRefuse: Bool) {
+        guard answer == nil else { return }
+        switch reply {
+        // A lost master is not tried again at once.
+        case nil: askedAt[server.index] = nil
+        case .error where !mayRefuse: break
+        default:
+            answer = reply
+            answered()
+        }
     }
 }

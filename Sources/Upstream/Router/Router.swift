@@ -30,8 +30,12 @@ public final class Router: MasterWaiter {
 
     /// How often requests that wait are tried again, in milliseconds.
     private static let retryMilliseconds = 10
-    /// How long a new link or a redirection may take for a client that has closed its side.
+    /// The same while own links are being opened, each of which reports when it is ready.
+    private static let openingRetryMilliseconds = 100
+    /// How long a redirection may take for a client that has closed its side.
     private static let usualWaitMilliseconds = 200
+    /// The number of waiting requests from which on no more are taken: each new one is compared with all of them.
+    private static let waitingMax = 1024
     /// How long a router without state is kept for the next request of a frontend.
     private static let idleMilliseconds = 2000
 
@@ -86,7 +90,9 @@ public final class Router: MasterWaiter {
     }
 
     /// Whether it takes more requests. If not, some are unanswered.
-    public var hasRoom: Bool { postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes }
+    public var hasRoom: Bool {
+        postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes && session.waitingCount < Self.waitingMax
+    }
     /// Whether a command is in flight that may block.
     public var isBlocking: Bool { output.awaitsBlockingCommand }
     /// Whether the client gets messages, or no replies, so that it is never idle.
@@ -143,6 +149,25 @@ public final class Router: MasterWaiter {
             start = end
         }
         sent()
+    }
+
+    /// Takes a SELECT behind requests in flight. Returns false if these must be answered first.
+    public func selectInPipeline(_ database: Int) -> Bool {
+        var wanted = links.state
+        wanted.database = database
+        // Every master must have accepted the database for this very user, because the next commands follow at once.
+        func accepts(_ master: UpstreamPool) -> Bool {
+            master.cluster == nil && !master.settings.confirmsWrites && master.acceptance(of: wanted, slot: Int(links.owner.slot)).link != nil
+        }
+        let bytes = CommandWriter.encode("SELECT", String(database))
+        guard hasRoom, state.isEmpty, wanted.identity == 0, group.map.isAcrossPools, group.masters.allSatisfy(accepts),
+            let request = Request(in: bytes.span, context.kinds)
+        else { return false }
+        output.expect(bytes.span, request, isSilent: false, isQueued: false)
+        links.selectInPipeline(database)
+        session.select(database)
+        if session.isIdle { links.releaseOwn() }
+        return true
     }
 
     /// Takes whole requests that the proxy has written itself.
@@ -303,11 +328,13 @@ public final class Router: MasterWaiter {
         let now = context.loop.nowMilliseconds
         // Nothing that was held back runs for a client that has left.
         if session.holdsRequests || lookup.isWaiting || streamed?.needsRetry == true, now - busySince > Self.usualWaitMilliseconds,
-            receiver?.hasEnded != false
+            receiver?.hasEnded != false, !pool.pace.isAwaited || !group.servers.allSatisfy(\.isServing)
         {
             return output.disconnect()
         }
         session.holdMilliseconds = pool.holdMilliseconds
+        session.slowServerMilliseconds = pool.pace.waitLimit(hold: 0)
+        session.usualReplyMilliseconds = pool.pace.usualReplyMilliseconds
         connection?.proceed()
         session.pump(now: now)
         connection?.proceed()
@@ -323,10 +350,17 @@ public final class Router: MasterWaiter {
         sent()
     }
 
-    /// Does the same after a moment, so that what has just failed is not tried again at once.
+    /// Continues after an own link has settled or failed, for which the next attempt was put off.
+    func linkOpeningEnded(isReady: Bool) {
+        retryTimer = nil
+        if isReady { proceed() } else { proceedLater() }
+    }
+
+    /// Continues after a moment, so that what has just failed is not tried again at once.
     func proceedLater() {
         guard retryTimer == nil, !isClosed else { return }
-        retryTimer = LoopTimer(context.loop, milliseconds: session.holdsWokenAnswer ? 1 : Self.retryMilliseconds) { [unowned self] in
+        let pause = links.isOpening ? Self.openingRetryMilliseconds : Self.retryMilliseconds
+        retryTimer = LoopTimer(context.loop, milliseconds: session.holdsWokenAnswer ? 1 : pause) { [unowned self] in
             retryTimer = nil
             proceed()
         }

@@ -14,6 +14,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         /// Whether nobody else uses it.
         let isOwn: Bool
         let number: Int
+        var database: Int
         /// Whether it has another user, database or protocol than the client has now.
         var isOutdated = false
         /// Whether it has the client's CLIENT TRACKING, and its CLIENT NO-TOUCH ON.
@@ -40,6 +41,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var leavesTraces = false
     /// Whether scripts were sent over them, and whether in a transaction.
     private var sentScripts = (any: false, inTransaction: false)
+    /// Whether short scripts were submitted since the router was idle. They share a link only to a server that cannot forge replies.
+    private var sharesScripts = false
     /// Whether anything but reads was submitted since the router was idle.
     var mayWrite = false
 
@@ -69,7 +72,13 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         mayWrite = true
         // The session keeps these to itself, and says when it sends a transaction.
         guard kind != .multi, kind != .exec, kind != .discard else { return }
-        if !kind.isShareable(blocks: kind.blocks(bytes), serverIsPaused: pool.serverIsPaused) { useOwn(leavingTraces: !kind.leavesLinkClean) }
+        if kind.callsScript, !isQueued, let script = ShortScripts.Name(bytes.extracting(request.frame.second)),
+            pool.mayShare(script, as: state.identity)
+        {
+            sharesScripts = true
+        } else if !kind.isShareable(blocks: kind.blocks(bytes), serverIsPaused: pool.serverIsPaused) {
+            useOwn(leavingTraces: !kind.leavesLinkClean)
+        }
         if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || isQueued) }
     }
 
@@ -77,6 +86,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     /// Returns the own links. Nothing may tie the client to them any longer.
     func releaseOwn() {
+        if exchange(&sharesScripts, with: false), !usesOwn { sentScripts = (false, false) }
         guard usesOwn else { return }
         for entry in entries where entry.isOwn { release(entry) }
         entries.removeAll(where: \.isOwn)
@@ -100,11 +110,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             leavesTraces = true
             guard let link = entry.link as? SharedLink else {
                 if next.database != 0 { entries[index].isOutdated = true }
+                entries[index].database = next.database
                 if let there = router.group.state(next, at: entry.link.pool) { (entry.link as? NestedRouter)?.adopt(there) }
                 continue
             }
             link.listener = owner
-            if next.database != former.database { session.prepare(entry.node, by: CommandWriter.encode("SELECT", String(next.database))) }
+            select(next.database, at: index)
             if next.protocolVersion != former.protocolVersion {
                 session.prepare(entry.node, by: CommandWriter.encode("HELLO", String(next.protocolVersion)))
             }
@@ -112,11 +123,29 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         router.sent()
     }
 
+    /// Takes over another database while requests may be in flight. Each own link follows when it is next used.
+    func selectInPipeline(_ database: Int) {
+        useOwn(leavingTraces: true)
+        state.database = database
+        for index in entries.indices where !entries[index].isOwn { entries[index].isOutdated = true }
+    }
+
+    private func select(_ database: Int, at index: Int) {
+        guard entries[index].database != database else { return }
+        entries[index].database = database
+        leavesTraces = true
+        session.prepare(entries[index].node, database: database)
+    }
+
+    func databaseWasRefused() { router.disconnect() }
+
     /// Notes whether the links to `node`, or to all for nil, have the client's CLIENT TRACKING.
     func setTracking(_ isTracking: Bool, at node: ClusterMap.Node? = nil) {
         for index in entries.indices where node ?? entries[index].node == entries[index].node { entries[index].isTracking = isTracking }
     }
 
+    /// Whether an own link has still to settle.
+    var isOpening: Bool { entries.contains { $0.isOwn && !$0.link.isReady && !$0.link.isGone } }
     var mayBeBlocked: Bool { entries.contains { $0.isOwn && $0.link.mayBeBlocked } }
     var blockedLink: UpstreamLink? { entries.lazy.filter(\.isOwn).compactMap(\.link.blockedLink).first }
 
@@ -151,12 +180,21 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func canSend(to node: ClusterMap.Node) -> Bool {
         guard pool.hasRoute else { return false }
+        if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
         let link = entries[index].link
         guard entries[index].isOwn ? !link.isGone : !usesOwn && link.isAccepting else { return relink(node) }
-        if link.isReady, link.hasRoom { return router.connection == nil || prepare(index) }
-        server(node)?.waiters.add(router)
+        if link.isReady, link.hasRoom {
+            if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
+            return router.connection == nil || prepare(index)
+        }
+        if link.isReady { server(node)?.waiters.add(router) }
         return false
+    }
+
+    private func mayShareScripts(at node: ClusterMap.Node) -> Bool {
+        guard let server = server(node), server.cluster == nil, let there = router.group.state(state, at: server) else { return false }
+        return server.scripts.areShared(as: there.identity)
     }
 
     /// Takes a link to `node`, in place of one that cannot be used any longer. Returns whether it takes a request now.
@@ -176,9 +214,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             server.waiters.add(router)
             return false
         }
-        if link.isReady { server.waiters.remove(router) } else { server.waiters.add(router) }
+        server.waiters.remove(router)
         lastNumber += 1
-        entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber))
+        entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber, database: state.database))
         return link.isReady && canSend(to: node)
     }
 
@@ -201,6 +239,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard usesOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
         let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
+        link?.waiter = router
         if tracking != nil || state.protocolVersion == 3 { link?.listener = owner }
         return link
     }

@@ -84,10 +84,32 @@ public final class ServerGroup: MasterWaiter {
     /// The first server that answers. It is asked what must not wait for a pool that the client may never use.
     var answeringServer: UpstreamPool? { servers.first(where: \.isAnswering) }
 
-    /// Returns `state` as `server` knows it, because each pool numbers its users; nil if it has too many.
+    /// Returns the server to ask in place of one that is late, so that a stalled pool or shard holds up no client of the others.
+    func substitute(for late: UpstreamPool) -> UpstreamPool? {
+        let replicas = (late.readChoices?.replicas ?? []).map(\.node).filter(context.pools.indices.contains).map { context.pools[$0] }
+        return (servers + replicas).first { $0 !== late && $0.isAnswering && !$0.pace.isLate }
+    }
+
+    /// How long a request waits for a link, in milliseconds.
+    var waitLimitMilliseconds: Int { pool.pace.waitLimit(hold: map.holdMilliseconds ?? pool.holdMilliseconds) }
+
+    /// Returns whether Redis accepts links with `state`. Only the spokesman can refuse; if it is late, another server can accept.
+    func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
+        func ask(_ server: UpstreamPool) -> SharedLinkAnswer {
+            let answer = self.state(state, at: server).map { server.acceptance(of: $0, slot: slot) } ?? .waiting
+            if case .waiting = answer { follow(server) }
+            return answer
+        }
+        guard let spokesman else { return .waiting }
+        let answer = ask(spokesman)
+        guard case .waiting = answer, spokesman.pace.isLate, let link = substitute(for: spokesman).flatMap({ ask($0).link }) else { return answer }
+        return .ready(link)
+    }
+
+    /// Returns `state` as `server` knows it, because each pool numbers its users; nil if the user is forgotten.
     func state(_ state: SessionState, at server: UpstreamPool) -> SessionState? {
-        guard let login = pool.users.credentials(of: state.identity) else { return state.identity <= 0 ? state : nil }
-        return server.users.identity(user: login.user, password: login.password).map { state.named(as: SessionState(identity: $0)) }
+        guard state.identity > 0 else { return state }
+        return pool.users.identity(state.identity, at: server).map { state.named(as: SessionState(identity: $0)) }
     }
 
     /// Lets the clients that wait at the group's pool try again when those of `server` do.
@@ -102,7 +124,9 @@ public final class ServerGroup: MasterWaiter {
 
     /// Returns a master's reply to HELLO, as that of one server, or the error for the client. Nil while a link is opened to ask for it.
     public func greeting(for state: SessionState) -> ReplyValue? {
-        guard let server = answeringServer ?? spokesman, let there = self.state(state, at: server) else { return nil }
+        guard var server = answeringServer ?? spokesman else { return nil }
+        if server.pace.isLate, server.greetings.version == nil { server = substitute(for: server) ?? server }
+        guard let there = self.state(state, at: server) else { return nil }
         guard var pairs = (server.greetings.told(protocolVersion: 2) ?? server.greetings.told(protocolVersion: 3))?.elements else {
             let answer = server.acceptance(of: SessionState(identity: there.identity), slot: 0)
             if answer.link == nil { follow(server) }
@@ -156,10 +180,7 @@ public final class ServerGroup: MasterWaiter {
     func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
         guard context.pools.indices.contains(node) else { return }
         let mirror = context.pools[node]
-        guard let identity = sender.credentials.map({ mirror.users.identity(user: $0.user, password: $0.password) }) ?? 0 else {
-            mirror.counters.mirrorDropped += count
-            return
-        }
+        let identity = sender.credentials.map { pool.users.identity(user: $0.user, password: $0.password, at: mirror) } ?? 0
         if mirrors[node]?[identity] == nil {
             // The pool bounds its users, and so the links.
             for (former, link) in mirrors[node] ?? [:] where !mirror.users.isKnown(former) {

@@ -1,0 +1,45 @@
+/// How promptly the server of a pool answers on this loop's links, and so how long clients wait for it. Of a pool that stands for several
+/// servers, the slowest one counts.
+final class ServerPace {
+    /// How much longer than usual a server may take before another one is asked what any server can answer.
+    private static let lateMilliseconds = 200
+
+    private unowned let pool: UpstreamPool
+    /// When the server was last seen owing an answer without which clients cannot send, in monotonic milliseconds.
+    private var owedAt: Int?
+    /// Since when the server cannot be asked at all.
+    private var absentSince: Int?
+    /// Whether such an answer is overdue, or the server has been absent for as long.
+    private(set) var isLate = false
+    /// The time that a reply may take without being slow: two round trips, which allows for jitter. Confirmation doubles that.
+    private(set) var usualReplyMicroseconds = 0
+
+    init(_ pool: UpstreamPool) { self.pool = pool }
+
+    var usualReplyMilliseconds: Int { usualReplyMicroseconds / 1000 }
+
+    /// Whether clients that have no link wait for a server that is there, not for a failover.
+    var isAwaited: Bool { pool.hasRoute && owedAt.map { pool.loop.nowMilliseconds - $0 <= Self.lateMilliseconds } == true }
+
+    /// Returns how long a command waits for a link. A slow handshake is a slow reply, unless the operator has chosen `failover.hold`.
+    func waitLimit(hold: Int) -> Int {
+        guard isAwaited, pool.context.settings.failover.isHoldDefault else { return hold }
+        return max(hold, pool.settings.replyTimeoutMilliseconds ?? .max)
+    }
+
+    func sweep(now: Int) {
+        if let servers = pool.cluster?.servers {
+            owedAt = servers.compactMap(\.pace.owedAt).max()
+            usualReplyMicroseconds = servers.map(\.pace.usualReplyMicroseconds).max() ?? 0
+            return
+        }
+        usualReplyMicroseconds = pool.roundTrip.microseconds * (pool.settings.confirmsWrites ? 4 : 2)
+        let askedAt = min(pool.links.oldestHandshakeAt ?? .max, pool.access.probe.askedAt ?? .max, pool.greetings.askedAt ?? .max)
+        if askedAt < .max, pool.isServing { owedAt = now }
+        absentSince = pool.isAnswering ? nil : absentSince ?? now
+        isLate = isOverdue(askedAt: min(askedAt, absentSince ?? .max))
+    }
+
+    /// Returns whether another server should be asked what this one was asked at `askedAt`, in monotonic milliseconds.
+    func isOverdue(askedAt: Int) -> Bool { askedAt < pool.loop.nowMilliseconds - Self.lateMilliseconds - usualReplyMilliseconds }
+}
