@@ -44,6 +44,8 @@ public struct LinkJournal: ~Copyable {
         var isHeld = false
         /// Whether one of its errors may be made up by a script that has written.
         var hasScripts = false
+        /// Whether it is a marker that tries the script for the link's current user.
+        var triesScript = false
         /// The number of the marker before it; nil if it has none, or that has failed.
         var mark: Int?
         /// Where its replies end among the held ones, so far.
@@ -148,12 +150,14 @@ public struct LinkJournal: ~Copyable {
                 return true
             }
         }
-        if sorter.mayInsert, !piece.kind.leavesLinkClean, !piece.writes {
+        let keepsMarker = piece.kind == .select && sorter.mayInsert && marker.databaseChanges(inBatch: openMark != nil)
+        if sorter.mayInsert, !piece.kind.leavesLinkClean, !piece.writes, !keepsMarker {
             endBatch(to: &output, conditions)
             isHolding = false
         }
-        if piece.kind.changesSession { marker.lost() }
-        if writes, conditions.mayWrite, openMark == nil, sorter.mayInsert, marker.state == .ready { beginBatch(to: &output, conditions) }
+        if piece.kind.changesSession, !keepsMarker { marker.lost() }
+        if piece.kind.changesSession, piece.kind != .select { forgetScriptTrial() }
+        if writes, conditions.mayWrite, openMark == nil, sorter.mayInsert, marker.mayBeginBatch { beginBatch(to: &output, conditions) }
         // Without a replica, only MULTI and what it queues get here.
         isHolding = isHolding || waits && conditions.mayWrite
         note(piece, isHeld: isHolding)
@@ -165,6 +169,7 @@ public struct LinkJournal: ~Copyable {
         if conditions.mayWrite {
             guard writes, sorter.mayInsert, openMark == nil else { return true }
             switch marker.state {
+            case .ready where !marker.mayBeginBatch: return false
             case .ready, .refused: return true
             // Until then the database is not certain, and earlier batches need the former key.
             case .missing where !entries.isEmpty: return false
@@ -227,12 +232,19 @@ public struct LinkJournal: ~Copyable {
         let before = output.count
         marker.append(to: &output, isSilent: isSilent, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
         entries.append(Entry(role: .marker(openMark ?? 0, isSilent: isSilent), repliesLeft: 1, sentBytes: output.count - before))
+        entries.last?.triesScript = marker.isScripted && marker.mayScript == nil
+    }
+
+    /// The next user may have other rights.
+    private mutating func forgetScriptTrial() {
+        marker.mayScript = nil
+        for index in 0..<entries.count { entries[index].triesScript = false }
     }
 
     /// Returns the last bytes for a link that is being closed: what it has accepted, or the removal of its marker.
     public func farewell(mayWrite: Bool) -> [UInt8] {
         guard pending.isEmpty else { return mayWrite && refused == nil ? Array(pending.readable) : [] }
-        return isIdle && marker.state == .ready ? marker.marker?.removal ?? [] : []
+        return isIdle && marker.state == .ready ? marker.removal : []
     }
 
     // MARK: Replies
@@ -285,6 +297,10 @@ public struct LinkJournal: ~Copyable {
         var entry = entry
         entry.repliesLeft -= 1
         let isError = beginning.first == UInt8(ascii: "-")
+        if entry.triesScript {
+            marker.mayScript = !isError
+            if isError { marker.lost() }
+        }
         switch entry.role {
         case .requests, .uncounted: break
         case .refusal(let error): error.withUnsafeBytes { held.append($0) }
@@ -299,7 +315,8 @@ public struct LinkJournal: ~Copyable {
         case .marker where beginning.starts(with: "-MOVED ".utf8): marker.lost()
         // A replica runs no write after the marker either.
         case .marker(let mark, _) where isError && !NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: ":0".utf8):
-            if isError { markerRefusal = errorText }
+            if isError, !entry.triesScript { markerRefusal = errorText }
+            if isError, marker.isScripted { marker.mayScript = false }
             markerFailed(mark)
         case .marker: break
         }

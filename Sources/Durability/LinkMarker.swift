@@ -4,7 +4,7 @@ import Forwarding
 /// The ``Marker`` of one link. Writes wait until the replicas have the key: afterwards, one that is missing could not be told from one that
 /// was evicted.
 ///
-///     missing ──a write comes──▶ being made ──OK──▶ unconfirmed ──a round──▶ ready ──flushed, evicted, moved, or another database──▶ missing
+///     missing ──a write comes──▶ being made ──OK──▶ unconfirmed ──a round──▶ ready ──flushed, evicted, moved, or another user──▶ missing
 ///        ▲                           └──an error──▶ refused: writes go unmarked
 ///        └────────────────a moment later───────────────┘
 ///
@@ -34,6 +34,21 @@ struct LinkMarker {
     private var usedAt = 0
     private var wasPostponed = false
     var maySilence = true
+    /// Whether the link has sent SELECT since the key was made, so that a script sets the marker.
+    private(set) var isScripted = false
+    /// Whether the link's user may run that script; nil until a reply has shown it.
+    var mayScript: Bool?
+
+    var mayBeginBatch: Bool { state == .ready && (!isScripted || mayScript == true) }
+    var removal: [UInt8] { (isScripted ? marker?.scriptedRemoval : marker?.removal) ?? [] }
+
+    /// Notes a SELECT. Returns whether the key serves on. An untried script may only end a batch: a marker that fails unnoticed before one would
+    /// make writes that have run look unsent.
+    mutating func databaseChanges(inBatch: Bool) -> Bool {
+        guard state == .ready, mayScript ?? inBatch, let marker else { return false }
+        if !exchange(&isScripted, with: true) { head = marker.scriptedHead }
+        return true
+    }
 
     mutating func timePassed(now: Int) {
         if case .refused(let end) = state, now >= end { state = .missing }
@@ -44,6 +59,7 @@ struct LinkMarker {
     /// Returns the request that makes the key.
     mutating func make(_ marker: Marker, now: Int, wallMilliseconds: Int) -> [UInt8] {
         number += 2 - number & 1
+        isScripted = false
         (self.marker, head, state, usedAt, confirmed) = (marker, marker.head, .beingMade, now, number)
         return marker.creation(at: Marker.time(of: number, wallMilliseconds: wallMilliseconds))
     }

@@ -31,6 +31,14 @@ public struct Marker: Sendable, Equatable {
 
     /// A PEXPIREAT without its last 15 bytes, which are a time and a line end.
     var head: [UInt8] { OwnCommand.encode("PEXPIREAT", key, "\(Self.timeMin)").dropLast(15) }
+    /// The same two for a link that may have selected another database. A script's SELECT does not change that of its connection.
+    var scriptedHead: [UInt8] { scripted("'PEXPIREAT', KEYS[1], ARGV[2]", "\(Self.timeMin)").dropLast(15) }
+    var scriptedRemoval: [UInt8] { scripted("'DEL', KEYS[1]", "") }
+
+    private func scripted(_ call: String, _ argument: String) -> [UInt8] {
+        OwnCommand.encode("EVAL", "redis.call('SELECT', ARGV[1]) return redis.call(\(call))", "1", key, "\(database)", argument)
+    }
+
     /// All times have as many digits.
     static let timeMin = 1_000_000_000_000
 }

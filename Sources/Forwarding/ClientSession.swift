@@ -230,7 +230,7 @@ public struct ClientSession: ~Copyable {
             return inFlight == 0 || translation == .cursor ? .translate(translation, nil, end: end) : .wait
         }
         // A shared link has one database, so each SELECT within a pipeline would wait for the replies before it.
-        if kind == .select, !rules.confirmsWrites, inFlight > 0, end < bytes.count, rules.run == nil { _ = leavesSharedLink() }
+        if kind == .select, inFlight > 0, end < bytes.count, rules.run == nil { _ = leavesSharedLink() }
         guard kind.needsOwnLinkAsItIs else { return nextUnusual(bytes, from: start, request.frame, routed) }
         unsharedKind = kind
         rules.run?.set(request)

@@ -29,8 +29,6 @@ public final class SessionRules {
     public var allowance = Int.max
     /// Returns whether a client may take a link of its own that it could do without.
     public var hasRoomForLinks: () -> Bool = { false }
-    /// Whether writes are confirmed. A link needs a new marker after each SELECT then, which takes longer than a change of link.
-    public var confirmsWrites = false
 
     /// - Parameter authentication: nil if the proxy has no password for clients; AUTH then goes to Redis.
     public init(

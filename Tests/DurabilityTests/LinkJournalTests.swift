@@ -24,6 +24,16 @@ import Testing
         #expect(link.confirm(early) == "" && link.confirm() == ":7\r\n$1\r\n7\r\n")
     }
 
+    @Test("a batch goes on through SELECT, and a script begins one only after it has ended one", arguments: [":1", "-NOPERM no"])
+    func databases(trial: String) {
+        let link = used()
+        #expect(link.send("INCR n", "SELECT 1", "INCR n").suffix(4) == ["INCR", "SELECT", "INCR", "EvaL"])
+        #expect(link.send("INCR n") == [])
+        #expect(link.receive("+OK\r\n:7\r\n+OK\r\n:1\r\n\(trial)\r\n") == "")
+        #expect(link.confirm() == ":7\r\n+OK\r\n:1\r\n")
+        #expect(link.send() == (trial == ":1" ? ["ClienT", "EvaL", "ClienT", "INCR", "EvaL"] : ["SeT"]))
+    }
+
     @Test("replies may come byte by byte, with messages between them") func pieces() {
         let link = used()
         link.send("INCR n")

@@ -2,6 +2,7 @@
 
 from clients import PROTOCOLS, RESP2, is_error
 from matrix import expect, expect_equal, promise
+from processes import eventually
 from stages import ENDLESS_SCRIPT, Moment
 
 
@@ -40,7 +41,8 @@ def test_transaction_without_a_link_is_refused_whole(cell):
     replies = client.pipeline(["MULTI"], ["INCR", cell.key()], ["EXEC"])
     expect(is_error(replies[-1]), f"the replies: {replies}")
     yield Moment.IDLE
-    expect_equal(client.call("INCR", cell.key()), 1, "the next INCR")
+    # The refusal of a link is remembered for a moment.
+    expect(eventually(lambda: client.call("GET", cell.key()) is None), "the transaction has left a value, or BUSY lasts")
 
 
 @promise(ENDLESS_SCRIPT, [RESP2], command=["DBSIZE", "RANDOMKEY"])

@@ -64,6 +64,25 @@ def confirming(cell, settings=None, **options):
     return cell.connect(gate, **options)
 
 
+@promise(CONFIRMED_CRASH, [RESP2], where=lambda layout: layout.has_databases)
+def test_writes_to_several_databases_run_once(cell):
+    client = confirming(cell)
+    commands = [command for database in (1, 2, 0) for command in (["INCR", cell.key()], ["SELECT", database])]
+    # A tracking client stays on one link, whichever database it selects.
+    client.must("HELLO", 3)
+    client.must("CLIENT", "TRACKING", "ON")
+    for count in (1, 2):
+        expect_equal(client.pipeline(*commands), [count, "OK"] * 3, "the replies")
+    yield Moment.FROZEN
+    client.send_all(commands)
+    yield Moment.REPLACED
+    replies = []
+    for _ in range(20):
+        if len(replies) < len(commands) and "invalidate" not in str(reply := client.receive()):
+            replies.append(reply)
+    expect_equal(replies, [3, "OK"] * 3, "the replies after the crash")
+
+
 @promise(CONFIRMED)
 def test_replicas_have_what_is_acknowledged(cell):
     client, key = confirming(cell), cell.key()

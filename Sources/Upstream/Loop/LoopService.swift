@@ -13,7 +13,6 @@ public struct LoopService {
         self.pool = pool
         self.sessionRules = sessionRules
         sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.arePlentiful }
-        sessionRules.confirmsWrites = pool.settings.confirmsWrites
         hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName
     }

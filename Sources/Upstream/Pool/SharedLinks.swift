@@ -4,6 +4,8 @@ import Forwarding
 public final class SharedLinks {
     /// How long a refusal of Redis holds for a kind of link.
     private static let refusalMilliseconds = 1000
+    /// The same for BUSY, which ends with its script: just long enough for the clients that wait to learn of it.
+    private static let busyMilliseconds = 120
 
     private unowned let pool: UpstreamPool
     private var groups: [SharedLinkGroup]
@@ -32,7 +34,8 @@ public final class SharedLinks {
             return .exhausted
         }
         if let refusal = groups[index].refusal {
-            if pool.loop.nowMilliseconds - refusal.at < Self.refusalMilliseconds { return .refused(refusal.text) }
+            let lifetime = refusal.text.hasPrefix("BUSY") ? Self.busyMilliseconds : Self.refusalMilliseconds
+            if pool.loop.nowMilliseconds - refusal.at < lifetime { return .refused(refusal.text) }
             groups[index].refusal = nil
         }
         let place = slot % groups[index].links.count
