@@ -31,7 +31,13 @@ public struct ConnectOptions {
         _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
         KeepAlive.enable(on: fd, afterMilliseconds: keepAliveMilliseconds)
         _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, Int32(clamping: userTimeoutMilliseconds))
+        // After a gap in the network, all clients of a shared link wait for its next retransmission. Without a user timeout, quicker ones would
+        // make the kernel give up sooner.
+        if userTimeoutMilliseconds > 0 { _ = mg_set_option(fd, Int32(IPPROTO_TCP), Self.retransmissionIntervalMaxOption, 1000) }
     }
+
+    /// TCP_RTO_MAX_MS. Kernels that do not know it refuse it, which does no harm.
+    private static let retransmissionIntervalMaxOption: Int32 = 44
 }
 
 /// TCP keepalive that notices a silently dead peer within half a minute.

@@ -123,6 +123,8 @@ public struct ClientSession: ~Copyable {
     public mutating func pinned(now: Int = 0) {
         pinBox = rules.boxReserve.take() ?? PinnedBox(bytesMax: rules.clientMemoryBytes)
         pinBox?.nowMilliseconds = now
+        // A link for a login has neither the client's user nor its database, so nothing else may keep the client there.
+        if needsLinkForLogin { largeCountdown = 0 }
     }
 
     /// Sets the time at which the next requests are sent.

@@ -13,6 +13,8 @@ public struct LinkDemand {
 
     public init() {}
 
+    public var isEmpty: Bool { wanted.isEmpty }
+
     /// Notes that clients need links with `state`.
     public mutating func expect(_ state: SessionState) {
         // Links of a client's own user would serve that client only.

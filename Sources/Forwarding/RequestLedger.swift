@@ -166,6 +166,18 @@ public struct RequestLedger: ~Copyable {
         return true
     }
 
+    /// Returns the first request that waits behind those of the next reply's owner: whose it is, and when it was sent.
+    ///
+    /// - Parameter now: monotonic milliseconds.
+    public func firstBehindNext(now: Int) -> (owner: Owner, sentAt: Int)? {
+        for index in 0..<used {
+            let entry = ring[(head &+ index) & mask]
+            guard entry.owner != next, entry.owner != bystander, entry.owner != .nobody else { continue }
+            return (entry.owner, now - Int(UInt32(truncatingIfNeeded: now) &- entry.sentAt))
+        }
+        return nil
+    }
+
     /// Whether the next reply is the only one that its owner awaits.
     public var isNextAlone: Bool {
         guard used > 0, ring[head].left == 1 else { return false }

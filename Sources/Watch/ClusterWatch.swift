@@ -350,9 +350,12 @@ final class ClusterWatch: PoolWatch {
 
     /// Chooses another master for channels if that is necessary. Returns whether it is another one.
     private func chooseChannelMaster() -> Bool {
-        let ids = claims.owners.map(\.id)
-        if let channelMaster, ids.contains(channelMaster), self.node(channelMaster)?.isAnswering == true { return false }
-        guard let next = ids.first(where: { self.node($0)?.isAnswering == true }) else { return false }
+        let answering = claims.owners.map(\.id).filter { node($0)?.isAnswering == true }
+        // Any master can carry the channels, so a stalled one does only if all are.
+        let prompt = answering.filter { node($0)?.state.isAnswering == true }
+        let candidates = prompt.isEmpty ? answering : prompt
+        if let channelMaster, candidates.contains(channelMaster) { return false }
+        guard let next = candidates.first else { return false }
         defer { channelMaster = next }
         return next != channelMaster
     }

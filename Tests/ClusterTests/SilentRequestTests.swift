@@ -47,9 +47,11 @@ private struct Unreadable: Error {}
             answer("$1\r\nx\r\n", from: 0)
             answer("+OK\r\n", from: 0)
         }
-        session.pump(now: ClusterSession.patienceMilliseconds)
+        // A link that has to be opened gets more time.
+        let patience = ClusterSession.patienceMilliseconds + (isUnreachable ? ClusterSession.substituteMilliseconds : 0)
+        session.pump(now: patience)
         #expect(links.answers == "")
-        session.pump(now: 1 + ClusterSession.patienceMilliseconds)
+        session.pump(now: 1 + patience)
         if isUnreachable { answer("+OK\r\n", from: 0) }
         #expect(links.answers == "+OK\r\n")
         guard !isUnreachable else { return }

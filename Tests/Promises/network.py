@@ -39,6 +39,8 @@ class Network:
 
     def __init__(self, servers):
         self.latency_seconds = 0
+        # For the replies on each connection; None for no limit.
+        self.bytes_per_second = None
         # Connections are set up one after the other, and each takes this long.
         self.handshake_seconds = 0
         self.last_handshake_end = 0
@@ -224,7 +226,14 @@ class Replies(asyncio.Protocol):
     def __init__(self, connection):
         self.connection = connection
 
+    def connection_made(self, transport):
+        self.transport = transport
+
     def data_received(self, data):
+        network = self.connection.network
+        if network.bytes_per_second and data:
+            self.transport.pause_reading()
+            network.loop.call_later(len(data) / network.bytes_per_second, self.transport.resume_reading)
         self.connection.replies.append(data)
         self.connection.network.carry(self.connection.deliver_reply)
 

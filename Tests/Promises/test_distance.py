@@ -4,7 +4,7 @@ import workloads
 from clients import HTTP, RESP2, RESP3
 from matrix import expect, expect_as_direct, promise
 from stages import FAR
-from topologies import Cluster
+from topologies import Cluster, OneServer
 from workloads import SHORT_SCRIPT, all_at_once, replies_of
 
 ATTEMPTS = 4
@@ -138,3 +138,19 @@ def test_far_subscriber_keeps_its_links_between_subscriptions(cell):
     replies, cost = proxied.measure(lambda: [client.call(*command) for command in commands * 4])
     expect_as_direct(replies, wanted * 4)
     expect(cost.connections < 10, f"{cost.connections} connections for 20 subscriptions")
+
+
+@promise(FAR, [RESP2], where=lambda layout: layout is OneServer)
+def test_far_read_overtakes_the_megabytes_of_another_client(cell):
+    """No single reply is large. The relay needs a minute for all of them, which is longer than a client waits."""
+    replies = []
+    for side in cell.sides():
+        side.store("SET", side.key(), "x" * 50_000)
+        greedy, modest = side.connect(), side.connect()
+        greedy.pipeline(*workloads.reads(side, 100))
+        side.network.bytes_per_second = 500_000
+        greedy.send_all([["GET", side.key()]] * 600)
+        greedy.receive()
+        modest.patience = 20
+        replies.append(modest.call("STRLEN", side.key()))
+    expect_as_direct(replies[1:], replies[:1])

@@ -71,6 +71,19 @@ def test_next_user_has_none_of_the_former_ones_rights(cell, state):
     expect_equal(cell.stored(cell.key()), "value", "the value")
 
 
+@promise(CALM, [RESP2], password=["right", "wrong"])
+def test_login_behind_a_large_reply_keeps_user_and_database(cell, password):
+    client = cell.connect()
+    client.must("SELECT", 1 if cell.layout.has_databases else 0)
+    client.must("SET", cell.key(), "x" * 300_000)
+    cell.home.settle()
+    client.must("AUTH", *READER)
+    client.pipeline(["GET", cell.key()], ["AUTH", READER[0], READER[1] if password == "right" else "wrong"])
+    expect_equal(len(client.call("GET", cell.key()) or ""), 300_000, "the length of the value")
+    reply = client.call("DEL", cell.key())
+    expect(is_error(reply, "NOPERM"), f"DEL: {reply}")
+
+
 @promise(CALM, [RESP2], kilobytes=["600", "9000"])
 def test_large_request_runs_as_the_clients_user(cell, kilobytes):
     """It takes a link of its own, right after the login has had one."""

@@ -4,13 +4,13 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from clients import HTTP, RESP2
+from clients import HTTP, RESP2, is_error
 from conditions import DEFAULT_TIMERS, Condition
 from matrix import expect, expect_as_direct, expect_equal, promise
 from network import can_drop_packets
 from servers import WRITER
 from stages import GAP, SLOW, SLOW_TO_CONNECT, STALLED, VERY_SLOW
-from topologies import Routed
+from topologies import Cluster, Routed
 from workloads import all_at_once
 
 BOTH = [RESP2, HTTP]
@@ -96,6 +96,19 @@ def test_stalled_master_holds_up_no_new_client_of_another(cell):
     yield Condition.LASTING
     with cell.unless_starved():
         yield from expect_newcomers_as_direct([direct, proxied], shard=cell.layout.bare, patience=REPLY_SECONDS)
+
+
+@promise(STALLED, [RESP2], where=lambda layout: layout is Cluster)
+def test_stalled_shard_holds_up_no_command_without_a_key(cell):
+    sides = cell.sides(DEFAULT_TIMERS, relayed=False)
+    yield Condition.LASTING
+    replies = []
+    for side in sides:
+        client = side.open(shard=cell.layout.bare)
+        client.patience = REPLY_SECONDS
+        expect(is_error(client.call("SELECT", 99), "ERR"), "SELECT of a missing database gets no error")
+        replies.append([client.call(*command) for command in (["PUBLISH", side.name, 1], ["SUBSCRIBE", cell.name])])
+    expect_as_direct(replies[1], replies[0])
 
 
 def expect_same_connections(proxied, opened, closed):

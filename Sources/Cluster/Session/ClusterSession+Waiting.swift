@@ -314,7 +314,11 @@ extension ClusterSession {
     }
 
     /// The master for what has no key: always the same, as long as it is there.
-    var oneMaster: ClusterMap.Node? { map.isAcrossPools ? map.masters.first : map.masters.first { links.isServing($0) } ?? map.masters.first }
+    var oneMaster: ClusterMap.Node? {
+        guard !map.isAcrossPools else { return map.masters.first }
+        return map.masters.first { links.isServing($0) && map.states[$0]?.isAnswering != false } ?? map.masters.first(where: links.isServing)
+            ?? map.masters.first
+    }
 
     /// The masters that are there; all of them if none is.
     public var presentMasters: [ClusterMap.Node] {

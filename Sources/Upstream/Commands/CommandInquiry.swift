@@ -4,7 +4,7 @@ import RESP
 
 /// Asks the master of one pool about commands by `COMMAND INFO`, over the shared link. One question is under way at a time, for all names
 /// that have come up since the last one.
-final class CommandInquiry: FrontConnection {
+final class CommandInquiry: FrontConnection, MasterWaiter {
     /// The least time between two questions.
     private static let paceMilliseconds = 10
     /// How long a master that does not tell is left alone.
@@ -65,9 +65,17 @@ final class CommandInquiry: FrontConnection {
             let request = OwnCommand.encode("COMMAND", (["INFO"] + asked).map { Array($0.utf8) })
             request.withUnsafeBytes { link.submit($0, count: 1, for: owner) }
         case .refused, .accessChanged: (wanted, refusedUntil) = ([], now + Self.refusalMilliseconds)
-        case .waiting, .exhausted: break
+        case .waiting: pool.waiters.add(self)
+        case .exhausted: break
         }
     }
+
+    func masterMayBeReachable() {
+        pool.waiters.remove(self)
+        ask()
+    }
+
+    func giveUpWaiting(now: Int) {}
 
     private func answered(_ value: ReplyValue?, about names: [String]) {
         guard let entries = value?.elements, entries.count == names.count else {

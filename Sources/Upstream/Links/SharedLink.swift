@@ -98,7 +98,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// When a request was last sent with no other in flight.
     private var busySince = 0
     /// When the oldest unanswered request was sent, or the reply before it arrived.
-    private(set) var waitingSince = 0
+    private var waitingSince = 0
     /// Until when it is known to be held up, in monotonic milliseconds.
     var nextExaminationAt = 0
     /// The only client of an own link, which waits for it to settle.
@@ -301,12 +301,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         link?.abandon("no reply for \(limit) ms")
     }
 
-    /// Returns whether one command may hold up all after it. Redis never makes a plain read wait while it serves others.
-    func mayBeHeldUp(now: Int) -> Bool {
-        guard !session.ledger.isEmpty, now - waitingSince > Self.stallMilliseconds + pool.pace.usualReplyMilliseconds else { return false }
+    /// Returns how one client may be holding up the others; nil if nothing suggests that.
+    func suspectedBlockage(now: Int) -> BlockageProbe.Blockage? {
+        guard !session.ledger.isEmpty, pausedSince == nil, isReady, !session.isDisowned, now >= nextExaminationAt else { return nil }
         // Another link would make these reads wait just the same.
-        if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return false }
-        return pausedSince == nil && isReady && now >= nextExaminationAt && session.partialBytes == 0 && ![.read, .scan].contains(session.nextKind)
+        if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return nil }
+        let lateBefore = now - Self.stallMilliseconds - pool.pace.usualReplyMilliseconds
+        if let (owner, sentAt) = session.ledger.firstBehindNext(now: now), sentAt < min(lateBefore, waitingSince - Self.stallMilliseconds) {
+            return .traffic(before: owner, sentAt: sentAt)
+        }
+        // Redis never makes a plain read wait while it serves others.
+        guard waitingSince < lateBefore, session.partialBytes == 0, ![.read, .scan].contains(session.nextKind) else { return nil }
+        return .command(since: waitingSince)
     }
 
     // MARK: Replies
@@ -654,6 +660,14 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
         guard now - heldUpSince > Self.largeReplyPatienceMilliseconds + pool.pace.usualReplyMilliseconds, !session.isDisowned, isReady else { return }
         self.heldUpSince = nil
+        leaveToNextClient()
+    }
+
+    /// Leaves the link to the client whose traffic holds up the others, and keeps that client apart afterwards.
+    func leaveToNextClient() {
+        let next = session.ledger.next
+        newcomers.sawLargeReply(now: loop.nowMilliseconds)
+        nextUser?.receivesLargeReply(from: self)
         retire()
         handOverReads { $0 != next && (!isForNewcomers || context.clients[$0]?.hasRepliesOfUsualSize == true) }
     }

@@ -1,12 +1,19 @@
 import Forwarding
 import RESP
 
-/// Tells a shared link that one command holds up from a server that is slow for everybody. Such a command is a long script, or a write during a
-/// CLIENT PAUSE that did not come through the proxy. On a direct connection, other clients would not wait for it.
+/// Tells a shared link that one client holds up from a server that is slow for everybody. On direct connections, the other clients would not
+/// wait for that one.
 ///
-/// No clock decides. Redis serves all of its connections in each turn, so a link is held up only if it stays silent while the server answers
-/// several questions, one after the other, on another link.
+/// No clock decides. Redis serves all of its connections in each turn, so a link is held up only if the same request waits on it while the
+/// server answers several questions, one after the other, on another link.
 final class BlockageProbe {
+    enum Blockage: Equatable {
+        /// The link is silent: a long script, or a write during a CLIENT PAUSE that did not come through the proxy.
+        case command(since: Int)
+        /// Replies come, but all for one client, whose megabytes are ahead of this request.
+        case traffic(before: RequestLedger.Owner, sentAt: Int)
+    }
+
     /// Redis reads 16 KB of a connection in a turn, and a confirmed write takes further round trips.
     private static let answersNeeded = 8
     /// How long writes are assumed to be blocked each time one is seen waiting while reads are answered.
@@ -14,7 +21,7 @@ final class BlockageProbe {
 
     private struct Suspect {
         let link: SharedLink
-        let silentSince: Int
+        let blockage: Blockage
         var answerCount = 0
     }
 
@@ -24,11 +31,11 @@ final class BlockageProbe {
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
-    /// Finds out why `link` is silent, unless that is under way.
-    func examine(_ link: SharedLink) {
+    /// Finds out whether `link` has this blockage, unless that is under way.
+    func examine(_ link: SharedLink, for blockage: Blockage) {
         guard pool.hasRoute, !suspects.contains(where: { $0.link === link }) else { return }
         suspects.removeAll(where: \.link.isGone)
-        suspects.append(Suspect(link: link, silentSince: link.waitingSince))
+        suspects.append(Suspect(link: link, blockage: blockage))
         guard !exchange(&isAsking, with: true) else { return }
         if let spare = pool.idle.takeAny() { return question().ask(on: spare) }
         if pool.links.open(carrying: SessionState(identity: link.state.identity), for: question()) == nil { end() }
@@ -41,7 +48,7 @@ final class BlockageProbe {
     }
 
     private func serverAnswered(on spare: UpstreamLink) {
-        suspects.removeAll { $0.link.waitingSince != $0.silentSince || !$0.link.mayBeHeldUp(now: pool.loop.nowMilliseconds) }
+        suspects.removeAll { $0.link.suspectedBlockage(now: pool.loop.nowMilliseconds) != $0.blockage }
         for index in suspects.indices { suspects[index].answerCount += 1 }
         let heldUp = suspects.filter { $0.answerCount >= Self.answersNeeded }
         suspects.removeAll { $0.answerCount >= Self.answersNeeded }
@@ -51,14 +58,18 @@ final class BlockageProbe {
         } else {
             question().ask(on: spare)
         }
-        for suspect in heldUp { relieve(suspect.link) }
+        for suspect in heldUp { relieve(suspect.link, of: suspect.blockage) }
     }
 
     /// Moves the other clients to another link.
-    private func relieve(_ link: SharedLink) {
-        link.retire()
-        let isBehindWrite = link.handOverReads()
-        if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
+    private func relieve(_ link: SharedLink, of blockage: Blockage) {
+        switch blockage {
+        case .traffic: link.leaveToNextClient()
+        case .command:
+            link.retire()
+            let isBehindWrite = link.handOverReads()
+            if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
+        }
         link.nextExaminationAt = pool.loop.nowMilliseconds + Self.presumedPauseMilliseconds
         pool.waiters.wake()
     }

@@ -27,8 +27,10 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Opens another link if there are too few, one at a time.
     func warmUp() {
         guard pool.hasRoute, !pool.census.isMonitored, settling == nil, !isOneBorrowed else { return }
-        // A cluster has many nodes, and a loop may never use most of them. But only a new link shows that a lost node is back.
-        if !pool.settings.isClusterNode || pool.links.isLost { demand.keepOne(SessionState()) }
+        // The first client may need a shared link and its own at once. But a loop may never use most nodes of a cluster.
+        if !pool.settings.isClusterNode, demand.isEmpty { expect(SessionState()) }
+        // Only a new link shows that a lost node is back.
+        if pool.links.isLost { demand.keepOne(SessionState()) }
         guard let missing = demand.first(where: { count(carrying: $0) < countWanted(of: $0) }) else { return }
         if missing.identity != 0 || pool.access.mayServeOwnUser { settling = pool.links.open(carrying: missing, for: self) }
     }

@@ -16,7 +16,7 @@ public final class MasterWaiters {
 
     var count: Int { waiters.count }
     /// Without the proxy's own tasks, such as the cache's listener.
-    var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup) } }
+    var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) } }
     public func add(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = waiter }
     func contains(_ waiter: any MasterWaiter) -> Bool { waiters[ObjectIdentifier(waiter)] != nil }
     public func remove(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = nil }

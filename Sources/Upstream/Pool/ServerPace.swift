@@ -3,10 +3,14 @@
 final class ServerPace {
     /// How much longer than usual a server may take before another one is asked what any server can answer.
     private static let lateMilliseconds = 200
+    /// How long the clients that have waited for a slow server may take to get their links once it answers.
+    private static let recoveryMilliseconds = 2000
 
     private unowned let pool: UpstreamPool
     /// When the server was last seen owing an answer without which clients cannot send, in monotonic milliseconds.
     private var owedAt: Int?
+    /// Whether clients that have no link wait for a server that is there, not for a failover.
+    private(set) var isAwaited = false
     /// Since when the server cannot be asked at all.
     private var absentSince: Int?
     /// Whether such an answer is overdue, or the server has been absent for as long.
@@ -18,9 +22,6 @@ final class ServerPace {
 
     var usualReplyMilliseconds: Int { usualReplyMicroseconds / 1000 }
 
-    /// Whether clients that have no link wait for a server that is there, not for a failover.
-    var isAwaited: Bool { pool.hasRoute && owedAt.map { pool.loop.nowMilliseconds - $0 <= Self.lateMilliseconds } == true }
-
     /// Returns how long a command waits for a link. A slow handshake is a slow reply, unless the operator has chosen `failover.hold`.
     func waitLimit(hold: Int) -> Int {
         guard isAwaited, pool.context.settings.failover.isHoldDefault else { return hold }
@@ -28,6 +29,7 @@ final class ServerPace {
     }
 
     func sweep(now: Int) {
+        defer { isAwaited = !pool.topology.isPaused && owedAt.map { now - $0 <= Self.recoveryMilliseconds } == true }
         if let servers = pool.cluster?.servers {
             owedAt = servers.compactMap(\.pace.owedAt).max()
             usualReplyMicroseconds = servers.map(\.pace.usualReplyMicroseconds).max() ?? 0

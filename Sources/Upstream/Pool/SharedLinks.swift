@@ -161,7 +161,7 @@ public final class SharedLinks {
         link.giveUpOnSlowClient(now: now)
         link.relieveKnownClients(now: now)
         link.closeIfAbandoned()
-        if link.mayBeHeldUp(now: now) { blockage.examine(link) }
+        if let suspicion = link.suspectedBlockage(now: now) { blockage.examine(link, for: suspicion) }
     }
 
     /// Lets the reads that a silent master owes run elsewhere.

@@ -93,7 +93,7 @@ public final class ServerGroup: MasterWaiter {
     /// How long a request waits for a link, in milliseconds.
     var waitLimitMilliseconds: Int { pool.pace.waitLimit(hold: map.holdMilliseconds ?? pool.holdMilliseconds) }
 
-    /// Returns whether Redis accepts links with `state`. Only the spokesman can refuse; if it is late, another server can accept.
+    /// Returns whether Redis accepts links with `state`. If the spokesman is late, another node answers; another pool can only accept.
     func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
         func ask(_ server: UpstreamPool) -> SharedLinkAnswer {
             let answer = self.state(state, at: server).map { server.acceptance(of: $0, slot: slot) } ?? .waiting
@@ -102,8 +102,8 @@ public final class ServerGroup: MasterWaiter {
         }
         guard let spokesman else { return .waiting }
         let answer = ask(spokesman)
-        guard case .waiting = answer, spokesman.pace.isLate, let link = substitute(for: spokesman).flatMap({ ask($0).link }) else { return answer }
-        return .ready(link)
+        guard case .waiting = answer, spokesman.pace.isLate, let other = substitute(for: spokesman).map(ask) else { return answer }
+        return other.link != nil || !map.isAcrossPools ? other : answer
     }
 
     /// Returns `state` as `server` knows it, because each pool numbers its users; nil if the user is forgotten.
