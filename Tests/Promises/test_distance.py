@@ -1,5 +1,8 @@
 """A Redis that is far away costs about as many round trips, connections and commands as on a direct connection."""
 
+import contextlib
+
+import pytest
 import workloads
 from clients import HTTP, RESP2, RESP3
 from matrix import expect, expect_as_direct, promise
@@ -45,6 +48,9 @@ def test_far_handshake_takes_one_connection(cell, workload):
 
 @promise(FAR, [RESP2, HTTP])
 def test_far_short_script_shares_links(cell):
+    with contextlib.closing(cell.home.master.connect()) as server:
+        if "second line" not in server.call("EVAL", r"error('first line\r\n+second line')", 0).text:
+            pytest.skip("a script can forge replies on this server (CVE-2025-67733), so none may share a link")
     # The limit is below the distance, and far above what a busy machine usually adds.
     direct, proxied = cell.sides({"scripts.shared_below": "50ms"}, latency_seconds=0.06)
     wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
