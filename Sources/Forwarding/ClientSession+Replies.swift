@@ -24,7 +24,7 @@ extension ClientSession {
 
     /// Lets the rest of a pipeline use own links. Returns false if it does so already, or if links are scarce.
     @inline(never) mutating func leavesSharedLink() -> Bool {
-        guard largeCountdown == 0, !isOverdue, !isRerunning, rules.hasRoomForLinks() else { return false }
+        guard largeCountdown == 0, !isOverdue, !isRerunning, rules.hasRoomForLinks(state.identity) else { return false }
         largeCountdown = Self.smallRepliesUntilShared
         return true
     }

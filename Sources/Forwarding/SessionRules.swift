@@ -28,7 +28,7 @@ public final class SessionRules {
     /// The most requests that the next step may take. Lowered for a client whose rate is limited.
     public var allowance = Int.max
     /// Returns whether a client may take a link of its own that it could do without.
-    public var hasRoomForLinks: () -> Bool = { false }
+    public var hasRoomForLinks: (_ identity: Int) -> Bool = { _ in false }
 
     /// - Parameter authentication: nil if the proxy has no password for clients; AUTH then goes to Redis.
     public init(

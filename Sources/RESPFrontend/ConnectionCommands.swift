@@ -47,7 +47,9 @@ struct ConnectionCommands {
     }
 
     private func selectInPipeline(_ database: Int) -> StepResult {
-        guard pool.links.arePlentiful, client.dispatcher.takesRouterNext(), client.router?.selectInPipeline(database) == true else { return .waits }
+        guard pool.links.allowOptionalLink(as: client.session.state.identity), client.dispatcher.takesRouterNext(),
+            client.router?.selectInPipeline(database) == true
+        else { return .waits }
         client.session.state.database = database
         client.session.shared(1)
         return .done

@@ -58,7 +58,7 @@ import Testing
         let one = request("GET k")
         let input = (0..<3000).flatMap { _ in one }
         let rules = SessionRules(limits: RESPLimits(), authentication: nil)
-        rules.hasRoomForLinks = { hasRoom }
+        rules.hasRoomForLinks = { _ in hasRoom }
         var session = ClientSession(rules, isProven: true)
         #expect(session.next(input) == (hasRoom ? .needLink(end: one.count) : .share(end: 1024 * one.count, count: 1024, reads: 1024)))
         session.pinned()

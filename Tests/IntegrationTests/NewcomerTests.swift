@@ -81,6 +81,19 @@ extension RealServers {
             }
         }
 
+        @Test("long pipelines of connected clients run although no new link is served", arguments: [false, true])
+        func longPipelinesAfterTheChange(hasRouter: Bool) throws {
+            let redis = try RedisServer()
+            let policy = hasRouter ? ["--redis-read-policy", "prefer_master"] : []
+            let proxy = try redis.mastergate(["--threads", "1", "--redis-warm-links", "0", "--listen-max-pipeline", "20"] + policy)
+            let clients = try (0..<6).map { _ in try proxy.resp(timeoutMilliseconds: 20_000) }
+            for client in clients { for _ in 0..<20 { #expect(try client.command("SET", "k", "v") == .ok) } }
+            #expect(try redis.client().command("CONFIG", "SET", "requirepass", "pw") == .ok)
+            let pipeline = (0..<100).flatMap { _ in CommandWriter.encode("SET", "k", "v") }
+            for client in clients { try client.stream.write(pipeline) }
+            for client in clients { #expect(try (0..<100).map { _ in try client.reply() }.allSatisfy { $0 == .ok }) }
+        }
+
         @Test("a password change made through the proxy applies to the next client")
         func aPasswordChangeMadeThroughTheProxyAppliesToTheNextClient() throws {
             let redis = try RedisServer()

@@ -12,7 +12,7 @@ public struct LoopService {
     package init(pool: UpstreamPool, sessionRules: SessionRules, cache: CachedKeys?, chosenName: String? = nil) {
         self.pool = pool
         self.sessionRules = sessionRules
-        sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.arePlentiful }
+        sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.allowOptionalLink(as: $0) }
         hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName
     }

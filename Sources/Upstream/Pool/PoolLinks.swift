@@ -36,6 +36,11 @@ public final class PoolLinks {
         pool.cluster?.servers.allSatisfy(\.links.arePlentiful) ?? (!isServerFull && all.count < pool.settings.linksMax / 2)
     }
 
+    /// Returns whether a client with `identity` may open such a link. A server that has got a password still serves the older links, but no new one.
+    public func allowOptionalLink(as identity: Int) -> Bool {
+        arePlentiful && (identity != 0 || (pool.cluster?.servers ?? [pool]).allSatisfy(\.access.mayServeOwnUser))
+    }
+
     var hasRoomToSettle: Bool { settlingCount < min(Self.settlingMax, pool.tls == nil ? .max : Self.firstHandshakesMax + settledCount) }
 
     /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there

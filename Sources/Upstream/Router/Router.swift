@@ -206,7 +206,7 @@ public final class Router: MasterWaiter {
         if verdict == .keysUnknown {
             session.refuse(ClusterReply.unknownKeys, afterMilliseconds: 0)
         } else if !group.map.hasFaults || !injectFault(bytes, request) {
-            if manner.needsOwnLinks { links.useOwn(leavingTraces: false) }
+            if manner.needsOwnLinks { links.prefersOwn = true }
             let isPlain = (kind == .read || kind == .plain) && connection == nil && !session.isInTransaction && manner.translation == nil
             if isPlain { send(bytes, request) } else { runUnusual(bytes, request, manner.translation) }
         }

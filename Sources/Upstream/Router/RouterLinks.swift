@@ -33,6 +33,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// The client's user, as the router's pool numbers it, with its database and protocol.
     private(set) var state = SessionState()
     private var usesOwn = false
+    /// Whether own links are wanted only to spare other clients, so that shared ones serve where no more can be opened.
+    var prefersOwn = false
     /// Whether the next own link must be a new one: idle links may have ended together with the one that was lost.
     private var hasLostLink = false
     /// Whether it has own links because a read runs again.
@@ -86,8 +88,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     /// Returns the own links. Nothing may tie the client to them any longer.
     func releaseOwn() {
-        if exchange(&sharesScripts, with: false), !usesOwn { sentScripts = (false, false) }
-        guard usesOwn else { return }
+        guard usesOwn || prefersOwn || sharesScripts else { return }
+        prefersOwn = false
+        sharesScripts = false
         for entry in entries where entry.isOwn { release(entry) }
         entries.removeAll(where: \.isOwn)
         (usesOwn, leavesTraces, sentScripts) = (false, false, (false, false))
@@ -183,13 +186,17 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
         let link = entries[index].link
-        guard entries[index].isOwn ? !link.isGone : !usesOwn && link.isAccepting else { return relink(node) }
+        guard entries[index].isOwn ? !link.isGone : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
         if link.isReady, link.hasRoom {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
             return router.connection == nil || prepare(index)
         }
         if link.isReady { server(node)?.waiters.add(router) }
         return false
+    }
+
+    @inline(__always) private func takesOwnLink(to server: @autoclosure () -> UpstreamPool) -> Bool {
+        usesOwn || prefersOwn && server().links.allowOptionalLink(as: state.identity)
     }
 
     private func mayShareScripts(at node: ClusterMap.Node) -> Bool {
@@ -209,14 +216,15 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             tracking?.linkWasLost(hasTracked: entry.isTracking)
             release(entries.remove(at: index))
         }
-        guard let link = newLink(to: server) else {
+        let isOwn = takesOwnLink(to: server)
+        guard let link = newLink(to: server, isOwn: isOwn) else {
             if !server.hasRoute, router.client != nil, !server.waiters.contains(router) { server.counters.clientsHeld += 1 }
             server.waiters.add(router)
             return false
         }
         server.waiters.remove(router)
         lastNumber += 1
-        entries.append(Entry(node: node, link: link, isOwn: usesOwn, number: lastNumber, database: state.database))
+        entries.append(Entry(node: node, link: link, isOwn: isOwn, number: lastNumber, database: state.database))
         return link.isReady && canSend(to: node)
     }
 
@@ -233,10 +241,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return true
     }
 
-    private func newLink(to server: UpstreamPool) -> (any NodeLink)? {
+    private func newLink(to server: UpstreamPool, isOwn: Bool) -> (any NodeLink)? {
         guard server.hasRoute, let there = router.group.state(state, at: server) else { return nil }
         if let group = server.cluster { return NestedRouter(group, there, under: self, client: router.client) }
-        guard usesOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
+        guard isOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
         let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
         link?.waiter = router
