@@ -35,6 +35,10 @@ final class ReplicaWatch {
         var links: WatchContext?
         var isOpen = false
         var isNear = true
+        /// When it was asked the last question that it has answered, in monotonic milliseconds.
+        var provenAt = 0
+        /// When it was asked the question that made it slow; nil if none has.
+        var lateSince: Int?
     }
 
     private final class Group {
@@ -129,13 +133,20 @@ final class ReplicaWatch {
         let server = Server()
         group.servers[endpoint] = server
         server.interest = context.observers.observe(endpoint, .replication) { [unowned self, unowned group, unowned server] event in
+            noteTimes(of: event, server)
             if endpoint == group.master { masterObserved(event, server, group) } else { replicaObserved(event, endpoint, server, group) }
         }
     }
 
+    private func noteTimes(of event: ServerInterest.Event, _ server: Server) {
+        if case .answered(let answer, _) = event { server.provenAt = answer.askedAt }
+        if case .overdue = event { server.lateSince = server.lateSince ?? now - context.settings.redis.probeTimeoutMilliseconds }
+        if server.state != .slow { server.lateSince = nil }
+    }
+
     private func masterObserved(_ event: ServerInterest.Event, _ server: Server, _ group: Group) {
         if case .lost = event { server.isKnown = true }
-        guard case .answered(let answer, _) = event else { return }
+        guard case .answered(let answer, _) = event else { return publish(group) }
         server.isKnown = true
         guard let report = answer.information.replication, report.isMaster else { return }
         group.named = report.replicas
@@ -166,7 +177,9 @@ final class ReplicaWatch {
         guard server.state == .slow else { return server.state.isServing ? nil : server.state.problem }
         let replicas = group.progress.usable().filter(\.isConnected).map(\.endpoint)
         let hasSubstitute = group.servers.contains { endpoint, other in
-            other.state == .healthy && (endpoint == group.master ? reading.policy != .replica : replicas.contains(endpoint))
+            // When all become slow at once, those that were asked later still seem healthy.
+            guard other.state == .healthy, other.provenAt > server.lateSince ?? Int.min else { return false }
+            return endpoint == group.master ? reading.policy != .replica : replicas.contains(endpoint)
         }
         return hasSubstitute ? server.state.problem : nil
     }

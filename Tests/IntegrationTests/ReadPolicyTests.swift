@@ -56,9 +56,10 @@ extension RealServers {
             let clients = try (0..<9).map { _ in try proxy.resp() }
             for client in clients { _ = try client.command("GET", "who") }
             group.master.process.signal(SIGSTOP)
-            try Patience.wait("the master to be slow") { try proxy.admin("/readyz").text.contains("degraded") }
-            try Patience.wait("the loops to know") {
-                (try? proxy.resp(timeoutMilliseconds: 500).command("GET", "who"))?.text?.hasPrefix("replica") == true
+            try Patience.wait("the master to be slow") { try proxy.admin("/readyz").text.contains("is slow") }
+            // With `any`, two of three new clients get a replica anyway.
+            try Patience.wait("the loop to know") {
+                try (0..<6).allSatisfy { _ in try proxy.resp(timeoutMilliseconds: 500).command("GET", "who").text?.hasPrefix("replica") == true }
             }
             for client in clients { #expect(try client.command("GET", "who").text?.hasPrefix("replica") == true) }
         }

@@ -39,6 +39,8 @@ class Network:
 
     def __init__(self, servers):
         self.latency_seconds = 0
+        # By server: the latency of all connections from its next reply on.
+        self.latency_from_reply_of = {}
         # For the replies on each connection; None for no limit.
         self.bytes_per_second = None
         # Connections are set up one after the other, and each takes this long.
@@ -231,6 +233,8 @@ class Replies(asyncio.Protocol):
 
     def data_received(self, data):
         network = self.connection.network
+        if self.connection.server in network.latency_from_reply_of:
+            network.latency_seconds = network.latency_from_reply_of.pop(self.connection.server)
         if network.bytes_per_second and data:
             self.transport.pause_reading()
             network.loop.call_later(len(data) / network.bytes_per_second, self.transport.resume_reading)

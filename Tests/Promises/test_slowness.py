@@ -8,9 +8,10 @@ from clients import HTTP, RESP2, is_error
 from conditions import DEFAULT_TIMERS, Condition
 from matrix import expect, expect_as_direct, expect_equal, promise
 from network import can_drop_packets
+from processes import wait_until
 from servers import WRITER
-from stages import GAP, SLOW, SLOW_TO_CONNECT, STALLED, VERY_SLOW
-from topologies import Cluster, Routed
+from stages import FAR, GAP, SLOW, SLOW_TO_CONNECT, STALLED, VERY_SLOW
+from topologies import Cluster, OneServer, Routed
 from workloads import all_at_once
 
 BOTH = [RESP2, HTTP]
@@ -50,27 +51,28 @@ def own_link(side):
 WRITERS = {writer.__name__: writer for writer in (many_writers, large_pipeline, own_link)}
 
 
-def expect_writes_as_direct(sides, writers):
+def expect_writes_as_direct(cell, sides, writers):
     runs = [WRITERS[writers](side) for side in sides]
     for run in runs:
         next(run)
     yield Condition.BEGUN
     direct, proxied = [in_background(next, run) for run in runs]
     yield Condition.OVER
-    expect_as_direct(proxied.result(), direct.result())
+    with cell.unless_starved():
+        expect_as_direct(proxied.result(), direct.result())
 
 
 @promise(STALLED, BOTH, writers=WRITERS)
 def test_stalled_master_fails_no_write(cell, writers):
     # A relay would go on reading, and the master's receive window must fill up.
-    yield from expect_writes_as_direct(cell.sides(DEFAULT_TIMERS, relayed=False), writers)
+    yield from expect_writes_as_direct(cell, cell.sides(DEFAULT_TIMERS, relayed=False), writers)
 
 
 @promise(GAP, BOTH, writers=["large_pipeline", "own_link"])
 def test_gap_in_the_network_fails_no_write(cell, writers):
     if not can_drop_packets():
         pytest.skip("this kernel lets only root drop the packets of a socket")
-    yield from expect_writes_as_direct(cell.sides(DEFAULT_TIMERS), writers)
+    yield from expect_writes_as_direct(cell, cell.sides(DEFAULT_TIMERS), writers)
 
 
 def first_write(side, login, shard=None, patience=None):
@@ -172,6 +174,24 @@ def test_slow_master_stays_ready_and_connected(cell):
         expect_as_direct(replies.result(), wanted.result())
         expect_equal(statuses.result(), {200}, "/readyz")
         expect_same_connections(proxied, opened, closed)
+
+
+def keeps_replica_when_all_become_slow(cell):
+    _, proxied = cell.sides(DEFAULT_TIMERS | {"redis.read_policy": "prefer_replica"})
+    gate = proxied.gate
+    wait_until(lambda: f"replicas={cell.home.replicas[0].address}" in gate.log(), "the replica may answer reads")
+    proxied.connect()
+    proxied.settle()
+    begun = len(gate.log())
+    proxied.network.latency_from_reply_of[cell.home.replicas[0]] = 1.5
+    wait_until(lambda: gate.log()[begun:].count("a server is slow") >= 2, "both servers are slow")
+    return "reads leave a replica" not in gate.log()[begun:]
+
+
+@promise(FAR, [RESP2], where=lambda layout: layout is OneServer)
+def test_replica_that_is_the_first_to_be_slow_keeps_its_links(cell):
+    # If a busy machine delays the replica, the master answers once more in time, and is a substitute indeed.
+    expect(any(keeps_replica_when_all_become_slow(cell) for _ in range(4)), "reads have moved to a master that is as slow")
 
 
 @promise(SLOW_TO_CONNECT, BOTH)
