@@ -42,10 +42,20 @@ package final class MastergateProcess {
     ///
     /// - Throws: ``IOError`` if it does not in time, or if the process has ended.
     package func awaitReady(seconds: Int = 20) throws {
-        try Patience.wait("Mastergate to be ready", seconds: seconds) {
-            guard process.isRunning else { return true }
-            return try admin("/readyz").status == 200
-        }
+        var lastAnswer = ""
+        do {
+            try Patience.wait("Mastergate to be ready", seconds: seconds) {
+                guard process.isRunning else { return true }
+                do {
+                    let response = try admin("/readyz")
+                    lastAnswer = response.text
+                    return response.status == 200
+                } catch {
+                    lastAnswer = "\(error)"
+                    return false
+                }
+            }
+        } catch { throw IOError("wait for Mastergate to be ready", detail: "not within \(seconds) s; /readyz: \(lastAnswer)") }
         guard process.isRunning else { throw IOError("mastergate", detail: "ended at once; its log: \(logPath)") }
     }
 

@@ -304,6 +304,8 @@ extension RealServers {
             for number in 0..<20 { try client.command("GET", "c:\(number)") }
             #expect(try client.command("WAIT", "1", "5000") == .integer(1))
             master.process?.kill9()
+            // A write could still take a link to the dead master, and get UNKNOWN. A read waits for the next master.
+            #expect(try client.command("GET", "uncached") == .null)
             #expect(try client.command("INCR", "c:0") == .integer(2))
             #expect(try client.command("GET", "c:0") == .bulk("2"))
             try Patience.wait("the sentinels to name the next master") { try masterPort() != master.port }
