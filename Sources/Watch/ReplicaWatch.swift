@@ -37,7 +37,7 @@ final class ReplicaWatch {
         var isNear = true
         /// When it was asked the last question that it has answered, in monotonic milliseconds.
         var provenAt = 0
-        /// When it was asked the question that made it slow; nil if none has.
+        /// The middle of the wait that has made it slow; nil if none has.
         var lateSince: Int?
     }
 
@@ -140,7 +140,7 @@ final class ReplicaWatch {
 
     private func noteTimes(of event: ServerInterest.Event, _ server: Server) {
         if case .answered(let answer, _) = event { server.provenAt = answer.askedAt }
-        if case .overdue = event { server.lateSince = server.lateSince ?? now - context.settings.redis.probeTimeoutMilliseconds }
+        if case .overdue = event { server.lateSince = server.lateSince ?? now - context.settings.redis.probeTimeoutMilliseconds / 2 }
         if server.state != .slow { server.lateSince = nil }
     }
 
