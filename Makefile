@@ -17,7 +17,10 @@
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
+#                   then make write-histories;
 #                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000)
+# make write-histories   confirmed writes through crashes, freezes and partitions, behind sentinels and in a cluster: none is lost, doubled or
+#                   reordered (root, or user namespaces; HISTORIES='--seed 7 --repeat 3', PROGRAM=/path/to/mastergate, REDIS_SERVER)
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
@@ -34,7 +37,7 @@
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 
-.PHONY: install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
@@ -162,8 +165,17 @@ soak: build
 	python3 Tests/Tools/soak.py $(SOAK)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
+	$(MAKE) write-histories
 	swift build --build-tests
 	LONG_TESTS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
+
+write-histories: dependencies $(BUILT)
+	@command -v ip >/dev/null 2>&1 || { \
+	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
+	    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends iproute2; \
+	}
+	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
+	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
 
 http-clients: build
 	python3 Tests/Tools/http-clients.py

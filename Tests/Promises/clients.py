@@ -72,8 +72,8 @@ class Client:
 
 
 class RESPClient(Client):
-    def __init__(self, port):
-        self.socket = socket.create_connection((HOST, port), PATIENCE)
+    def __init__(self, port, host=HOST):
+        self.socket = socket.create_connection((host, port), PATIENCE)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = bytearray()
         self.pushes = []
@@ -159,8 +159,8 @@ class RESPClient(Client):
 class HTTPClient(Client):
     """One keep-alive connection, which is never opened again."""
 
-    def __init__(self, port, login=None):
-        self.connection = http.client.HTTPConnection(HOST, port, timeout=PATIENCE)
+    def __init__(self, port, login=None, host=HOST):
+        self.connection = http.client.HTTPConnection(host, port, timeout=PATIENCE)
         self.connection.connect()
         self.connection.auto_open = False
         self.socket = self.connection.sock

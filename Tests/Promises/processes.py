@@ -41,13 +41,13 @@ def is_asleep(thread):
         return True
 
 
-def eventually(condition, patience=PATIENCE):
+def eventually(condition, patience=PATIENCE, pause_max=0.05):
     """Returns the first true value of the condition, or its last value when the time is up."""
     deadline = time.monotonic() + patience
     pause = 0.002
     while not (value := condition()) and time.monotonic() < deadline:
         time.sleep(pause)
-        pause = min(pause * 1.5, 0.05)
+        pause = min(pause * 1.5, pause_max)
     return value
 
 

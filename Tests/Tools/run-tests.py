@@ -108,6 +108,7 @@ def python_jobs(build: Path) -> list[Job]:
         Job("Promises", ["pytest-3", "Tests/Promises", "-n", "4", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
         Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
         Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
+        Job("HistoryChecker", ["pytest-3", "Tests/Tools/histories"], "--junitxml", Kind.COMPUTING),
     ]
 
 

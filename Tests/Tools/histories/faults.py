@@ -1,0 +1,240 @@
+"""Single faults. When one returns, every program runs again and the network is whole."""
+
+import contextlib
+import random
+import time
+from collections.abc import Callable, Iterator
+
+from .namespaces import SETUP_SECONDS, Host, wait_for
+from .topologies import DOWN_AFTER_SECONDS, Shard, Topology, must, replication
+
+
+class Target:
+    """Whom a fault hits, and for how long."""
+
+    def __init__(self, topology: Topology, shard: Shard, chance: random.Random) -> None:
+        self.topology = topology
+        self.shard = shard
+        self.chance = chance
+        self.master = shard.master
+        self.replica = chance.choice(shard.replicas)
+        self.proxy = chance.choice(topology.proxies)
+        self.partition = topology.router.partition
+        self.zone = topology.zone
+
+    def endure(self) -> None:
+        time.sleep(DOWN_AFTER_SECONDS * self.chance.uniform(2.5, 4))
+
+    def await_successor(self) -> None:
+        wait_for("a promotion", lambda: any(replication(replica).get("role") == "master" for replica in self.shard.replicas))
+        time.sleep(self.chance.uniform(1, 3))
+
+
+Fault = Callable[[Target], None]
+COMMON: dict[str, Fault] = {}
+# Nothing is promised for a cluster's master that restarts before it is replaced.
+SENTINELS_ONLY: dict[str, Fault] = {}
+
+
+def common(fault: Fault) -> Fault:
+    return COMMON.setdefault(fault.__name__, fault)
+
+
+def sentinels_only(fault: Fault) -> Fault:
+    return SENTINELS_ONLY.setdefault(fault.__name__, fault)
+
+
+@contextlib.contextmanager
+def dead(*hosts: Host) -> Iterator[None]:
+    for host in hosts:
+        host.process.kill()
+    yield
+    for host in hosts:
+        host.start()
+
+
+@contextlib.contextmanager
+def frozen(host: Host) -> Iterator[None]:
+    host.process.freeze()
+    yield
+    host.process.thaw()
+
+
+@common
+def kill_master(target: Target) -> None:
+    """The master crashes, and returns when it has been replaced."""
+    with dead(target.master):
+        target.await_successor()
+
+
+@common
+def kill_replica(target: Target) -> None:
+    """A replica crashes with the sentinels of its zone."""
+    with dead(*target.zone(target.replica)):
+        target.endure()
+
+
+@common
+def kill_proxy(target: Target) -> None:
+    """An instance of Mastergate crashes."""
+    with dead(target.proxy):
+        target.endure()
+
+
+@common
+def power_failure(target: Target) -> None:
+    """The master's zone ends without closing a connection. Its last writes reach no replica."""
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(target.partition([target.master], target.shard.replicas))
+        time.sleep(0.2)
+        stack.enter_context(target.partition(target.zone(target.master)))
+        stack.enter_context(dead(*target.zone(target.master)))
+        target.await_successor()
+
+
+@common
+def freeze_master(target: Target) -> None:
+    """The master stands still until it has been replaced."""
+    with frozen(target.master):
+        target.await_successor()
+
+
+@common
+def freeze_replica(target: Target) -> None:
+    """A replica stands still."""
+    with frozen(target.replica):
+        target.endure()
+
+
+@common
+def freeze_proxy(target: Target) -> None:
+    """An instance stands still."""
+    with frozen(target.proxy):
+        target.endure()
+
+
+@common
+def cut_master(target: Target) -> None:
+    """Nobody reaches the master."""
+    with target.partition([target.master]):
+        target.await_successor()
+
+
+@common
+def cut_master_briefly(target: Target) -> None:
+    """Only the instances reach the master, until about the time of the election."""
+    with target.partition([target.master], target.topology.servers + target.topology.sentinels):
+        time.sleep(DOWN_AFTER_SECONDS * target.chance.uniform(1, 1.8))
+    time.sleep(DOWN_AFTER_SECONDS)
+
+
+@common
+def cut_replica(target: Target) -> None:
+    """A replica's zone is cut off."""
+    with target.partition(target.zone(target.replica)):
+        target.endure()
+
+
+@common
+def cut_proxy(target: Target) -> None:
+    """Only its clients reach an instance."""
+    with target.partition([target.proxy]):
+        target.endure()
+
+
+@common
+def cut_between_zones(target: Target) -> None:
+    """The zones of the master and a replica reach all but each other."""
+    with target.partition(target.zone(target.master), target.zone(target.replica)):
+        target.endure()
+
+
+@common
+def split_brain(target: Target) -> None:
+    """An instance is cut off with the master's zone."""
+    with target.partition([target.proxy, *target.zone(target.master)]):
+        target.await_successor()
+
+
+@common
+def split_brain_with_replica(target: Target) -> None:
+    """The same, and a replica there goes on acknowledging."""
+    with target.partition([target.proxy, target.replica, *target.zone(target.master)]):
+        target.endure()
+
+
+@common
+def planned_failover(target: Target) -> None:
+    """`mastergate failover`, or CLUSTER FAILOVER."""
+    target.topology.plan_failover(target.replica, target.proxy)
+    target.await_successor()
+
+
+@common
+def forced_failover(target: Target) -> None:
+    """SENTINEL FAILOVER, or CLUSTER FAILOVER FORCE."""
+    target.topology.force_failover(target.replica, target.chance)
+    target.await_successor()
+
+
+@sentinels_only
+def promote_stale_replica(target: Target) -> None:
+    """A replica is cut off with a minority of sentinels, which get their votes before it has caught up."""
+    topology = target.topology
+    # Two of five are a quorum, so they begin the failover during the partition. One of three is not.
+    side = [target.replica, *target.chance.sample(topology.sentinels, len(topology.sentinels) // 2)]
+    # After a real partition, too, each connection resumes when its own timer fires.
+    with target.partition(side, topology.servers):
+        with target.partition(side, topology.sentinels + topology.proxies):
+            time.sleep(DOWN_AFTER_SECONDS + 2.5)
+        time.sleep(4)
+
+
+@sentinels_only
+def restart_cleanly(target: Target) -> None:
+    """The master gets SIGTERM, and is started again at once."""
+    target.master.process.child.terminate()
+    target.master.process.child.wait(SETUP_SECONDS)
+    target.master.start()
+
+
+def crash_after_snapshot(master: Host, *arguments: str) -> None:
+    wait_for("a snapshot", lambda: master.call("SAVE") == "OK")
+    time.sleep(1)
+    master.process.kill()
+    master.start(*arguments)
+
+
+@sentinels_only
+def restart_from_snapshot(target: Target) -> None:
+    """The master crashes, and is back with an older snapshot before the sentinels miss it."""
+    crash_after_snapshot(target.master)
+
+
+def crash_and_load(target: Target, seconds: float, *arguments: str) -> None:
+    # A loading server answers each time that it has read 1 KB, so the values are larger, and cannot be compressed.
+    ballast = [word for number in range(1000) for word in (f"ballast:{number}", target.chance.randbytes(1100))]
+    must(target.master, "MSET", *ballast)
+    microseconds = int(seconds * 1e6 / must(target.master, "DBSIZE"))
+    crash_after_snapshot(target.master, "--key-load-delay", str(microseconds), "--loading-process-events-interval-bytes", "1024", *arguments)
+    time.sleep(seconds)
+    configure([target.master], "key-load-delay", "0")
+
+
+def configure(servers: list[Host], name: str, value: str) -> None:
+    wait_for(f"the servers to take {name}", lambda: all(server.call("CONFIG", "SET", name, value) == "OK" for server in servers))
+
+
+@sentinels_only
+def load_for_long(target: Target) -> None:
+    """The same, and it loads until the sentinels find the replicas too old to promote."""
+    crash_and_load(target, 12 * DOWN_AFTER_SECONDS)
+
+
+@sentinels_only
+def load_with_disk_sync(target: Target) -> None:
+    """The same with a load of 3 s and `repl-diskless-sync no`: the replicas copy it without a delay."""
+    configure(target.shard.servers, "repl-diskless-sync", "no")
+    crash_and_load(target, 3, "--repl-diskless-sync", "no")
+    target.topology.settle()
+    configure(target.shard.servers, "repl-diskless-sync", "yes")
