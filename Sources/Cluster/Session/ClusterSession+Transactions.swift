@@ -138,6 +138,7 @@ extension ClusterSession {
         case .everyMaster(.succeeded), .everyNode(.succeeded), .everyPresent(.succeeded):
             guard transaction?.isSplit == false else { return abort(ClusterReply.wholeInMulti) }
             transaction?.companions.append([UInt8](request))
+        case .everyMaster(.sum) where map.routes?.pools.count == 1: break
         case .everyMaster, .everyNode, .everyPresent, .everyServing: return abort(ClusterReply.wholeInMulti)
         case .oneMaster where ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCAN"): return abort(ClusterReply.wholeInMulti)
         case .refused(let reply): return abort(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
