@@ -9,7 +9,7 @@ import RESP
 ///     owner ◀── held ◀──a round has confirmed them── replies, without those to markers ◀──┘
 ///
 /// When the link ends, its marker tells which batches the next master has. Their replies are passed on. Those that it lacks count as never
-/// sent, so the owner sends them again.
+/// sent, so the owner sends them again. Replies that could show markers pass a ``MarkerFilter``.
 public struct LinkJournal: ~Copyable {
     /// What holds at the moment of a call.
     public struct Conditions {
@@ -19,8 +19,10 @@ public struct LinkJournal: ~Copyable {
         public var mayWrite = true
         /// How long they wait for that, in milliseconds.
         public var holdMilliseconds = 0
-        /// The marker that would be made now; nil if there can be none.
-        public var marker: () -> Marker? = { nil }
+        /// Returns the marker to make now; nil if there can be none.
+        public var marker: (_ database: Int) -> Marker? = { _ in nil }
+        /// The tag of the master's markers.
+        public var markerTag = ""
 
         public init() {}
     }
@@ -31,13 +33,23 @@ public struct LinkJournal: ~Copyable {
             /// With the number of its batch's first marker.
             case marker(Int, isSilent: Bool)
             case creation
+            /// For the ``MarkerIndex``. A link works without it.
+            case listing
+            /// One of the ``KeyspaceScripts`` before the request that it answers, or their trial.
+            case keyspaceScript, keyspaceTrial
             /// A command of the proxy stands in for a request, whose client gets this error.
             case refusal([UInt8])
             /// All the rest, whose replies cannot be counted.
             case uncounted
         }
 
+        /// How markers are kept out of a reply. Such a request has an entry to itself.
+        enum Hiding { case none, byFilter, byScript }
+
         var role = Role.requests
+        var hiding = Hiding.none
+        /// The database that its only request selects.
+        var database: Int?
         var repliesLeft = 0
         /// Bytes that the owner has given for it, and that the socket has got.
         var ownerBytes = 0, sentBytes = 0
@@ -55,6 +67,10 @@ public struct LinkJournal: ~Copyable {
     private let holdsReads: Bool
     private var sorter: RequestSorter
     private var marker = LinkMarker()
+    private var database: SelectedDatabase
+    private var filter: MarkerFilter
+    private let scripts: KeyspaceScripts
+    private var trial = ScriptTrial()
     private var pending = ByteBuffer()
     /// From the oldest one with a reply that was not passed on.
     private var entries = FirstInFirstOut<Entry>()
@@ -80,17 +96,27 @@ public struct LinkJournal: ~Copyable {
     /// The error for the last marker that could not be made, until somebody takes it.
     public var markerRefusal: String?
 
-    public init(_ kinds: CommandKinds, holdsReads: Bool, nestingDepthMax: Int = 128) {
-        (self.holdsReads, sorter, framer) = (holdsReads, RequestSorter(kinds), ReplyFramer(nestingDepthMax: nestingDepthMax))
+    /// - Parameter filteredBytesMax: a larger reply keeps its markers.
+    public init(
+        _ kinds: CommandKinds, holdsReads: Bool, database: Int = 0, nestingDepthMax: Int = 128, version: ServerVersion? = nil,
+        filteredBytesMax: Int = .max
+    ) {
+        self.holdsReads = holdsReads
+        self.database = SelectedDatabase(database)
+        sorter = RequestSorter(kinds)
+        framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
+        filter = MarkerFilter(bytesMax: filteredBytesMax)
+        scripts = KeyspaceScripts(version)
     }
 
     public var isIdle: Bool { entries.count == answeredCount && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
+    public var isUncountable: Bool { sorter.isUncountable }
     public var pendingBytes: Int { pending.count }
     public var heldBytes: Int { held.count }
     /// Since when the oldest reply has waited for a round, in monotonic milliseconds; nil if none does.
     public var heldSince: Int? { held.since }
-    /// Whether a round, or a replica, is waited for.
-    public var isWaiting: Bool { isBlocked || held.since != nil }
+    /// Whether a round, or a replica, is waited for. A new marker needs its round even if the request that it was made for no longer does.
+    public var isWaiting: Bool { isBlocked || held.since != nil || marker.awaitsRound }
 
     /// Whether more replies will come in a moment.
     public var expectsReplies: Bool { !mayBeSlow && !isBlocked && (entries.count > answeredCount || !pending.isEmpty) }
@@ -119,6 +145,11 @@ public struct LinkJournal: ~Copyable {
             if let (isExec, byteCount) = refused {
                 refused = (isExec, byteCount + piece.byteCount)
                 if !sorter.isMidRequest { sendStandIn(to: &output) }
+            } else if let command = piece.keyspaceCommand, entries.last?.hiding == .byScript {
+                let script = scripts.request(for: command, tag: conditions.markerTag)
+                output.append(script)
+                entries.last?.ownerBytes = piece.byteCount
+                entries.last?.sentBytes = script.count
             } else {
                 output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + piece.byteCount)]))
                 entries.last?.ownerBytes += piece.byteCount
@@ -136,6 +167,7 @@ public struct LinkJournal: ~Copyable {
     private mutating func begin(
         _ piece: RequestSorter.Piece, _ rest: Span<UInt8>, isHolding: inout Bool, to output: inout ByteBuffer, _ conditions: Conditions
     ) -> Bool {
+        if trial.isAwaited, sorter.isInTransaction, piece.keyspaceCommand?.needsScript == true { return false }
         let isExec = sorter.isInTransaction && piece.kind == .exec
         let opens = !sorter.isInTransaction && piece.kind == .multi && !sorter.isReadOnlyTransaction(rest)
         let writes = isExec ? sorter.queued.writes : piece.writes || opens
@@ -160,8 +192,46 @@ public struct LinkJournal: ~Copyable {
         if writes, conditions.mayWrite, openMark == nil, sorter.mayInsert, marker.mayBeginBatch { beginBatch(to: &output, conditions) }
         // Without a replica, only MULTI and what it queues get here.
         isHolding = isHolding || waits && conditions.mayWrite
-        note(piece, isHeld: isHolding)
+        // The next write that waits has its own time for that.
+        if writes, openMark != nil, conditions.mayWrite { waitingSince = nil }
+        let mayShowMarkers = piece.keyspaceCommand != nil || piece.kind == .multi || isExec
+        note(piece, isHeld: isHolding, hiding: mayShowMarkers ? prepareHiding(piece, rest, to: &output, conditions) : .none)
         return true
+    }
+
+    /// Sends what must go before a ``KeyspaceCommand``, MULTI or EXEC.
+    private mutating func prepareHiding(
+        _ piece: RequestSorter.Piece, _ rest: Span<UInt8>, to output: inout ByteBuffer, _ conditions: Conditions
+    ) -> Entry.Hiding {
+        guard !sorter.isUncountable else { return .none }
+        guard let command = piece.keyspaceCommand else {
+            if piece.kind == .exec { return filter.expectTransaction() ? .byFilter : .none }
+            if !sorter.isInTransaction { filter.transactionBegins() }
+            if sorter.mayInsert, trial.begins(before: rest, now: conditions.now) { insert(scripts.trial, as: .keyspaceTrial, to: &output) }
+            return .none
+        }
+        if sorter.isInTransaction {
+            if command.needsScript { return trial.hasPassed && piece.isWhole ? .byScript : .none }
+            filter.queue(command, at: sorter.queuedCount)
+            return .none
+        }
+        if command.needsScript {
+            guard sorter.mayInsert else { return .none }
+            insert(scripts.request(for: command, tag: conditions.markerTag), as: .keyspaceScript, to: &output)
+        }
+        filter.expect(command)
+        return .byFilter
+    }
+
+    /// Sends requests whose replies the owner does not get.
+    private mutating func insert(_ requests: [UInt8], as role: Entry.Role, replyCount: Int = 1, to output: inout ByteBuffer) {
+        output.append(requests)
+        entries.append(Entry(role: role, repliesLeft: replyCount, sentBytes: requests.count))
+    }
+
+    private mutating func listMarker(to output: inout ByteBuffer, _ conditions: Conditions) {
+        let requests = marker.list(now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
+        insert(requests, as: .listing, replyCount: MarkerIndex.listingReplyCount, to: &output)
     }
 
     /// Returns whether a request that must be confirmed can be sent now. The first write makes the marker.
@@ -174,10 +244,10 @@ public struct LinkJournal: ~Copyable {
             // Until then the database is not certain, and earlier batches need the former key.
             case .missing where !entries.isEmpty: return false
             case .missing:
-                guard let next = conditions.marker() else { return true }
+                guard let next = conditions.marker(database.number) else { return true }
                 let request = marker.make(next, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
-                output.append(request)
-                entries.append(Entry(role: .creation, repliesLeft: 1, sentBytes: request.count))
+                listMarker(to: &output, conditions)
+                insert(request, as: .creation, to: &output)
             case .beingMade, .unconfirmed, .postponed: break
             }
         }
@@ -203,12 +273,14 @@ public struct LinkJournal: ~Copyable {
                 sentBytes: standIn.count))
     }
 
-    private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool) {
+    private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool, hiding: Entry.Hiding) {
         let role: Entry.Role = sorter.isUncountable || piece.kind.hidesReplies ? .uncounted : .requests
         let last = entries.count > answeredCount ? entries.last : nil
         mayBeSlow = mayBeSlow && !entries.isEmpty || !(piece.kind == .plain || piece.kind == .read || piece.kind == .multi || piece.kind == .exec)
-        if last?.role != role || role == .requests && (last?.isHeld != isHeld || last?.mark != openMark) {
-            entries.append(Entry(role: role, mark: role == .requests ? openMark : nil))
+        let selected = role == .requests ? database.sent(piece, isInTransaction: sorter.isInTransaction) : nil
+        let standsAlone = hiding != .none || selected != nil || last?.hiding != Entry.Hiding.none || last?.database != nil
+        if standsAlone || last?.role != role || role == .requests && (last?.isHeld != isHeld || last?.mark != openMark) {
+            entries.append(Entry(role: role, hiding: hiding, database: selected, mark: role == .requests ? openMark : nil))
         }
         entries.last?.repliesLeft += 1
         if isHeld { entries.last?.isHeld = true }
@@ -226,11 +298,12 @@ public struct LinkJournal: ~Copyable {
         guard openMark != nil else { return }
         appendMarker(isSilent: false, to: &output, conditions)
         openMark = nil
+        if marker.isListingDue(now: conditions.now) { listMarker(to: &output, conditions) }
     }
 
     private mutating func appendMarker(isSilent: Bool, to output: inout ByteBuffer, _ conditions: Conditions) {
         let before = output.count
-        marker.append(to: &output, isSilent: isSilent, now: conditions.now, wallMilliseconds: conditions.wallMilliseconds)
+        marker.append(to: &output, isSilent: isSilent, wallMilliseconds: conditions.wallMilliseconds)
         entries.append(Entry(role: .marker(openMark ?? 0, isSilent: isSilent), repliesLeft: 1, sentBytes: output.count - before))
         entries.last?.triesScript = marker.isScripted && marker.mayScript == nil
     }
@@ -238,14 +311,12 @@ public struct LinkJournal: ~Copyable {
     /// The next user may have other rights.
     private mutating func forgetScriptTrial() {
         marker.mayScript = nil
+        trial.userChanged()
         for index in 0..<entries.count { entries[index].triesScript = false }
     }
 
-    /// Returns the last bytes for a link that is being closed: what it has accepted, or the removal of its marker.
-    public func farewell(mayWrite: Bool) -> [UInt8] {
-        guard pending.isEmpty else { return mayWrite && refused == nil ? Array(pending.readable) : [] }
-        return isIdle && marker.state == .ready ? marker.removal : []
-    }
+    /// Returns the last bytes for a link that is being closed: what it has accepted.
+    public func farewell(mayWrite: Bool) -> [UInt8] { mayWrite && refused == nil ? Array(pending.readable) : [] }
 
     // MARK: Replies
 
@@ -275,7 +346,10 @@ public struct LinkJournal: ~Copyable {
             if entry.role == .requests {
                 let isHarmless = isFirst && isEnd && Self.showsNoEffect(span.extracting(start..<end), mayBeOfScript: entry.hasScripts)
                 if entry.isHeld, !isHarmless { held.hold(for: ticket(), mark: entry.mark ?? 0, now: now) }
-                held.append(part)
+                if entry.hiding == .byFilter { filter.received(part, isEnd: isEnd, into: &held) } else { held.append(part) }
+                if entry.database != nil, beginning.count < 2 { beginning += part.prefix(2) }
+            } else if case .keyspaceScript = entry.role {
+                filter.receivedFromScript(part)
             } else if beginning.count < 256 {
                 beginning += part.prefix(256)
             }
@@ -297,12 +371,14 @@ public struct LinkJournal: ~Copyable {
         var entry = entry
         entry.repliesLeft -= 1
         let isError = beginning.first == UInt8(ascii: "-")
+        if let selected = entry.database { database.answered(beginning, selecting: selected) }
         if entry.triesScript {
             marker.mayScript = !isError
             if isError { marker.lost() }
         }
         switch entry.role {
-        case .requests, .uncounted: break
+        case .requests, .uncounted, .listing, .keyspaceScript: break
+        case .keyspaceTrial: trial.answered(isError: isError)
         case .refusal(let error): error.withUnsafeBytes { held.append($0) }
         case .creation where isError:
             marker.refused(isByNoMaster: NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: "-MOVED ".utf8), now: now)
@@ -317,7 +393,7 @@ public struct LinkJournal: ~Copyable {
         case .marker(let mark, _) where isError && !NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: ":0".utf8):
             if isError, !entry.triesScript { markerRefusal = errorText }
             if isError, marker.isScripted { marker.mayScript = false }
-            markerFailed(mark)
+            markerFailed(mark, now: now)
         case .marker: break
         }
         beginning.removeAll(keepingCapacity: true)
@@ -329,8 +405,8 @@ public struct LinkJournal: ~Copyable {
     private var errorText: String { String(decoding: beginning.dropFirst().prefix { $0 != ASCII.carriageReturn }, as: UTF8.self) }
 
     /// Notes that the key says nothing about the batches from `mark` on.
-    private mutating func markerFailed(_ mark: Int) {
-        marker.lost()
+    private mutating func markerFailed(_ mark: Int, now: Int) {
+        marker.failed(now: now)
         for index in 0..<entries.count where entries[index].mark ?? 0 >= mark { entries[index].mark = nil }
     }
 

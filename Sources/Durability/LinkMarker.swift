@@ -20,6 +20,10 @@ struct LinkMarker {
     }
 
     private static let (refusalMilliseconds, postponementMilliseconds) = (5000, 1000)
+    /// A full server may evict each key at once, and making one costs a round. After this many short lives in a row, writes go unmarked for as
+    /// long as such a life.
+    private static let shortLivesMax = 3
+    private static let shortLifeMilliseconds = 1000
     /// Redis writes last to the connection that it has queued a reply for first. A marker without a reply makes that the replicas, so a crash
     /// rarely leaves them with a write whose reply is lost.
     private static let (silence, speech) = (OwnCommand.encode("CLIENT", "REPLY", "OFF"), OwnCommand.encode("CLIENT", "REPLY", "ON"))
@@ -31,7 +35,9 @@ struct LinkMarker {
     private(set) var number = 0
     /// The last one that the replicas are known to have.
     private var confirmed = 0
-    private var usedAt = 0
+    private var madeAt = 0
+    private var listedAt = 0
+    private var shortLifeCount = 0
     private var wasPostponed = false
     var maySilence = true
     /// Whether the link has sent SELECT since the key was made, so that a script sets the marker.
@@ -40,7 +46,7 @@ struct LinkMarker {
     var mayScript: Bool?
 
     var mayBeginBatch: Bool { state == .ready && (!isScripted || mayScript == true) }
-    var removal: [UInt8] { (isScripted ? marker?.scriptedRemoval : marker?.removal) ?? [] }
+    var awaitsRound: Bool { if case .unconfirmed = state { true } else { false } }
 
     /// Notes a SELECT. Returns whether the key serves on. An untried script may only end a batch: a marker that fails unnoticed before one would
     /// make writes that have run look unsent.
@@ -53,19 +59,38 @@ struct LinkMarker {
     mutating func timePassed(now: Int) {
         if case .refused(let end) = state, now >= end { state = .missing }
         if case .postponed(let end) = state, now >= end { state = .missing }
-        if state == .ready, now - usedAt > Marker.freshMilliseconds { state = .missing }
+        if state == .ready, now - listedAt > Marker.freshMilliseconds { state = .missing }
     }
 
     /// Returns the request that makes the key.
     mutating func make(_ marker: Marker, now: Int, wallMilliseconds: Int) -> [UInt8] {
         number += 2 - number & 1
         isScripted = false
-        (self.marker, head, state, usedAt, confirmed) = (marker, marker.head, .beingMade, now, number)
+        self.marker = marker
+        head = marker.head
+        state = .beingMade
+        madeAt = now
+        confirmed = number
         return marker.creation(at: Marker.time(of: number, wallMilliseconds: wallMilliseconds))
+    }
+
+    func isListingDue(now: Int) -> Bool { now - listedAt > MarkerIndex.renewalMilliseconds && state == .ready && !isScripted }
+
+    /// Returns the requests that put the key into the ``MarkerIndex``.
+    mutating func list(now: Int, wallMilliseconds: Int) -> [UInt8] {
+        listedAt = now
+        return marker.map { MarkerIndex(tag: $0.tag).listing($0, wallMilliseconds: wallMilliseconds) } ?? []
     }
 
     mutating func made(awaiting ticket: Int) { if state == .beingMade { (state, wasPostponed) = (.unconfirmed(ticket: ticket), false) } }
     mutating func lost() { state = .missing }
+
+    /// Notes that the key is gone, or could not be set.
+    mutating func failed(now: Int) {
+        guard state == .ready else { return }
+        shortLifeCount = now - madeAt < Self.shortLifeMilliseconds ? shortLifeCount + 1 : 0
+        state = shortLifeCount < Self.shortLivesMax ? .missing : .refused(until: now + Self.shortLifeMilliseconds)
+    }
 
     mutating func refused(isByNoMaster: Bool, now: Int) {
         let waits = isByNoMaster && !exchange(&wasPostponed, with: true)
@@ -81,8 +106,8 @@ struct LinkMarker {
     /// Appends the next marker.
     ///
     /// - Parameter isSilent: whether the server's only reply is an OK after it.
-    mutating func append(to output: inout ByteBuffer, isSilent: Bool, now: Int, wallMilliseconds: Int) {
-        (number, usedAt) = (number + 1, now)
+    mutating func append(to output: inout ByteBuffer, isSilent: Bool, wallMilliseconds: Int) {
+        number += 1
         if isSilent { output.append(Self.silence) }
         output.append(head)
         let start = output.place(for: 32)

@@ -14,6 +14,9 @@ struct RequestSorter {
         var readsData = false
         /// Whether it is about the request after it, like ASKING.
         var bindsNext = false
+        var keyspaceCommand: KeyspaceCommand?
+        /// The argument of a SELECT.
+        var database: Int?
     }
 
     private let kinds: CommandKinds
@@ -25,6 +28,8 @@ struct RequestSorter {
     private(set) var isInTransaction = false
     /// Whether the open transaction has anything that must be confirmed.
     private(set) var queued = (writes: false, readsData: false)
+    /// How many results its EXEC would have.
+    private(set) var queuedCount = 0
     /// Whether requests and replies can no longer be matched: after SUBSCRIBE, MONITOR or CLIENT REPLY.
     private(set) var isUncountable = false
 
@@ -45,7 +50,12 @@ struct RequestSorter {
         isBound = piece.bindsNext
         if piece.kind.hidesReplies { isUncountable = true }
         if isInTransaction { queued = (queued.writes || piece.writes, queued.readsData || piece.readsData) }
-        if piece.kind == .multi, !isInTransaction { (isInTransaction, queued) = (true, (false, false)) }
+        if isInTransaction, piece.kind != .multi, piece.kind != .watch { queuedCount += 1 }
+        if piece.kind == .multi, !isInTransaction {
+            isInTransaction = true
+            queued = (false, false)
+            queuedCount = 0
+        }
         if piece.kind == .exec || piece.kind == .discard || piece.kind == .reset { isInTransaction = false }
     }
 
@@ -90,7 +100,9 @@ struct RequestSorter {
         let traits = request.row.map { CommandTable.standard[$0] }
         var piece = Piece(byteCount: frame.byteCount, kind: request.kind)
         piece.readsData = traits?.isReadOnly ?? true
+        if request.kind == .read || request.kind == .scan { piece.keyspaceCommand = KeyspaceCommand(frame, in: bytes) }
         guard request.kind != .read else { return piece }
+        if request.kind == .select { piece.database = Decimal.parse(bytes.extracting(frame.second)).map { Int($0) } }
         let name = bytes.extracting(frame.name)
         piece.bindsNext =
             ASCII.equalsIgnoringCase(name, "ASKING")

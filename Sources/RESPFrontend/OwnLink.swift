@@ -381,7 +381,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Whether the link would be closed now, and is fit for its client's next command.
     private var mayLinger: Bool {
-        guard let link, link.isSpent, !link.mayOweReplies, !link.isUnblocking else { return false }
+        guard let link, link.isSpent, !link.mayOweReplies, !link.isUnblocking, !link.hasLostCount else { return false }
         return hasClientState && !showsName && !client.session.keepsLink && replies.isClean && pool.links.arePlentiful
     }
 

@@ -14,7 +14,7 @@ final class JournalDriver {
     init(name: String = "k", holdsReads: Bool = false) {
         journal = LinkJournal(.standard, holdsReads: holdsReads)
         (conditions.wallMilliseconds, conditions.holdMilliseconds) = (1_800_000_000_000, 15_000)
-        conditions.marker = { Marker(name: name, tag: "", database: 0) }
+        conditions.marker = { Marker(name: name, tag: "", database: $0) }
     }
 
     static func bytes(_ commands: [String]) -> [UInt8] { commands.flatMap { CommandWriter.encode($0.split(separator: " ").map { Array($0.utf8) }) } }

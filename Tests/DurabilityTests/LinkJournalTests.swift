@@ -3,11 +3,14 @@ import Testing
 @testable import Durability
 
 @Suite("The journal of a link") struct LinkJournalTests {
+    private let creation = ["ZadD", "PexpireaT", "ZremrangebyscorE", "SeT"]
+    private let listed = ":1\r\n:1\r\n:0\r\n"
+
     /// Returns a link whose marker is made, and has the number 4 after one write.
     private func used(holdsReads: Bool = false) -> JournalDriver {
         let link = JournalDriver(holdsReads: holdsReads)
-        #expect(link.send("SET a 1") == ["SeT"])
-        #expect(link.receive("+OK\r\n") == "" && link.send() == [])
+        #expect(link.send("SET a 1") == creation)
+        #expect(link.receive(listed + "+OK\r\n") == "" && link.send() == [])
         link.confirm()
         #expect(link.send() == ["ClienT", "PexpireaT", "ClienT", "SET", "PexpireaT"])
         #expect(link.receive("+OK\r\n+OK\r\n:1\r\n") == "" && link.confirm() == "+OK\r\n")
@@ -31,7 +34,7 @@ import Testing
         #expect(link.send("INCR n") == [])
         #expect(link.receive("+OK\r\n:7\r\n+OK\r\n:1\r\n\(trial)\r\n") == "")
         #expect(link.confirm() == ":7\r\n+OK\r\n:1\r\n")
-        #expect(link.send() == (trial == ":1" ? ["ClienT", "EvaL", "ClienT", "INCR", "EvaL"] : ["SeT"]))
+        #expect(link.send() == (trial == ":1" ? ["ClienT", "EvaL", "ClienT", "INCR", "EvaL"] : creation))
     }
 
     @Test("replies may come byte by byte, with messages between them") func pieces() {
@@ -60,7 +63,58 @@ import Testing
         link.send("INCR n")
         link.receive("+OK\r\n:7\r\n\(reply)\r\n")
         #expect(link.journal.decisiveMarker == nil && link.confirm() == ":7\r\n")
-        #expect(link.send("INCR n") == ["SeT"])
+        #expect(link.send("INCR n") == creation)
+    }
+
+    @Test("a new marker waits for its round even if no request does") func markerAlone() {
+        let link = JournalDriver()
+        link.send("INCR n")
+        link.receive(listed + "+OK\r\n")
+        link.conditions.now = 15_000
+        #expect(link.send() == ["PinG"])
+        #expect(link.journal.isWaiting == true)
+        link.confirm()
+        #expect(link.journal.isWaiting == false)
+    }
+
+    @Test("a server that evicts each marker at once gets one a second") func evictedMarkers() {
+        let link = JournalDriver()
+        for _ in 0..<3 {
+            #expect(link.send("LPOP l") == creation)
+            link.receive(listed + "+OK\r\n")
+            link.confirm()
+            link.send()
+            link.receive("+OK\r\n_\r\n:0\r\n")
+            link.confirm()
+        }
+        #expect(link.send("LPOP l") == ["LPOP"])
+        #expect(link.receive("_\r\n") == "" && link.confirm() == "_\r\n")
+        link.conditions.now = 1000
+        #expect(link.send("LPOP l") == creation)
+    }
+
+    @Test(
+        "a marker is made in the database that the server has selected",
+        arguments: [
+            (["SELECT 2"], "+OK", 2), (["SELECT 2", "SELECT 99"], "+OK -ERR", 2), (["SELECT 2", "RESET"], "+OK +RESET", 0),
+            (["MULTI", "SELECT 2", "EXEC"], "+OK +QUEUED *1 +OK", 2), (["MULTI", "SELECT 2", "EXEC"], "+OK +QUEUED *-1", 0),
+        ])
+    func selectedDatabase(commands: [String], replies: String, database: Int) {
+        let link = JournalDriver()
+        _ = link.sendWords(commands)
+        for line in replies.split(separator: " ") { link.receive(line + "\r\n") }
+        link.send("INCR n")
+        link.receive(listed + "+OK\r\n")
+        link.confirm()
+        link.send()
+        #expect(link.journal.decisiveMarker?.database == database)
+    }
+
+    @Test("a marker in use is listed again") func renewal() {
+        let link = used()
+        link.conditions.now = MarkerIndex.renewalMilliseconds + 1
+        #expect(link.send("INCR n").suffix(3) == creation.prefix(3))
+        #expect(link.send("INCR n") == ["PexpireaT", "INCR", "PexpireaT"])
     }
 
     @Test("a marker whose slot has a new master is still asked for there, and made again") func movedMarker() {
@@ -68,7 +122,7 @@ import Testing
         link.send("INCR n")
         link.receive("+OK\r\n:7\r\n-MOVED 1 a:1\r\n")
         #expect(link.journal.decisiveMarker != nil && link.confirm() == ":7\r\n")
-        #expect(link.send("INCR n") == ["SeT"])
+        #expect(link.send("INCR n") == creation)
     }
 
     @Test(
@@ -76,12 +130,12 @@ import Testing
         arguments: ["-READONLY You can't write against a read only replica.", "-MOVED 1 a:1"])
     func demotedServer(error: String) {
         let link = JournalDriver(holdsReads: false)
-        #expect(link.send("MULTI", "INCR n", "EXEC") == ["SeT"])
-        #expect(link.receive(error + "\r\n") == "" && link.send() == [])
+        #expect(link.send("MULTI", "INCR n", "EXEC") == creation)
+        #expect(link.receive(listed + error + "\r\n") == "" && link.send() == [])
         #expect(link.settle(time: nil) == ("", JournalDriver.bytes(["MULTI", "INCR n", "EXEC"]).count))
         link.conditions.now += 1000
-        #expect(link.send() == ["SeT"])
-        #expect(link.receive(error + "\r\n") == "" && link.send() == ["MULTI", "INCR", "EXEC"])
+        #expect(link.send() == creation)
+        #expect(link.receive(listed + error + "\r\n") == "" && link.send() == ["MULTI", "INCR", "EXEC"])
     }
 
     @Test("a server that refuses to turn replies off shifts none") func refusedSilence() {
@@ -93,7 +147,7 @@ import Testing
 
     @Test("no marker goes into a transaction, nor between a command and the one that it is about") func insertions() {
         let link = used()
-        #expect(link.send("MULTI", "INCR n") == ["ClienT", "PexpireaT", "ClienT", "MULTI", "INCR"])
+        #expect(link.send("MULTI", "INCR n") == ["ClienT", "PexpireaT", "ClienT", "Eval_rO", "MULTI", "INCR"])
         #expect(link.send("EXEC") == ["EXEC", "PexpireaT"])
         #expect(link.send("MULTI", "GET a", "EXEC", "ASKING", "INCR n") == ["MULTI", "GET", "EXEC", "ASKING", "INCR"])
     }

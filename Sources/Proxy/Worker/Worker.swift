@@ -228,7 +228,7 @@ final class Worker {
     private func checkDrained() {
         guard let drained, context.clients.isEmpty, acceptor?.awaitsHeaders != true else { return }
         self.drained = nil
-        drained()
+        context.markers.removeAll(then: drained)
     }
 
     // MARK: Masters
@@ -309,6 +309,7 @@ final class Worker {
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
+        context.markers.sweep(now: now)
         if let percent = meter?.percent() { load.measured(percent: percent, fill: context.settings.threadFillPercent) }
         sweepCount &+= 1
         for slot in stride(from: sweepCount % Self.connectionSweepParts, to: context.clients.slotCount, by: Self.connectionSweepParts) {

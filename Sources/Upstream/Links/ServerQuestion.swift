@@ -9,6 +9,8 @@ final class ServerQuestion: UpstreamLinkOwner {
     private let done: ((link: UpstreamLink, answer: ReplyValue)?) -> Void
     /// Whether lists are skipped: on a link that a client has used, they are messages that answer nothing.
     var skipsLists = false
+    /// Whether `writes.confirm` applies to the requests.
+    var isConfirmed = true
     private var replies = ReplyStream(bytesMax: 64 << 10)
 
     init(_ requests: [UInt8], count: Int = 1, done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void) {
@@ -18,10 +20,10 @@ final class ServerQuestion: UpstreamLinkOwner {
     /// Asks on a link that is ready.
     func ask(on link: UpstreamLink) {
         link.lend(to: self)
-        link.send(requests)
+        linkBecameReady(link)
     }
 
-    func linkBecameReady(_ link: UpstreamLink) { link.send(requests) }
+    func linkBecameReady(_ link: UpstreamLink) { if isConfirmed { link.send(requests) } else { link.sendUnconfirmed(requests) } }
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { done(nil) }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {

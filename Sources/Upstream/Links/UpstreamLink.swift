@@ -81,6 +81,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Nil until the link has settled, and unless writes are confirmed.
     private(set) var confirmed: ConfirmedLink?
     public var confirmsWrites: Bool { confirmed != nil }
+    /// Whether its journal can no longer match replies with requests, and so can neither set nor hide markers.
+    public var hasLostCount: Bool { confirmed?.isUncountable == true }
 
     init(_ pool: UpstreamPool, _ route: MasterRoute, _ handshake: UpstreamHandshake, carrying state: SessionState, owner: any UpstreamLinkOwner) {
         self.pool = pool
@@ -331,8 +333,11 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Sends `count` whole reads. The owner must report every reply to ``confirmed``.
     @inline(__always) func send(reads: UnsafeRawBufferPointer, count: Int) {
-        if confirmed?.bypasses(reads: count) == true { socket?.send(reads) } else { send(reads) }
+        if confirmed?.bypasses(reads, count: count) == true { socket?.send(reads) } else { send(reads) }
     }
+
+    /// Sends writes that need neither a replica nor a marker. Nothing else may be sent on the link.
+    func sendUnconfirmed(_ bytes: [UInt8]) { socket?.send(bytes) }
 
     @inline(__always) private func transmit(_ bytes: UnsafeRawBufferPointer) {
         if let confirmed { return confirmed.send(bytes) }
@@ -385,7 +390,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
-            if pool.settings.confirmsWrites { confirmed = ConfirmedLink(self) }
+            if pool.settings.confirmsWrites { confirmed = ConfirmedLink(self, version: session.serverVersion) }
             if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
             if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
             pool.links.settled(self)

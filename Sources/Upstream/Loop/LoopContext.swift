@@ -78,6 +78,7 @@ public final class LoopContext {
     public internal(set) var rates: ClientRates?
     /// Where the clients have written.
     public private(set) lazy var writes = ClientWrites(self)
+    public private(set) lazy var markers = MarkerCollector(self)
     public var reads = ClientReads()
     public var memory: MemoryBounds
     /// Unsent bytes that a client may have before its next replies are delayed.

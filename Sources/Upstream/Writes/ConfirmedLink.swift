@@ -11,6 +11,8 @@ final class ConfirmedLink: TurnEndWorker {
     private var journal: LinkJournal
     private var output = ByteBuffer()
     private let name = String(UInt64.random(in: 0 ... .max), radix: 36)
+    /// One for each database that the link has written to.
+    private var markers: [PlacedMarker] = []
     private var isDue = false
     private var isListed = false
     /// Whether the owner waits to hear that its bytes are sent.
@@ -22,13 +24,20 @@ final class ConfirmedLink: TurnEndWorker {
     private static let bypassPauseMilliseconds = 1000
     var isPausedByOwner = false { didSet { balanceReading() } }
     private var isPaused = false
+    /// Filtering a reply takes up to this many times its size in memory.
+    private static let filterOverhead = 4
     /// Once the socket has ended: what it had not sent, when to give up, and what follows.
     private var ending: (socketBytes: Int, deadline: Int, done: () -> Void)?
     private var settledUnsentBytes: Int?
 
-    init(_ link: UpstreamLink) {
-        (self.link, pool, generation) = (link, link.pool, link.generation)
-        journal = LinkJournal(pool.context.kinds, holdsReads: pool.settings.redis.writes.holdsReads, nestingDepthMax: pool.settings.nestingDepthMax)
+    init(_ link: UpstreamLink, version: ServerVersion?) {
+        self.link = link
+        pool = link.pool
+        generation = link.generation
+        journal = LinkJournal(
+            pool.context.kinds, holdsReads: pool.settings.redis.writes.holdsReads, database: link.carried.database,
+            nestingDepthMax: pool.settings.nestingDepthMax, version: version,
+            filteredBytesMax: (pool.context.memory.maxBytes ?? .max) / Self.filterOverhead)
     }
 
     private var confirmation: WriteConfirmation { pool.confirmation }
@@ -38,15 +47,17 @@ final class ConfirmedLink: TurnEndWorker {
     var isBypassed: Bool { bypassedCount > 0 }
     var isSettling: Bool { ending != nil }
     var isWaiting: Bool { journal.isWaiting }
+    var isUncountable: Bool { journal.isUncountable }
     var expectsReplies: Bool { journal.expectsReplies }
 
     func unsentBytes(socketBytes: Int) -> Int { settledUnsentBytes ?? journal.unsentBytes(socketBytes: socketBytes) }
 
     // MARK: Requests
 
-    /// Returns whether `count` reads may go straight to the socket. A link that only reads costs nothing more that way.
-    @inline(__always) func bypasses(reads count: Int) -> Bool {
+    /// Returns whether `count` reads may go straight to the socket. A link that only reads costs little more that way.
+    @inline(__always) func bypasses(_ reads: UnsafeRawBufferPointer, count: Int) -> Bool {
         guard now - usedAt > Self.bypassPauseMilliseconds, journal.isIdle, ending == nil, !pool.settings.redis.writes.holdsReads else { return false }
+        guard !KeyspaceCommand.isAmong(reads.bindMemory(to: UInt8.self).span) else { return false }
         bypassedCount &+= count
         return true
     }
@@ -75,7 +86,8 @@ final class ConfirmedLink: TurnEndWorker {
         var conditions = LinkJournal.Conditions()
         (conditions.now, conditions.wallMilliseconds) = (now, MonotonicClock.wallMilliseconds())
         (conditions.mayWrite, conditions.holdMilliseconds) = (confirmation.mayWrite(generation), confirmation.holdMilliseconds)
-        conditions.marker = { [self] in confirmation.protection.markerTag.map { Marker(name: name, tag: $0, database: link.carried.database) } }
+        conditions.marker = { [self] in nextMarker(database: $0) }
+        conditions.markerTag = confirmation.protection.markerTag ?? ""
         journal.send(to: &output, conditions)
         if !output.isEmpty { socket.send(output.readable) }
         output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
@@ -83,6 +95,15 @@ final class ConfirmedLink: TurnEndWorker {
         noteWaiting()
         guard !journal.isBlocked, exchange(&reportsWhenSent, with: false) else { return }
         if socket.unsentBytes > 0 { socket.reportWhenSent() } else { link.streamDrained(socket) }
+    }
+
+    private func nextMarker(database: Int) -> Marker? {
+        guard let link, let tag = confirmation.protection.markerTag else { return nil }
+        // Its slot has left the node.
+        if markers.last?.marker.tag != tag { giveUpMarkers() }
+        let marker = Marker(name: name, tag: tag, database: database)
+        if !markers.contains(where: { $0.marker == marker }) { markers.append(PlacedMarker(marker, by: link)) }
+        return marker
     }
 
     // MARK: Replies
@@ -153,7 +174,10 @@ final class ConfirmedLink: TurnEndWorker {
         done()
     }
 
+    func giveUpMarkers() { pool.context.markers.add(exchange(&markers, with: [])) }
+
     func stop() {
+        giveUpMarkers()
         link = nil
         noteWaiting()
     }

@@ -1,0 +1,33 @@
+import Durability
+import Routing
+
+/// A marker that a link has made, and how to reach it when that link is gone.
+struct PlacedMarker {
+    let marker: Marker
+    private let pool: UpstreamPool
+    /// The pool of its Redis Cluster, where another node may get its slot.
+    private let clusterPool: UpstreamPool?
+    private let identity: Int
+
+    init(_ marker: Marker, by link: UpstreamLink) {
+        self.marker = marker
+        pool = link.pool
+        identity = link.carried.identity
+        let candidates = marker.tag.isEmpty ? [] : pool.context.pools
+        clusterPool = candidates.first { $0.cluster.map { !$0.map.isAcrossPools && $0.map.nodes.contains(link.pool.index) } == true }
+    }
+
+    /// The pool of the master that has it now.
+    var server: UpstreamPool {
+        guard let map = clusterPool?.cluster?.map else { return pool }
+        let tag = Array(marker.tag.utf8)
+        guard let owner = map.owner(of: HashSlot.of(tag.span)), pool.context.pools.indices.contains(owner) else { return pool }
+        return pool.context.pools[owner]
+    }
+
+    /// The identity at ``server`` of the user that has made it; the proxy's own if that one is forgotten.
+    var maker: Int {
+        guard identity > 0, pool.users.isKnown(identity) else { return 0 }
+        return server === pool ? identity : pool.users.identity(identity, at: server) ?? 0
+    }
+}
