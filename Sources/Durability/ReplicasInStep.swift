@@ -6,38 +6,88 @@ import Bytes
 ///
 /// Waiting for all of them is the fence: one that is promoted stops acknowledging, so its former master can acknowledge nothing more.
 /// A timeout alone must therefore never drop one.
+///
+/// A replica that has come back from a silence on the same connection is known to be slow. It counts whenever it keeps up. Its next silences
+/// are no sign of a failover, so writes wait only until the arbiters have been asked, provided that another replica has them.
 public struct ReplicasInStep {
+    /// What those who decide on failovers have said of the master since the time in question.
+    public enum Backing: Comparable {
+        case lacking
+        /// Most have answered, and none sees trouble.
+        case untroubled
+        /// Beyond that, most have reached the master.
+        case reached
+    }
+
     /// What is known of a replica that is silent.
     public struct Evidence {
         public var callsItselfMaster: Bool
-        /// Whether those who decide on failovers have reached the master since the time in question, and see no trouble.
-        public var isMasterBacked: Bool
+        public var backing: Backing
 
-        public init(callsItselfMaster: Bool, isMasterBacked: Bool) {
-            (self.callsItselfMaster, self.isMasterBacked) = (callsItselfMaster, isMasterBacked)
+        public init(callsItselfMaster: Bool, backing: Backing) {
+            self.callsItselfMaster = callsItselfMaster
+            self.backing = backing
         }
     }
 
-    /// How long a replica may stay behind, and how quickly one must answer to count again, in milliseconds.
-    public static let patienceMilliseconds = 500
-    private static let catchUpMilliseconds = 250
+    public struct Round {
+        /// The master's offset `at` the beginning.
+        public var goal: UInt64
+        public var at: Int
+        /// What the replicas that the master lists have acknowledged at the end.
+        public var offsets: [Endpoint: UInt64]
+        /// Whether the master has asked its replicas for their offsets.
+        public var areAsked = true
+        /// Those that the master has not heard from, which shows even if they lack nothing.
+        public var silent: Set<Endpoint> = []
+
+        public init(goal: UInt64, at: Int, offsets: [Endpoint: UInt64]) {
+            self.goal = goal
+            self.at = at
+            self.offsets = offsets
+        }
+    }
+
+    /// How long a replica may stay behind. After half of that the arbiters are asked, and within half of it a dropped replica must answer.
+    private static let patienceMilliseconds = 500
+    /// The same for a replica that is known to be slow.
+    public static let shortPatienceMilliseconds = 50
+    private static let slownessMemoryMilliseconds = 120_000
     /// A replica that is not asked tells its offset once a second.
     private static let unaskedMilliseconds = 1100
     /// A reply of the master that was on its way when the silence began proves nothing.
     private static let marginMilliseconds = 20
     private static let countMax = 256
 
+    /// The oldest offset that a replica is known to lack.
+    private struct Debt {
+        let offset: UInt64
+        var dueAt: Int
+        /// By how much it was overdue when a round last found it unpaid, although another replica had the offset.
+        var lagMilliseconds = 0
+    }
+
     private struct Replica {
         var isInStep = true
         var offset: UInt64 = 0
         var progressedAt = 0
+        var debt: Debt?
+        var slowUntil: Int?
+
+        var patience: Int { slowUntil == nil ? patienceMilliseconds : shortPatienceMilliseconds }
+
+        mutating func acknowledged(_ next: UInt64, goal: UInt64, now: Int) {
+            if next > offset { progressedAt = now }
+            offset = next
+            if offset >= goal { isInStep = true }
+            guard let paid = debt, offset >= paid.offset else { return }
+            debt = nil
+            if paid.lagMilliseconds <= patience / 2 { isInStep = true }
+            if paid.lagMilliseconds >= patienceMilliseconds { slowUntil = now + slownessMemoryMilliseconds }
+        }
     }
 
     private var replicas: [Endpoint: Replica] = [:]
-    /// The master's offsets that are recent or not reached by all, with the times at which it had them.
-    private var goals = FirstInFirstOut<(offset: UInt64, at: Int)>()
-    /// Whether the master asks its replicas for their offsets in each round.
-    public var areAsked = true
 
     public init() {}
 
@@ -45,39 +95,40 @@ public struct ReplicasInStep {
     public var count: Int { replicas.values.count(where: \.isInStep) }
     /// The offset that all of them have; nil if there is none in step.
     public var confirmedOffset: UInt64? { replicas.values.lazy.filter(\.isInStep).map(\.offset).min() }
-    /// Whether one of them lacks something.
-    public var isBehind: Bool { confirmedOffset.map { $0 < goals.last?.offset ?? 0 } ?? false }
-    private var slack: Int { areAsked ? 0 : Self.unaskedMilliseconds }
+    public var hasSlowMember: Bool { replicas.values.contains { $0.isInStep && $0.slowUntil != nil } }
+    private var leadingOffset: UInt64? { replicas.values.lazy.filter(\.isInStep).map(\.offset).max() }
 
-    /// Notes one round.
-    ///
-    /// - Parameters:
-    ///   - goal: the master's offset `at` its beginning.
-    ///   - offsets: what the replicas that it lists have acknowledged at its end.
-    public mutating func roundEnded(goal: UInt64, at: Int, offsets: [Endpoint: UInt64], now: Int) {
-        // The offsets of many quick rounds stand for each other. The later one is the harder to reach.
-        if goals.count > 1, at - goals[goals.count - 2].at < 10 { goals.last = (goal, at) } else { goals.append((goal, at)) }
-        let recent = goals.all.first { now - $0.at <= Self.catchUpMilliseconds + slack }?.offset ?? .max
-        replicas = replicas.filter { $0.value.isInStep || offsets[$0.key] != nil }
-        for (endpoint, offset) in offsets where replicas[endpoint] != nil || replicas.count < Self.countMax {
-            var replica = replicas[endpoint] ?? Replica()
-            if offset > replica.offset { replica.progressedAt = now }
-            (replica.offset, replica.isInStep) = (offset, replica.isInStep || offset >= recent)
-            replicas[endpoint] = replica
+    /// Returns whether there are replicas, and all keep up.
+    public func areCalm(now: Int) -> Bool { !replicas.isEmpty && replicas.values.allSatisfy { $0.isInStep && now < $0.debt?.dueAt ?? .max } }
+
+    /// Forgets a follower that cannot be promoted, and so is no part of the fence.
+    public mutating func exclude(_ follower: Endpoint) { replicas[follower] = nil }
+
+    public mutating func roundEnded(_ round: Round, now: Int) {
+        for endpoint in round.offsets.keys where replicas[endpoint] == nil && replicas.count < Self.countMax { replicas[endpoint] = Replica() }
+        let leading = leadingOffset
+        for (endpoint, var replica) in replicas {
+            let listed = round.offsets[endpoint]
+            let heard = round.silent.contains(endpoint) ? nil : listed
+            if listed == nil || now >= replica.slowUntil ?? .max { replica.slowUntil = nil }
+            if let heard { replica.acknowledged(heard, goal: round.goal, now: now) }
+            if heard == nil || replica.offset < round.goal {
+                var debt = replica.debt ?? Debt(offset: round.goal, dueAt: .max)
+                debt.dueAt = min(debt.dueAt, round.at + (round.areAsked || heard == nil ? 0 : Self.unaskedMilliseconds))
+                // Without a replica in step, a dropped one is measured by the master alone.
+                let isOutrun = leading.map { $0 >= debt.offset } ?? true
+                debt.lagMilliseconds = listed != nil && isOutrun ? now - debt.dueAt : 0
+                replica.debt = debt
+            }
+            replicas[endpoint] = listed != nil || replica.isInStep ? replica : nil
         }
-        let reached = confirmedOffset ?? .max
-        while let first = goals.first, goals.count > 1, first.offset <= reached, now - first.at > Self.catchUpMilliseconds + slack {
-            goals.dropFirst()
-        }
-        // Only the beginning of a long silence matters.
-        if goals.count > 4 * Self.countMax { goals = FirstInFirstOut(goals.all.prefix(Self.countMax) + goals.all.suffix(Self.countMax)) }
     }
 
-    /// Returns the replicas in step that have lacked something for at least `milliseconds`, and since when.
-    public func silent(for milliseconds: Int, now: Int) -> [(replica: Endpoint, since: Int)] {
+    /// Returns the replicas in step about which evidence is needed.
+    public func suspects(now: Int) -> [Endpoint] {
         replicas.compactMap { endpoint, replica in
-            guard replica.isInStep, let since = goals.all.first(where: { $0.offset > replica.offset })?.at else { return nil }
-            return now - since >= milliseconds + slack ? (endpoint, since) : nil
+            guard replica.isInStep, let debt = replica.debt else { return nil }
+            return now - debt.dueAt >= replica.patience / 2 ? endpoint : nil
         }
     }
 
@@ -85,22 +136,20 @@ public struct ReplicasInStep {
     ///
     /// - Parameters:
     ///   - limit: how long one that calls itself a master is waited for although nobody has promoted it, in milliseconds.
-    ///   - evidence: gets a replica, and the time since which the master must have been reached.
+    ///   - evidence: gets a replica, and the time since which the master must have been backed.
     public mutating func dropSilent(now: Int, limit: Int, evidence: (Endpoint, _ since: Int) -> Evidence) -> [Endpoint] {
-        let dropped = silent(for: Self.patienceMilliseconds, now: now).filter { endpoint, since in
+        let leading = leadingOffset ?? 0
+        let dropped = replicas.filter { endpoint, replica in
+            guard replica.isInStep, let debt = replica.debt else { return false }
+            let isOnlySlow = replica.slowUntil != nil && replica.offset < debt.offset && debt.offset <= leading
+            let patience = isOnlySlow ? Self.shortPatienceMilliseconds : Self.patienceMilliseconds
+            guard now - debt.dueAt >= patience else { return false }
             // One that lags was still connected when it last made progress.
-            let connectedAt = min(max(since, replicas[endpoint]?.progressedAt ?? 0), since + Self.patienceMilliseconds + slack)
+            let connectedAt = min(max(debt.dueAt, replica.progressedAt), debt.dueAt + patience)
             let known = evidence(endpoint, connectedAt + Self.marginMilliseconds)
-            return known.isMasterBacked && (!known.callsItselfMaster || now - since > limit)
+            return known.backing >= (isOnlySlow ? .untroubled : .reached) && (!known.callsItselfMaster || now - debt.dueAt > limit)
         }
-        for (endpoint, _) in dropped { replicas[endpoint]?.isInStep = false }
-        return dropped.map(\.replica)
-    }
-}
-
-extension FirstInFirstOut {
-    fileprivate init(_ elements: some Sequence<Element>) {
-        self.init()
-        for element in elements { append(element) }
+        for endpoint in dropped.keys { replicas[endpoint]?.isInStep = false }
+        return Array(dropped.keys)
     }
 }

@@ -111,6 +111,8 @@ package struct MasterAgreement: Sendable {
     /// Number of known sentinels that form a majority.
     package var majority: Int { known.count / 2 + 1 }
 
+    package var freshnessMilliseconds: Int { timing.freshnessMilliseconds }
+
     /// Number of known sentinels.
     package var knownCount: Int { known.count }
 

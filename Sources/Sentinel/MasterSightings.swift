@@ -34,9 +34,14 @@ package struct MasterSightings: Sendable {
 
     package mutating func keep(_ sentinels: Set<SentinelID>) { all = all.filter { sentinels.contains($0.key) } }
 
-    /// Returns whether `majority` sentinels have reached `master` after `since`, and none that has answered since then sees trouble.
-    package func back(_ master: Endpoint, since: Int, majority: Int) -> Bool {
+    /// Returns whether `majority` sentinels have answered after `since`, and none of them sees `master` in trouble.
+    package func trust(_ master: Endpoint, since: Int, majority: Int) -> Bool {
         let recent = all.values.filter { $0.askedAt > since }
-        return recent.allSatisfy { $0.master == master && !$0.seesTrouble } && recent.count { $0.reachedAt ?? .min > since } >= majority
+        return recent.count >= majority && recent.allSatisfy { $0.master == master && !$0.seesTrouble }
+    }
+
+    /// Returns whether, beyond that, `majority` sentinels have reached `master` after `since`.
+    package func back(_ master: Endpoint, since: Int, majority: Int) -> Bool {
+        trust(master, since: since, majority: majority) && all.values.count { $0.reachedAt ?? .min > since } >= majority
     }
 }

@@ -20,6 +20,8 @@ package struct ReplicationReport: Sendable, Equatable {
     package var hasFollowed: Bool
     /// The replicas of a master.
     package var replicas: [Endpoint]
+    /// Those of them that have missed the acknowledgement which is due each second.
+    package var silentReplicas: Set<Endpoint> = []
 
     /// Parses the reply to `INFO replication`. Nil if it tells no role.
     package init?(_ text: String) {
@@ -29,7 +31,10 @@ package struct ReplicationReport: Sendable, Equatable {
             guard let colon = line.firstIndex(of: ":") else { continue }
             let (name, value) = (line[..<colon], line[line.index(after: colon)...])
             if name.hasPrefix("slave") || name.hasPrefix("replica"), name.last?.isNumber == true {
-                if replicas.count < Self.replicasMax, let replica = Self.replica(value) { replicas.append(replica) }
+                guard replicas.count < Self.replicasMax, let replica = Self.replica(value) else { continue }
+                replicas.append(replica)
+                let lagSeconds = value.split(separator: ",").first { $0.hasPrefix("lag=") }.flatMap { Int($0.dropFirst(4)) }
+                if lagSeconds ?? 0 >= 2 { silentReplicas.insert(replica) }
             } else {
                 fields[name] = value
             }

@@ -11,6 +11,8 @@ package struct SentinelReport: Sendable, Equatable {
 
     /// Nil if the sentinel knows no address for this master.
     package var claim: MasterClaim?
+    /// The server that the flags are about. The leader of a failover keeps the former master here until the replicas follow the new one.
+    package var monitored: Endpoint?
     /// Whether the sentinel monitors this master.
     package var isMonitoring = true
 
@@ -56,6 +58,8 @@ package struct ReplicaState: Sendable, Equatable {
     /// False if its `replica-priority` is 0.
     package var mayBePromoted = true
     package var priority = 100
+    /// Whether it has answered the sentinel's INFO, which a migration tool never does.
+    package var isIdentified = true
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
@@ -86,6 +90,7 @@ extension SentinelReport {
             Self.isHost(host), let port = pair[1].text.flatMap(UInt16.init), port > 0, let epoch = fields["config-epoch"].flatMap(UInt64.init)
         {
             claim = MasterClaim(Endpoint(host: host, port: port), epoch: epoch)
+            monitored = Self.endpoint(fields)
             flags = Self.flags(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
@@ -97,7 +102,7 @@ extension SentinelReport {
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
                     offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0, mayBePromoted: fields["slave-priority"] != "0",
-                    priority: fields["slave-priority"].flatMap(Int.init) ?? 100))
+                    priority: fields["slave-priority"].flatMap(Int.init) ?? 100, isIdentified: fields["runid"] != ""))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }

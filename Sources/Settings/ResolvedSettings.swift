@@ -122,7 +122,7 @@ package struct ResolvedSettings: Sendable {
     func hasImplicitDefault(_ key: SettingKey) -> Bool {
         guard !isSet(key) else { return false }
         if key.path == SettingKey.httpHTTP2.path { return self[.httpDialect].text == "webdis" }
-        return key.path == SettingKey.failoverHold.path || key.path == SettingKey.redisTCPUserTimeout.path
+        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster].contains { $0.path == key.path }
     }
 
     /// Returns the secret that `key` contains or refers to; nil if there is none.

@@ -6,14 +6,18 @@ extension Settings {
         package var refusesWithoutReplica: Bool
         /// Whether the reply to a read waits as well.
         package var holdsReads: Bool
-        /// Whether the sentinels are asked to replace a master that is back without its data.
-        package var replacesEmptyMaster: Bool
+        /// What `failover.empty_master` is set to; nil if it is not set.
+        fileprivate var choosesReplacement: Bool?
         /// Whether the replication offset is sampled, so that a failover can say what it has lost.
         package var reportsLosses: Bool
 
+        /// Whether a master is replaced that lacks writes which another server has.
+        package var replacesEmptyMaster: Bool { choosesReplacement ?? areConfirmed }
+
         init(_ values: ResolvedSettings) {
             (areConfirmed, refusesWithoutReplica) = (values[.writesConfirm].text == "replicas", values[.writesWithoutReplica].text == "refuse")
-            (holdsReads, replacesEmptyMaster) = (values[.writesHoldReads].boolean, values[.failoverEmptyMaster].text == "replace")
+            holdsReads = values[.writesHoldReads].boolean
+            choosesReplacement = values.isSet(.failoverEmptyMaster) ? values[.failoverEmptyMaster].text == "replace" : nil
             reportsLosses = values[.writesReportLosses].boolean
         }
 
@@ -23,7 +27,7 @@ extension Settings {
             if isOwn(.writesConfirm) { writes.areConfirmed = own.areConfirmed }
             if isOwn(.writesWithoutReplica) { writes.refusesWithoutReplica = own.refusesWithoutReplica }
             if isOwn(.writesHoldReads) { writes.holdsReads = own.holdsReads }
-            if isOwn(.failoverEmptyMaster) { writes.replacesEmptyMaster = own.replacesEmptyMaster }
+            if isOwn(.failoverEmptyMaster) { writes.choosesReplacement = own.choosesReplacement }
             if isOwn(.writesReportLosses) { writes.reportsLosses = own.reportsLosses }
             return writes
         }
@@ -40,7 +44,7 @@ extension Settings {
                     writes.holdsReads && pool.redis.reading.policy != .master,
                     "writes.hold_reads does not hold what replicas answer (redis.read_policy)"
                 ),
-                (writes.replacesEmptyMaster && pool.source != .sentinels, "failover.empty_master: replace has no effect without sentinels"),
+                (writes.choosesReplacement == true && pool.source == .servers, "failover.empty_master: replace has no effect without sentinels or a cluster"),
             ]
             return faults.filter(\.0).map { "pool \(pool.name): \($0.1)" }
         }
@@ -62,7 +66,7 @@ extension SettingKey {
         "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 10 INFO a second")
     package static let failoverEmptyMaster = SettingKey(
         "failover.empty_master", .choice(["serve", "replace"]), default: "serve",
-        "What happens to a master that is back without its data before the sentinels have missed it: serve it, or ask them to replace it")
+        "Whether a master that is back without its data is served or replaced by a replica; unless set, confirmed writes replace it")
 
     static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads, writesReportLosses]
 }

@@ -62,7 +62,7 @@ extension ClusterWatch {
 
         /// What it knows of each other master, by id. `reachedAt` is in monotonic milliseconds, and never too late.
         private(set) var sightings: [String: (heardAt: Int, reachedAt: Int, isSuspected: Bool)] = [:]
-        private var askedAt = 0
+        private(set) var askedAt = 0
 
         /// Notes its report to a question from `askedAt`. Its clock may be ahead, so a time counts only from when it was seen to change.
         func noteSightings(_ report: ClusterReport, askedAt: Int, now: Int) {

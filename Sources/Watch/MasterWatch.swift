@@ -16,7 +16,7 @@ final class MasterWatch: PoolWatch {
     let name: String
     let context: WatchContext
     let sentinels: SentinelWatcher
-    private var agreement: MasterAgreement
+    private(set) var agreement: MasterAgreement
     var policy: HoldPolicy
     private var tick: LoopTimer?
     private var probes: [MasterClaim: ServerInterest] = [:]
@@ -51,6 +51,7 @@ final class MasterWatch: PoolWatch {
     var planned: PlannedFailover?
     var noticing = NoticingTime()
     private(set) var sightings = MasterSightings()
+    private(set) var prospects = PromotionProspects()
     var holdTime = HoldTime()
     private(set) var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
 
@@ -141,6 +142,8 @@ final class MasterWatch: PoolWatch {
     }
 
     func sentinelReported(_ sentinel: SentinelID, _ report: SentinelReport, askedAt: Int) {
+        prospects.forget(before: askedAt - agreement.freshnessMilliseconds)
+        prospects.reported(report, by: sentinel, askedAt: askedAt)
         follow(agreement.sentinelReported(sentinel, report.claim, replicas: report.replicas.map(\.endpoint), askedAt: askedAt, now: now))
         // Only a sentinel that names the adopted master knows its replicas. Those that it alone names don't count.
         if !report.replicas.isEmpty, report.claim?.endpoint == agreement.adopted?.endpoint, report.claim?.epoch ?? 0 >= agreement.adopted?.epoch ?? 0

@@ -39,6 +39,7 @@ package final class RoutePublisher {
         let isOfOtherServers = exchange(&awaitsOtherServers, with: false)
         guard exchange(&place, with: next) != next else { return round.generation }
         if isOfOtherServers { replication?.forgetHistory() }
+        replication?.routeWillOpen()
         let actions = round.routed(to: next)
         // The fence comes first: nothing that ends now may let the former route be used once more.
         let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }

@@ -68,13 +68,16 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     /// Requests an immediate failover of `masterName` from one sentinel, which then leads it.
     ///
     /// Its events must be subscribed: it announces the promotion in advance, so that commands can wait from then on.
-    func failOver(_ masterName: String, _ done: @escaping (String?) -> Void) {
+    ///
+    /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
+    func failOver(_ masterName: String, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (String?) -> Void) {
         let usable = connections.values.filter { $0.isConnected && $0.isSubscribed && $0.claims[masterName] != nil }
         let newest = usable.compactMap { $0.claims[masterName]?.epoch }.max()
-        let informed = usable.filter { $0.claims[masterName]?.epoch == newest }
+        let informed = usable.filter { $0.claims[masterName]?.epoch == newest && mayLead($0) }
         guard !informed.isEmpty else { return done("no sentinel of that master is connected") }
         LeaderChoice(among: informed) { leader in
             guard let leader else { return done("every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then") }
+            guard mayLead(leader) else { return done("the sentinels have moved on") }
             leader.failOver(masterName, done)
         }.start(context.loop)
     }

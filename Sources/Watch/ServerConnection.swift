@@ -64,6 +64,9 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         if stream.isOpen { send(questions.begin(isConnectionNew: false)) } else { stream.connect() }
     }
 
+    /// Sends an empty line, which Redis ignores. It wakes the server, which then ends a blocking command whose time is over.
+    func wakeServer() { if askedAt != nil, stream?.isOpen == true { stream?.send([ASCII.carriageReturn, ASCII.lineFeed]) } }
+
     /// Disconnects, so that the next round resolves the name again.
     func restart() {
         endRound()

@@ -152,8 +152,8 @@ final class ReplicatedWorld {
         rounds.append((link.isRoundWanted ? link.beginRound() : nil, goal))
         // A master lists a replica that is cut off until its timeout, and one that has left it no longer.
         let listed = servers.filter { $0.master === master && $0.isAlive }
-        inStep.roundEnded(
-            goal: goal, at: now, offsets: Dictionary(uniqueKeysWithValues: listed.map { ($0.endpoint, UInt64($0.acknowledged)) }), now: now)
+        let offsets = Dictionary(uniqueKeysWithValues: listed.map { ($0.endpoint, UInt64($0.acknowledged)) })
+        inStep.roundEnded(ReplicasInStep.Round(goal: goal, at: now, offsets: offsets), now: now)
         count("dropped", inStep.dropSilent(now: now, limit: 15_000, evidence: evidence).count)
         while let round = rounds.first, round.goal <= inStep.confirmedOffset ?? 0 {
             rounds.removeFirst()
@@ -170,9 +170,10 @@ final class ReplicatedWorld {
             report.reachedAgoMilliseconds = rule == .whole ? now - time : 0
             sightings.reported(report, by: SentinelID("\(index)"), askedAt: now)
         }
+        let isReached = rule == .timeoutAlone || sightings.back(master.endpoint, since: since, majority: 2)
         return ReplicasInStep.Evidence(
             callsItselfMaster: rule != .timeoutAlone && promoted?.server.endpoint == replica,
-            isMasterBacked: rule == .timeoutAlone || sightings.back(master.endpoint, since: since, majority: 2))
+            backing: isReached ? .reached : sightings.trust(master.endpoint, since: since, majority: 2) ? .untroubled : .lacking)
     }
 
     private func settle() {

@@ -141,5 +141,14 @@ class Sentinel(Daemon):
         # It refuses until it has heard from a replica.
         wait_until(lambda: self.direct.call("SENTINEL", "FAILOVER", self.name) == "OK", "the sentinel begins a failover")
 
+    def replica(self, server):
+        """What it knows of that replica."""
+        entries = (dict(zip(entry[::2], entry[1::2], strict=True)) for entry in self.direct.must("SENTINEL", "REPLICAS", self.name))
+        return next((entry for entry in entries if entry["port"] == str(server.port)), {})
+
+    def reaches(self, server):
+        entry = self.replica(server)
+        return entry.get("runid") and "disconnected" not in entry["flags"]
+
     def names(self, server):
         return self.direct.must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.name) == [HOST, str(server.port)]

@@ -18,7 +18,7 @@ class Shard:
         self.master = Server(workspace, clustered=self.clustered, **options)
         self.replicas = [Server(workspace, clustered=self.clustered, **options) for _ in range(replicas)]
         for spare in self.replicas[1:]:
-            spare.configuration.append("replica-priority 0")
+            spare.configuration.append("replica-priority 200")
 
     @property
     def servers(self):
@@ -107,6 +107,7 @@ class SentinelShard(PromotingShard):
         return {"sentinel": {"addresses": [self.sentinel.address]}}
 
     def replace_master(self):
+        wait_until(lambda: self.sentinel.reaches(self.replicas[0]), "the sentinel reaches the first replica")
         self.sentinel.fail_over()
 
     def await_master(self):

@@ -112,7 +112,9 @@ def test_reply_waits_for_frozen_replicas(cell, reads):
 
 @promise(CONFIRMED, [RESP2], where=lambda layout: layout is not Cluster)
 def test_writes_go_on_without_a_frozen_replica(cell):
-    client, key = confirming(cell), cell.key()
+    gate = cell.own_gate(CONFIRM)
+    await_replicas(cell, gate)
+    client, key = cell.connect(gate), cell.key()
     cell.home.replicas[1].process.freeze()
     try:
         expect_equal([client.call("INCR", key) for _ in range(50)][-1], 50, "the last INCR")
@@ -193,23 +195,9 @@ def test_rights_that_the_watch_lacks_are_named_until_they_are_granted(cell):
 
 @promise(CONFIRMED, [RESP2])
 def test_risk_of_an_empty_restart_is_named_with_a_cure_that_applies(cell):
-    gate, cure = cell.gate(CONFIRM), "use appendonly" if isinstance(cell.layout, (OneServer, Cluster)) else "see failover.empty_master"
+    gate = cell.own_gate(CONFIRM | {"failover.empty_master": "serve"})
+    cure = "use appendonly" if isinstance(cell.layout, OneServer) else "see failover.empty_master"
     expect(eventually(lambda: f"restarts empty loses everything: {cure}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
-
-
-@promise(CONFIRMED, [RESP2], where=has_sentinels)
-def test_replica_that_cannot_be_promoted_is_not_shown_as_protection(cell):
-    client, (heir, spare) = confirming(cell), cell.home.replicas
-    gate, words = cell.last_gate, f"replica in step can take over: replica-priority is 0 at {spare.address}"
-    expect(eventually(lambda: f"only one {words}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
-    heir.process.freeze()
-    try:
-        client.must("INCR", cell.key())
-        expect(eventually(lambda: f"no {words}" in concerns(cell, gate)), f"the concerns: {concerns(cell, gate)}")
-        expect(eventually(lambda: "that can take over is in step" in gate.admin("GET", "/readyz")), "it is not degraded")
-    finally:
-        heir.process.thaw()
-    await_replicas(cell, gate)
 
 
 @promise(CONFIRMED, [RESP3])
@@ -456,9 +444,9 @@ def test_writes_go_on_without_a_replica_that_has_left_the_cluster(cell):
     expect_equal(client.call("INCR", key), 1, "INCR")
 
 
-@promise(EMPTY_RESTART, [RESP2], where=has_sentinels)
+@promise(EMPTY_RESTART, [RESP2], where=has_shards)
 def test_master_that_is_back_empty_is_replaced(cell):
-    client, key, home = confirming(cell, {"failover.empty_master": "replace"}), cell.key(), cell.home
+    client, key, home = confirming(cell), cell.key(), cell.home
     client.must("SET", key, 1)
     # As with Redis's default, the replicas do not copy the empty master at once.
     home.master.configuration += ["repl-diskless-sync yes", "repl-diskless-sync-delay 600"]

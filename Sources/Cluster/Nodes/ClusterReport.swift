@@ -20,6 +20,8 @@ public struct ClusterReport: Equatable, Sendable {
         /// Whether the node counts as failed (`fail`), or is suspected (`fail?`).
         public let hasFailed: Bool
         public let isSuspected: Bool
+        /// False with `cluster-replica-no-failover`.
+        public let mayFailOver: Bool
         /// Whether its address is usable.
         public let isReachable: Bool
         /// The id of a replica's master.
@@ -83,6 +85,7 @@ extension ClusterReport.Node {
         isMaster = flags.contains("master")
         hasFailed = flags.contains("fail")
         isSuspected = flags.contains("fail?")
+        mayFailOver = !flags.contains("nofailover")
         isReachable = !flags.contains("noaddr") && !flags.contains("handshake") && port != 0
         masterID = fields[3].elementsEqual([UInt8(ascii: "-")]) ? nil : text(fields[3])
         (self.epoch, heardAt) = (epoch, Int(text(fields[5])) ?? 0)

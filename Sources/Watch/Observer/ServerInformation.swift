@@ -41,7 +41,11 @@ struct ServerInformation {
     }
 
     var replication: ReplicationReport? { ReplicationReport(String(decoding: text, as: UTF8.self)) }
-    var isUsableMaster: Bool { self["role:"] == "master" && self["loading:"] != "1" }
+    var isLoading: Bool { self["loading:"] == "1" }
+    var isMaster: Bool { self["role:"] == "master" }
+    var isReplica: Bool { self["role:"] == "slave" || self["role:"] == "replica" }
+    var isUsableMaster: Bool { isMaster && !isLoading }
+    var mayBePromoted: Bool { (self["slave_priority:"] ?? self["replica_priority:"]) != "0" }
     var majorVersion: Int { self["redis_version:"].flatMap { Int($0.prefix { $0 != "." }) } ?? 0 }
     /// Needs the section `keyspace`.
     var hasKeys: Bool { self["db"] != nil }

@@ -1,32 +1,36 @@
 import Bytes
+import Cluster
+import Durability
 import EventLoop
 import Observability
 
 private let emptyRestart = "a master that restarts empty loses everything"
-/// Only sentinels can be asked to replace it.
-private let emptyRestartWithoutSentinels =
-    "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over"
+
+private func riskOfEmptyRestart(_ context: WatchContext) -> String? {
+    context.settings.redis.writes.replacesEmptyMaster ? nil : "\(emptyRestart): see failover.empty_master"
+}
 
 extension MasterWatch: FailoverArbiter {
-    func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool {
-        topology.master.map { sightings.back($0.endpoint, since: since, majority: topology.majority) } ?? false
+    func backing(ofMasterAt context: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing {
+        guard let master = topology.master?.endpoint, sightings.trust(master, since: since, majority: topology.majority) else { return .lacking }
+        return sightings.back(master, since: since, majority: topology.majority) ? .reached : .untroubled
     }
 
-    func mayPromote(_ replica: Endpoint) -> Bool { !replicas.contains { $0.endpoint == replica && !$0.mayBePromoted } }
+    func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { prospects.mayPromote(follower) }
+
+    func followingReplicas(at context: WatchContext) -> [Endpoint]? {
+        topology.replicas.filter { $0.isOnline && $0.mayBePromoted }.map(\.endpoint)
+    }
+
     func askArbiters() { sentinels.askAll() }
-    var candidates: [Endpoint]? { replicas.filter(\.mayBePromoted).map(\.endpoint) }
-
-    func replaceMaster(_ done: @escaping (String?) -> Void) {
-        failovers.noteTrouble("the master is back without its data", master: topology.master?.endpoint.description)
-        sentinels.failOver(name, done)
-    }
 
     var concerns: [String] {
-        let priorities = Set(replicas.filter(\.mayBePromoted).map(\.priority))
+        let priorities = Set(replicas.filter { $0.mayBePromoted && $0.isIdentified }.map(\.priority))
         return [
             priorities.count > 1 ? "the replicas differ in replica-priority, so one that has fallen behind can be promoted" : nil,
-            priorities.isEmpty && !replicas.isEmpty ? "every replica has replica-priority 0" : nil,
-            context.settings.redis.writes.replacesEmptyMaster ? nil : "\(emptyRestart): see failover.empty_master",
+            priorities.isEmpty && replicas.contains(where: \.isIdentified) ? "every replica has replica-priority 0" : nil,
+            riskOfEmptyRestart(context),
+            topology.sentinels.count == 1 ? "a single sentinel cannot undo the promotion of a replica that has fallen behind: run three" : nil,
         ].compactMap(\.self)
     }
 
@@ -38,29 +42,45 @@ extension MasterWatch: FailoverArbiter {
 
 /// Something else promotes replicas here, and cannot be asked.
 extension FixedUpstream: FailoverArbiter {
-    func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool { true }
+    func backing(ofMasterAt context: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing { .reached }
+    func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { nil }
+    func followingReplicas(at context: WatchContext) -> [Endpoint]? { nil }
     func askArbiters() {}
-    var concerns: [String] { ["without sentinels, a replica that is cut off and then promoted lacks writes", emptyRestartWithoutSentinels] }
+    var concerns: [String] { ["without sentinels, a replica that is cut off and then promoted lacks writes", "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over"] }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext) { context.losses.add(loss) }
 }
 
 extension ClusterWatch: FailoverArbiter {
-    func backsMaster(of links: WatchContext, since: Int, against replica: Endpoint) -> Bool {
-        guard let id = id(of: links) else { return false }
+    func backing(ofMasterAt links: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing {
+        guard let id = id(of: links) else { return .lacking }
         // Masters hear from each other only every few seconds. A replica whose process is gone is not being promoted.
-        if let gone = nodes[replica], !gone.isAnswering, gone.trouble?.contains("refused") == true { return true }
-        let others = claims.owners.filter { $0.id != id }.compactMap { node($0.id)?.sightings[id] }
-        return !others.contains(where: \.isSuspected) && 2 * (others.count { $0.reachedAt > since } + 1) > claims.owners.count
+        if let gone = nodes[replica], !gone.isAnswering, gone.trouble?.contains("refused") == true { return .reached }
+        let others = claims.owners.filter { $0.id != id }.compactMap { node($0.id) }
+        let sightings = others.compactMap { $0.sightings[id] }
+        guard !sightings.contains(where: \.isSuspected) else { return .lacking }
+        let othersNeeded = claims.owners.count / 2
+        if sightings.count(where: { $0.reachedAt > since }) >= othersNeeded { return .reached }
+        return others.count { $0.askedAt > since && $0.sightings[id] != nil } >= othersNeeded ? .untroubled : .lacking
+    }
+
+    func mayPromote(_ follower: Endpoint, at links: WatchContext) -> Bool? {
+        report(of: links)?.nodes.first { !$0.isMyself && $0.host == follower.host && $0.port == follower.port }?.mayFailOver
+    }
+
+    func followingReplicas(at links: WatchContext) -> [Endpoint]? {
+        guard let report = report(of: links), let id = report.myself?.id else { return nil }
+        return report.nodes.filter { $0.masterID == id && $0.mayFailOver && !$0.hasFailed }.map { Endpoint(host: $0.host, port: $0.port) }
     }
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
     func askArbiters() { linkFailed() }
-    var concerns: [String] { [emptyRestartWithoutSentinels] }
+    var concerns: [String] { riskOfEmptyRestart(context).map { [$0] } ?? [] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)
         failovers.lost(loss, shard: id(of: links) ?? "")
     }
 
+    private func report(of links: WatchContext) -> ClusterReport? { nodes.values.first { $0.links === links }?.report }
     private func id(of links: WatchContext) -> String? { nodes.values.first { $0.links === links }?.id }
 }

@@ -1,21 +1,19 @@
 import Bytes
+import Durability
 import Observability
 
 /// Whoever decides which server is the master, as a ``ReplicationWatch`` needs it: the sentinels, the other masters of a cluster, or nobody.
 protocol FailoverArbiter: AnyObject {
-    /// Returns whether `replica` cannot have been promoted, because the master of `context` has been reached after `since`, in monotonic
-    /// milliseconds, and nobody sees it in trouble.
-    func backsMaster(of context: WatchContext, since: Int, against replica: Endpoint) -> Bool
+    /// Returns what speaks against a promotion of `replica` after `since`, in monotonic milliseconds.
+    func backing(ofMasterAt context: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing
     /// Returns whether the server at the address of `replica` has nothing to do with the master any more, so that its role means nothing.
     func isStranger(_ replica: Endpoint) -> Bool
-    /// Returns false if `replica` is known to be barred from taking over.
-    func mayPromote(_ replica: Endpoint) -> Bool
-    /// Brings what ``backsMaster(of:since:against:)`` knows up to date.
+    /// Returns whether `follower` could take over; nil if the arbiter does not know it as a server.
+    func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool?
+    /// Returns the replicas that follow the master and could take over, as the arbiter names them; nil if it keeps no list.
+    func followingReplicas(at context: WatchContext) -> [Endpoint]?
+    /// Brings what ``backing(ofMasterAt:since:against:)`` knows up to date.
     func askArbiters()
-    /// The replicas that could be asked to take over; nil if that cannot be asked for.
-    var candidates: [Endpoint]? { get }
-    /// - Parameter done: gets why no failover has begun; nil if one has.
-    func replaceMaster(_ done: @escaping (String?) -> Void)
     /// What weakens confirmed writes here, in words.
     var concerns: [String] { get }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext)
@@ -23,8 +21,4 @@ protocol FailoverArbiter: AnyObject {
 
 extension FailoverArbiter {
     func isStranger(_ replica: Endpoint) -> Bool { false }
-    func mayPromote(_ replica: Endpoint) -> Bool { true }
-    var candidates: [Endpoint]? { nil }
-    func replaceMaster(_ done: @escaping (String?) -> Void) { done("there are no sentinels") }
-    var concerns: [String] { [] }
 }

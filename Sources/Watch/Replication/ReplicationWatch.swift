@@ -4,11 +4,11 @@ import EventLoop
 import Observability
 import RESP
 
-/// Follows the replication stream of whichever master the route of one pool leads to. It reports lost writes, and keeps an empty master
-/// from being served. It reads the master's observer, unless it runs ``ConfirmationRounds``: these block, and need a connection of their own.
+/// Follows the replication stream of whichever master the route of one pool leads to. It reports lost writes, and has each master pass
+/// ``MasterAdmission``. It reads the master's observer, unless it runs ``ConfirmationRounds``: these block, and need a connection of their own.
 ///
 ///     a route opens ──▶ identifying ──it continues the former master, or the loss is reported──▶ surveying and confirming
-///                         ▲    └──it has started again without its data──▶ being replaced            │
+///                         ▲    └──another server has writes that it lacks──▶ being replaced          │
 ///                         └──────────────────────────the connection is lost──────────────────────────┘
 package final class ReplicationWatch {
     private struct Place {
@@ -24,6 +24,7 @@ package final class ReplicationWatch {
     private static let reportMilliseconds = 20
     /// How old the last survey may be for a round to count. A master needs longer to become a replica, copy other data and take over again.
     private static let trustMilliseconds = 5
+    private static let syncSettingsMilliseconds = 10_000
     private static let generationsMax = 16
 
     private unowned let context: WatchContext
@@ -36,14 +37,14 @@ package final class ReplicationWatch {
     private var timer: LoopTimer?
     private let rounds: ConfirmationRounds
     private var history = ReplicationHistory()
-    private var replacement: MasterReplacement?
+    private let admission: MasterAdmission
+    private var wakeTimer: LoopTimer?
+    private var syncSettingsDueAt = 0
     /// The server that the history is of.
     private var process: (id: String, address: SocketAddress?, majorVersion: Int)?
     /// The same for the last routes.
     private var processIDs: [UInt64: String] = [:]
     private var isIdentified = false
-    /// The process that could not be replaced.
-    private var toleratedID: String?
     private var survey: ServerInformation?
     private var (surveyedAt, surveyPause) = (0, ServerObserver.informationMilliseconds)
     /// The master's `min-replicas-to-write`, and until when writes wait for a new master to have as many.
@@ -63,7 +64,11 @@ package final class ReplicationWatch {
     var markerTag: String? = "" { didSet { publish() } }
     var holdMilliseconds: Int? { didSet { publish() } }
 
-    init(_ context: WatchContext) { (self.context, rounds) = (context, ConfirmationRounds(context)) }
+    init(_ context: WatchContext) {
+        self.context = context
+        rounds = ConfirmationRounds(context)
+        admission = MasterAdmission(context)
+    }
 
     private var now: Int { context.loop.nowMilliseconds }
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
@@ -72,18 +77,17 @@ package final class ReplicationWatch {
     private var reportsLosses: Bool { context.settings.redis.writes.reportsLosses }
     private var isWatching: Bool { connection != nil || interest != nil }
     private var limit: Int { holdMilliseconds ?? context.settings.failover.holdMilliseconds }
-    private var replacesEmptyMaster: Bool { context.settings.redis.writes.replacesEmptyMaster && arbiter?.candidates != nil }
 
     /// Whether it has confirmed the last write of the present route, because the node has lost its slots.
     var hasEnded: Bool { successor != nil || isRetired }
 
     /// What the status shows; nil unless writes are confirmed.
     package var facts: WriteFacts? {
-        guard confirms, let arbiter, let place else { return nil }
+        guard confirms, arbiter != nil, let place else { return nil }
         return WriteFacts(
-            master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.replicas.members.map { "\($0)" }.sorted() : [],
+            master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.roster.inStep.members.map { "\($0)" }.sorted() : [],
             concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
-            hasSuccessor: rounds.replicas.members.contains(where: arbiter.mayPromote))
+            hasSuccessor: rounds.roster.hasSuccessor)
     }
 
     // MARK: The route
@@ -91,14 +95,17 @@ package final class ReplicationWatch {
     /// Begins to follow the masters that `arbiter` chooses; nil to end.
     func follow(_ arbiter: (any FailoverArbiter)?) {
         self.arbiter = arbiter
-        if arbiter == nil { endReplacement() }
+        admission.replacer = arbiter as? any MasterReplacer
+        if arbiter == nil { admission.open() }
         connect()
     }
+
+    func routeWillOpen() { admission.routeWillOpen() }
 
     /// Called before the loops hear of it.
     func routeOpens(to address: SocketAddress, serverName: String, generation: UInt64) {
         if address != process?.address {
-            endReplacement()
+            if !confirms { admission.open() }
             goodReplicasDueAt = now + limit / 4 * 3
         }
         (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
@@ -109,20 +116,33 @@ package final class ReplicationWatch {
 
     func routeClosed() {
         place = nil
+        if hasEnded { admission.open() }
         connect()
     }
 
     /// Notes that a node of a cluster is no master any more, and that all slots have other owners.
-    func retire() { if successor == nil, !exchange(&isRetired, with: true) { connect() } }
+    func retire() {
+        guard successor == nil, !exchange(&isRetired, with: true) else { return }
+        admission.forgetStream()
+        admission.open()
+        connect()
+    }
 
     /// Notes that the next route leads to servers that have nothing to do with the present one.
-    func forgetHistory() { (history, process, replicasMin) = (ReplicationHistory(), nil, 0) }
+    func forgetHistory() {
+        history = ReplicationHistory()
+        process = nil
+        replicasMin = 0
+        admission.forgetStream()
+    }
 
     /// Takes over from the node of a cluster whose slots this one has got. Call it before the route opens.
     func succeed(_ former: ReplicationWatch) {
         (history, process, replicasMin) = (former.history, former.process, former.replicasMin)
         (former.successor, successor) = (self, nil)
         former.forgetHistory()
+        // A cluster's election takes the replicas' offsets into account, and the slots may have come by resharding: no rescue follows it.
+        admission.forgetStream()
         former.connect()
         connect()
     }
@@ -134,6 +154,7 @@ package final class ReplicationWatch {
             let keeper = successor ?? self
             guard processIDs[generation] == keeper.process?.id else { return }
             keeper.history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
+            if keeper.isIdentified { keeper.admission.streamAdvanced(to: offset, of: keeper.history.id) }
         case .round, .settle: add([ConfirmationRounds.Asked(request: request, loop: loop, pool: context.pool, at: now)])
         }
     }
@@ -159,7 +180,7 @@ package final class ReplicationWatch {
         interest.take()?.cancel()
         connection?.close()
         (connection, timer, isIdentified) = (nil, nil, false)
-        rounds.closeProbes { _ in true }
+        rounds.roster.closeProbes()
         add(rounds.takeAsked())
         defer { publish() }
         guard let place, arbiter != nil, successor == nil, expectsReplicas || runsRounds else { return }
@@ -167,6 +188,7 @@ package final class ReplicationWatch {
         let questions = ScriptedQuestions { [unowned self] in script(isConnectionNew: $0) }
         connection = ServerConnection(context, Endpoint(host: place.serverName, port: place.address.endpoint.port), at: place.address, questions) {
             [unowned self] answer in
+            wakeTimer = nil
             switch answer {
             case .found(_, _, let askedAt): roundEnded(beganAt: askedAt)
             case .lost(_, let isTimeout): lost(isTimeout: isTimeout)
@@ -189,7 +211,7 @@ package final class ReplicationWatch {
     private func lost(isTimeout: Bool) {
         isIdentified = false
         // A master that is only slow may need a SCRIPT KILL.
-        if replacesEmptyMaster, process != nil, !isTimeout { context.routes.hold(.restart) }
+        if let master, let process, !isTimeout { admission.connectionClosed(to: master, processID: process.id) }
         ask(after: Self.retryMilliseconds)
     }
 
@@ -220,7 +242,7 @@ package final class ReplicationWatch {
         } else {
             surveyPause = context.settings.redis.probeIntervalMilliseconds
         }
-        let needsSurveys = reportsLosses || replacesEmptyMaster || goodReplicasDueAt > now || replicasMin < 0
+        let needsSurveys = reportsLosses || admission.isOn || goodReplicasDueAt > now || replicasMin < 0
         interest?.intervalMilliseconds = isIdentified && needsSurveys ? surveyPause : nil
         guard isIdentified else { return }
         interest?.topics = .replication
@@ -237,12 +259,33 @@ package final class ReplicationWatch {
         guard isIdentified else {
             return surveying(["server", "keyspace", "replication", "persistence"]) + (confirms ? rounds.trial(markerTag: markerTag) : [])
         }
-        let isDue = now - surveyedAt >= (rounds.asked.isEmpty ? surveyPause : Self.trustMilliseconds) && !concerns.isBlind
+        let isDue = (rounds.asked.isEmpty || now - surveyedAt >= Self.trustMilliseconds) && !concerns.isBlind
         let isSameProcess = { [self] (asked: ConfirmationRounds.Asked, generation: UInt64) -> Bool? in
             concerns.isBlind ? nil : asked.pool == context.pool ? processIDs[generation].map { $0 == process?.id } : false
         }
-        return (runsRounds ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : [])
-            + (isDue ? surveying(confirms ? ["replication"] : ["replication", "persistence"]) : [])
+        let round = runsRounds ? rounds.script(markerTag: markerTag, isSameProcess: isSameProcess) : []
+        // Redis counts whole milliseconds.
+        if let wait = rounds.shortWaitMilliseconds { wakeMaster(after: wait + 2) }
+        return round + (isDue ? surveying(confirms ? ["replication"] : ["replication", "persistence"]) + syncSettingsQuestion : [])
+    }
+
+    /// An idle master looks at the timeout of a WAIT only ten times a second.
+    private func wakeMaster(after milliseconds: Int) {
+        guard milliseconds < 100 else { return }
+        wakeTimer = LoopTimer(context.loop, milliseconds: milliseconds) { [weak self] in
+            self?.connection?.wakeServer()
+            self?.wakeMaster(after: 2 * milliseconds)
+        }
+    }
+
+    private var syncSettingsQuestion: ScriptedQuestions.Script {
+        guard admission.isOn, now >= syncSettingsDueAt else { return [] }
+        return [
+            ScriptedQuestions.line("CONFIG", "GET", "repl-diskless-sync*") { [unowned self] in
+                concerns.syncSettingsRead($0)
+                syncSettingsDueAt = $0.isWithheld ? .max : now + Self.syncSettingsMilliseconds
+            }
+        ]
     }
 
     private func surveying(_ sections: [String]) -> ScriptedQuestions.Script {
@@ -265,49 +308,59 @@ package final class ReplicationWatch {
         guard runsRounds else { return connect() }
         guard isIdentified else { return survey.map(identify) ?? () }
         if let survey, survey.isUsableMaster, history.wasInterrupted(before: survey.sample) {
-            note(survey, survey.sample)
             return context.routes.reopen()
         }
-        if let offset = rounds.ended(beganAt: beganAt, arbiter, limit: limit) {
-            history.acknowledged(upTo: offset, wallMilliseconds: MonotonicClock.wallMilliseconds())
-        }
+        let silent = rounds.isIdle ? survey?.replication?.silentReplicas ?? [] : []
+        let acknowledged = rounds.ended(beganAt: beganAt, silent: silent, arbiter, limit: limit)
+        if let acknowledged { history.acknowledged(upTo: acknowledged, wallMilliseconds: MonotonicClock.wallMilliseconds()) }
         if let survey, survey.isUsableMaster {
             note(survey, survey.sample)
         } else if survey != nil {
             surveyPause = context.settings.redis.probeIntervalMilliseconds
         }
-        if confirms, survey != nil || concerns.isBlind {
-            let found = concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, arbiter: arbiter, now: now)
-            for words in found {
-                context.log.warning(
-                    "writes are not fully protected", metadata: ["master": "\(place.map { "\($0.address)" } ?? "")", "reason": "\(words)"])
-            }
-        }
+        if rounds.isMaster, let offset = rounds.roster.inStep.confirmedOffset ?? acknowledged { admission.streamAdvanced(to: offset, of: history.id) }
+        if survey != nil || concerns.isBlind { updateConcerns() }
         publish()
         ask(after: min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)))
     }
 
+    private func updateConcerns() {
+        guard confirms, let arbiter, let place else { return }
+        for words in concerns.update(rounds, majorVersion: process?.majorVersion ?? 0, arbiter: arbiter, now: now) {
+            context.log.warning("writes are not fully protected", metadata: ["master": "\(place.address)", "reason": "\(words)"])
+        }
+    }
+
     /// Finds out which server has answered, and what it has of the former one.
     private func identify(_ survey: ServerInformation) {
-        guard let place, replacement == nil else { return }
+        guard let place else { return }
         concerns.isBlind = survey.refusal?.isWithheld == true
-        guard concerns.isBlind || survey.refusal == nil && survey.isUsableMaster else {
-            if survey["loading:"] != "1" { context.routes.release(.restart) }
+        concerns.isInformationUnreadable = survey.refusal == nil && !survey.isMaster && !survey.isReplica
+        guard concerns.isBlind || survey.refusal == nil && survey.isMaster else {
+            if concerns.isInformationUnreadable { updateConcerns() }
+            if !survey.isLoading { admission.masterWithheldData() }
             return ask(after: context.settings.redis.probeIntervalMilliseconds)
         }
         // A server that does not tell may be another one on each connection.
         let id = survey["run_id:"] ?? (processIDs[place.generation] == nil ? process?.id : nil) ?? "\(context.random())"
         var sample = survey.sample
         if id != process?.id { (sample.hasStartedEmpty, sample.hasKeys) = (survey.hasStartedEmpty, survey.hasKeys) }
-        if id != process?.id, place.address == process?.address, !concerns.isBlind {
-            if history.verdict(on: sample) != .continues, id != toleratedID, replace(id) { return }
-            goodReplicasDueAt = now + limit / 4 * 3
-        }
+        let hasRestarted = id != process?.id && place.address == process?.address && !concerns.isBlind
         let wasReplica = id == process?.id && history.wasInterrupted(before: sample)
-        if id != process?.id { rounds.forgetReplicas() }
+        // Without confirmed writes, every failover may lose some, and only a restart is worth another.
+        let isSuspect = confirms ? id != process?.id || wasReplica : hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
+        if isSuspect, !concerns.isBlind, let master {
+            let report = MasterRescue.Master(sample, isLoading: survey.isLoading, hasReplica: survey.replication?.replicas.isEmpty == false)
+            let applicant = MasterAdmission.Applicant(endpoint: master, address: place.address, report: report)
+            guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: admission.pauseMilliseconds) }
+        }
+        guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
+        if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }
+        syncSettingsDueAt = 0
+        if id != process?.id || wasReplica { rounds.forgetReplicas() }
         process = (id, place.address, survey.majorVersion)
         if !concerns.isBlind { note(survey, sample) }
-        context.routes.release(.restart)
+        admission.open()
         // Replies of the former process, or from before the master was a replica, must not be confirmed now.
         if let former = processIDs[place.generation], former != id || wasReplica, confirms { return context.routes.reopen() }
         processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }
@@ -325,6 +378,7 @@ package final class ReplicationWatch {
     private func note(_ survey: ServerInformation, _ sample: ReplicationHistory.Sample) {
         report(history.verdict(on: sample))
         let hasChanged = history.note(sample, areAcknowledged: !confirms, wallMilliseconds: MonotonicClock.wallMilliseconds())
+        if !confirms { admission.streamAdvanced(to: sample.offset, of: sample.id) }
         let good = survey.number("min_slaves_good_slaves:")
         // -1 until the number is known.
         if good == nil { replicasMin = 0 } else if replicasMin == 0 { replicasMin = -1 }
@@ -338,7 +392,7 @@ package final class ReplicationWatch {
     private func publish() {
         var protection = Protection()
         (protection.generation, protection.markerTag, protection.holdMilliseconds) = (place?.generation ?? 0, markerTag, holdMilliseconds)
-        protection.hasReplicaInStep = rounds.isMaster && rounds.replicas.count > 0
+        protection.hasReplicaInStep = rounds.isMaster && rounds.roster.inStep.count > 0
         protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && isWatching
         protection.isWatched = connection != nil
         protection.wantsOffsets = isWatching && reportsLosses && !confirms && history.hasStream
@@ -361,25 +415,5 @@ package final class ReplicationWatch {
             context.log.error("\(loss.text)", metadata: ["address": "\(master)", "bytes": "\(bytes)", "since_ms": "\(since)"])
             arbiter?.writesWereLost(loss, at: context)
         }
-    }
-
-    /// Returns whether the process `id` is being replaced.
-    private func replace(_ id: String) -> Bool {
-        guard replacesEmptyMaster, let arbiter, let candidates = arbiter.candidates else { return false }
-        context.log.warning("the master is back without its data; the sentinels are asked to replace it")
-        context.routes.hold(.restart)
-        replacement = MasterReplacement(context, arbiter, replicas: candidates, historyID: history.id, limit: limit / 4 * 3) { [weak self] reason in
-            guard let self else { return }
-            context.log.error("the master is served without its data", metadata: ["reason": "\(reason)"])
-            replacement.take()?.cancel()
-            toleratedID = id
-            connect()
-        }
-        return true
-    }
-
-    private func endReplacement() {
-        replacement.take()?.cancel()
-        context.routes.release(.restart)
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 
 /// What confirmed writes need at one master, and do not have.
 struct WriteConcerns {
@@ -8,6 +9,10 @@ struct WriteConcerns {
     private(set) var all: [String] = []
     /// Whether the watch may not call INFO.
     var isBlind = false
+    /// Whether the master's INFO names neither a master nor a replica.
+    var isInformationUnreadable = false
+    /// The setting by which replicas copy a master the moment that they connect; nil if they wait.
+    private var hastySyncSetting: String?
     private var markerRefusal: (error: String, at: Int)?
     /// When each concern was first seen, and whether it has been logged.
     private var seen: [String: (at: Int, isTold: Bool)] = [:]
@@ -17,20 +22,32 @@ struct WriteConcerns {
         if error.hasPrefix("NOPERM") || error.hasPrefix("ERR") || error.hasPrefix("OOM") { markerRefusal = (String(error.prefix { $0 != " " }), now) }
     }
 
+    /// Reads the reply to `CONFIG GET repl-diskless-sync*`.
+    mutating func syncSettingsRead(_ reply: ReplyValue) {
+        let hasty = [("repl-diskless-sync", "no"), ("repl-diskless-sync-delay", "0")].first { reply.fields?[$0.0] == $0.1 }
+        hastySyncSetting = hasty.map { "\($0.0) \($0.1)" }
+    }
+
     /// Returns those that are to be logged now.
     mutating func update(_ rounds: ConfirmationRounds, majorVersion: Int, arbiter: any FailoverArbiter, now: Int) -> [String] {
         all = rounds.refusals.sorted { $0.key < $1.key }.map { "Redis refuses \($0.key) to the watch: \($0.value)" } + arbiter.concerns
         if isBlind { all.append("Redis refuses INFO to the watch, so losses are not seen and writes in flight end as -UNKNOWN") }
-        if !isBlind, majorVersion < 7 { all.append("writes in flight end as -UNKNOWN before Redis 7") }
+        if !isBlind, !isInformationUnreadable, majorVersion < 7 { all.append("writes in flight end as -UNKNOWN before Redis 7") }
         if let markerRefusal, now - markerRefusal.at < Self.memoryMilliseconds {
             all.append("Redis refuses a marker key (\(markerRefusal.error)), so those writes in flight end as -UNKNOWN")
         }
-        let barred = rounds.replicas.members.filter { !arbiter.mayPromote($0) }.map(\.description).sorted()
-        if !barred.isEmpty, rounds.replicas.count - barred.count < 2 {
-            let count = barred.count == rounds.replicas.count ? "no" : "only one"
-            all.insert("\(count) replica in step can take over: replica-priority is 0 at \(barred.joined(separator: ", "))", at: 0)
+        if let hastySyncSetting {
+            all.append(
+                "with \(hastySyncSetting), the replicas may copy a restarted master before it can be replaced: "
+                    + "set repl-diskless-sync yes and repl-diskless-sync-delay 5")
         }
-        if rounds.replicas.count < 2 { all.insert(rounds.replicas.count == 0 ? "no replica is in step" : "only one replica is in step", at: 0) }
+        if rounds.isRoleUnreadable || isInformationUnreadable {
+            let command = isInformationUnreadable ? "INFO" : "ROLE"
+            all.insert("no write can be confirmed: the server's reply to \(command) is not that of a Redis master; set writes.confirm: none", at: 0)
+        }
+        let count = rounds.roster.inStep.count
+        if count < 2 || !rounds.roster.hasSuccessor { all = rounds.roster.census.remarks + all }
+        if count < 2 { all.insert(count == 0 ? "no replica is in step" : "only one replica is in step", at: 0) }
         seen = Dictionary(all.map { ($0, seen[$0] ?? (now, false)) }) { first, _ in first }
         let due = all.filter { seen[$0].map { !$0.isTold && now - $0.at >= Self.graceMilliseconds } == true }
         for words in due { seen[words]?.isTold = true }

@@ -34,13 +34,12 @@ struct DemoCommand: ParsableCommand {
             throw ExitCode(1)
         }
         TerminationSignals.block()
-        let replacement = writesConfirm == .replicas && !cluster ? ["--failover-empty-master", "replace"] : []
         // A new master needs a replica for confirmed writes.
         let replicaCount = writesConfirm == .replicas ? 2 : 1
         do {
             let demo = try Demo(
                 cluster ? LocalShards.forDemo(replicasPerMaster: replicaCount) : LocalCluster.forDemo(),
-                options: ["--writes-confirm", writesConfirm.rawValue] + replacement, isInteractive: !once && !failover)
+                options: ["--writes-confirm", writesConfirm.rawValue], isInteractive: !once && !failover)
             defer { demo.stop() }
             if once || failover {
                 try demo.showFailover()

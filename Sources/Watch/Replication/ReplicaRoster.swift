@@ -1,0 +1,77 @@
+import Bytes
+import Durability
+import EventLoop
+import Logs
+
+/// Keeps the ``ReplicasInStep`` of one master, and gathers the evidence by which replicas count or are dropped.
+final class ReplicaRoster {
+    private unowned let context: WatchContext
+    private(set) var inStep = ReplicasInStep()
+    let census: FollowerCensus
+    /// Ask silent replicas whether they have been promoted.
+    private var probes: [Endpoint: (interest: ServerInterest, isMaster: Bool)] = [:]
+    /// A slow replica may be dropped at each of its slow queries.
+    private var logPace = LinePace(linesMax: 6, milliseconds: 60_000)
+
+    init(_ context: WatchContext) {
+        self.context = context
+        census = FollowerCensus(context)
+    }
+
+    private var now: Int { context.loop.nowMilliseconds }
+
+    /// Whether a replica in step is known to be able to take over.
+    var hasSuccessor: Bool { inStep.members.contains(where: census.isKnownToBePromotable) }
+
+    func forgetReplicas() {
+        inStep = ReplicasInStep()
+        closeProbes()
+    }
+
+    func closeProbes() {
+        for probe in exchange(&probes, with: [:]).values { probe.interest.cancel() }
+        census.closeProbes()
+    }
+
+    func roundEnded(_ round: ReplicasInStep.Round, _ arbiter: any FailoverArbiter, limit: Int) {
+        var round = round
+        census.review(round.offsets.keys, arbiter)
+        for follower in census.excluded {
+            round.offsets[follower] = nil
+            inStep.exclude(follower)
+        }
+        inStep.roundEnded(round, now: now)
+        dropSilent(arbiter, limit: limit)
+    }
+
+    private func dropSilent(_ arbiter: any FailoverArbiter, limit: Int) {
+        let suspects = inStep.suspects(now: now)
+        for replica in probes.keys where !suspects.contains(replica) { probes.removeValue(forKey: replica)?.interest.cancel() }
+        guard !suspects.isEmpty else { return }
+        arbiter.askArbiters()
+        for replica in suspects {
+            probes[replica] = probes[replica] ?? (probe(replica), false)
+            probes[replica]?.interest.ask()
+        }
+        let dropped = inStep.dropSilent(now: now, limit: limit) { replica, since in
+            if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, backing: .reached) }
+            let backing = arbiter.backing(ofMasterAt: context, since: since, against: replica)
+            return ReplicasInStep.Evidence(callsItselfMaster: probes[replica]?.isMaster == true, backing: backing)
+        }
+        for replica in dropped where logPace.takes(now: now) {
+            context.log.warning(
+                "writes no longer wait for a replica that has fallen behind", metadata: ["replica": "\(replica)", "in_step": "\(inStep.count)"])
+        }
+    }
+
+    private func probe(_ replica: Endpoint) -> ServerInterest {
+        context.observers.observe(replica, .role) { [weak self] event in
+            guard case .answered(let report, _) = event else { return }
+            switch report.role {
+            case .master: self?.probes[replica]?.isMaster = true
+            case .replica: self?.probes[replica]?.isMaster = false
+            case .sentinel, .undisclosed, .refused: break
+            }
+        }
+    }
+}

@@ -1,0 +1,148 @@
+import Bytes
+import Durability
+import EventLoop
+
+/// Holds the clients until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
+///
+/// The master's reports drive it, so all its traffic ends when they do.
+final class MasterAdmission {
+    /// A master that is not served yet.
+    struct Applicant {
+        let endpoint: Endpoint
+        let address: SocketAddress
+        let report: MasterRescue.Master
+    }
+
+    /// With confirmed writes, a rescue may outlast `failover.hold`: an error is better than a loss. A failed election takes 10 s.
+    private static let limitMillisecondsMin = 20_000
+    private static let urgentMilliseconds = 50
+    /// How long a better successor may take to answer after the first.
+    private static let searchMilliseconds = 500
+    /// How long a failover that has begun may take to show.
+    private static let requestPauseMilliseconds = 1000
+
+    private unowned let context: WatchContext
+    weak var replacer: (any MasterReplacer)?
+    private var rescue = MasterRescue()
+    private var applicant: Applicant?
+    private var servers: [Endpoint: ServerInterest] = [:]
+    private var fences: [SocketAddress: SyncFence] = [:]
+    /// Looks for the process that was served, while the watch's own connection is lost.
+    private var witness: ServerInterest?
+    private var nextRequestAt = 0
+    /// When the first server with the writes was found.
+    private var foundAt: Int?
+
+    init(_ context: WatchContext) { self.context = context }
+
+    private var now: Int { context.loop.nowMilliseconds }
+    private var confirms: Bool { context.settings.redis.writes.areConfirmed }
+
+    var isOn: Bool { replacer != nil && context.settings.redis.writes.replacesEmptyMaster }
+    /// The time until a master that was not admitted is asked again.
+    var pauseMilliseconds: Int { rescue.holders.isEmpty ? context.settings.redis.probeIntervalMilliseconds : Self.urgentMilliseconds }
+
+    func streamAdvanced(to offset: UInt64, of streamID: String?) {
+        if let streamID { rescue.streamAdvanced(to: offset, of: streamID, isReplicated: confirms, now: now) }
+    }
+
+    func forgetStream() { rescue = MasterRescue() }
+
+    func routeWillOpen() {
+        applicant = nil
+        witness.take()?.cancel()
+        if isOn, confirms, rescue.hasPosition { context.routes.hold(.restart) }
+    }
+
+    /// Holds the clients, because another process may answer next. A master that only refuses new connections is served on.
+    func connectionClosed(to master: Endpoint, processID: String) {
+        guard isOn, rescue.hasPosition, witness == nil else { return }
+        context.routes.hold(.restart)
+        witness = context.observers.observe(master, .information, every: context.settings.redis.probeIntervalMilliseconds) { [unowned self] event in
+            switch event {
+            case .answered(let report, _): if report.identity?.processID == processID, applicant == nil { context.routes.release(.restart) }
+            case .interrupted, .lost: context.routes.hold(.restart)
+            case .overdue: break
+            }
+        }
+    }
+
+    /// Returns whether the master may be served. Call ``open()`` then.
+    func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
+        guard isOn, let others = replacer?.servers(beside: master.endpoint) else { return true }
+        let limit = max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0)
+        switch rescue.masterReported(master.report, servers: others, limitMilliseconds: limit, now: now) {
+        case .serve: return true
+        case .giveUp(let reason):
+            // Data without an offset may be whole.
+            let isCertain = master.report.sample.former != nil || master.report.sample.hasStartedEmpty == true
+            context.log.log(
+                level: isCertain ? .error : .warning, "the master is served \(isCertain ? "without its data" : "as it has restarted")",
+                metadata: ["master": "\(master.endpoint)", "reason": "\(reason)"])
+            return true
+        case .hold:
+            applicant = master
+            context.routes.hold(.restart)
+            for server in others { ask(server) }
+            replace(master)
+            return false
+        }
+    }
+
+    /// Ends a rescue, and lets the clients go on.
+    func open() {
+        rescue.masterAccepted()
+        applicant = nil
+        foundAt = nil
+        witness.take()?.cancel()
+        for server in exchange(&servers, with: [:]).values { server.cancel() }
+        for fence in exchange(&fences, with: [:]).values { fence.close() }
+        context.routes.release(.restart)
+    }
+
+    /// Notes that the master shows no data, as a replica or a busy server. A script may have to be killed there, unless a rescue is under way.
+    func masterWithheldData() { if !isOn || rescue.holders.isEmpty { context.routes.release(.restart) } }
+
+    private func ask(_ server: Endpoint) {
+        servers[server] = servers[server] ?? context.observers.observe(server, .replication) { [unowned self] in observed(server, $0) }
+        servers[server]?.ask()
+    }
+
+    private func observed(_ server: Endpoint, _ event: ServerInterest.Event) {
+        let formerHolders = rescue.holders
+        switch event {
+        case .answered(let report, _):
+            // A replica that loads a copy has dropped its data, and still shows their offset.
+            let isUsable = !report.information.isLoading && report.information.mayBePromoted
+            rescue.serverReported(server, isUsable ? report.information.sample : nil)
+        case .lost, .overdue:
+            // Confirmed writes are worth waiting for the end of a partition.
+            if !confirms || servers[server]?.observer.isOverdue != true { rescue.serverReported(server, nil) }
+        case .interrupted: break
+        }
+        if rescue.holders != formerHolders, let applicant { replace(applicant) }
+    }
+
+    private func replace(_ master: Applicant) {
+        let holders = rescue.holders
+        guard !holders.isEmpty, let replacer else { return }
+        // A loading master refuses its replicas by itself, and would not end a pause.
+        if fences[master.address] == nil, !master.report.isLoading {
+            fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address)
+        }
+        for fence in fences.values { fence.extend() }
+        if foundAt == nil {
+            foundAt = now
+            context.log.warning(
+                "the master may lack writes that another server has, and is being replaced",
+                metadata: ["master": "\(master.endpoint)", "by": "\(holders.map(\.description).joined(separator: ", "))"])
+        }
+        guard now >= nextRequestAt, rescue.haveAllReported || now - (foundAt ?? now) >= Self.searchMilliseconds else { return }
+        nextRequestAt = now + Self.requestPauseMilliseconds
+        replacer.replace(master.endpoint, byOneOf: holders) { [weak self] refusal in
+            guard let self, let refusal else { return }
+            nextRequestAt = 0
+            if refusal.hasPrefix("NOPERM") || refusal.lowercased().hasPrefix("err unknown") { rescue.failoverForbidden(refusal) }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+"""A master that lacks confirmed writes is not served while another server has them."""
+
+import os
+import time
+
+from clients import RESP2
+from groups import Group, await_in_step, concerns
+from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually, wait_until
+from stages import RESCUE
+from topologies import OneServer
+
+
+def once(layout):
+    return layout is OneServer
+
+
+def restart(master, *configuration, sync_delay=600):
+    """As a supervisor does it. The delay keeps a busy machine from deciding the race with the replicas."""
+    master.configuration += ["repl-diskless-sync yes", f"repl-diskless-sync-delay {sync_delay}", *configuration]
+    master.kill()
+    master.start()
+
+
+def count_past_a_snapshot(group, client):
+    """The snapshot has 1, and 2 is acknowledged."""
+    client.must("INCR", "count")
+    group.master.direct.must("SAVE")
+    client.must("INCR", "count")
+
+
+@promise(RESCUE, [RESP2], where=once, start=["old snapshot", "endless loading", "append-only file"])
+def test_restarted_master_is_replaced_once(cell, start):
+    with Group(cell, append_only=start == "append-only file") as group:
+        gates = [group.gate({"threads": threads}) for threads in (1, 2)]
+        clients = [cell.connect(gate) for gate in gates]
+        clients[1].pipeline(*[["SET", number, os.urandom(1000).hex()] for number in range(2000)])
+        count_past_a_snapshot(group, clients[0])
+        clients[1].must("INCR", "count")
+        restart(group.master, *(["key-load-delay 100000", "loading-process-events-interval-bytes 1024"] if start == "endless loading" else []))
+        wait_until(lambda: any("is being replaced" in gate.log() for gate in gates), "Mastergate has noticed")
+        expect_equal([client.call("GET", "count") for client in clients], ["3", "3"], "the reads")
+        expect_equal([client.call("INCR", "count") for client in clients], [4, 5], "the writes")
+        expect_equal(group.epoch(), 1, "the number of failovers")
+        expect(not any("were lost" in gate.log() for gate in gates), "a loss is reported")
+
+
+@promise(RESCUE, [RESP2], where=once)
+def test_promotion_of_a_replica_that_was_cut_off_is_undone(cell):
+    with Group(cell, priorities=(1, 50)) as group:
+        stale, current = group.replicas
+        idle, busy = (group.gate({"threads": threads}) for threads in (1, 2))
+        client = cell.connect(busy)
+        for name, value in [("masterauth", "wrong"), ("repl-diskless-sync", "yes"), ("repl-diskless-sync-delay", 600)]:
+            stale.direct.must("CONFIG", "SET", name, value)
+        stale.direct.must("CLIENT", "KILL", "TYPE", "master")
+        expect_equal(client.call("INCR", "count"), 1, "INCR")
+        await_in_step(idle, [current])
+        group.sentinels[0].fail_over()
+        wait_until(lambda: all(f"new=\"{stale.address}" in gate.log() for gate in (idle, busy)), "the stale replica is the master")
+        expect_equal(cell.connect(idle).call("GET", "count"), "1", "the read at an instance that has not written")
+        expect_equal(client.call("INCR", "count"), 2, "the next INCR")
+        expect("were lost" not in busy.log(), "a loss is reported")
+
+
+@promise(RESCUE, [RESP2], where=once)
+def test_replicas_keep_their_data_during_a_rescue_which_leaves_nothing_behind(cell):
+    with Group(cell) as group:
+        gate = group.gate()
+        count_past_a_snapshot(group, cell.connect(gate))
+        for sentinel in group.sentinels:
+            sentinel.direct.must("SENTINEL", "SET", "mymaster", "rename-command", "SLAVEOF", "promotes-nobody")
+        restart(group.master, sync_delay=3)
+        time.sleep(6)
+        with cell.unless_starved():
+            expect_equal([replica.direct.call("GET", "count") for replica in group.replicas], ["2", "2"], "the replicas' values")
+        cell.scene.stop_gates(cell.name)
+        expect(eventually(lambda: all(replica.follows(group.master) for replica in group.replicas)), "the replicas are still kept away")
+        expect_equal(group.master.direct.call("INCR", "count"), 2, "a direct write")
+
+
+@promise(RESCUE, [RESP2], where=once, cause=["serve is set", "no replica is left", "sentinels refuse"])
+def test_stale_master_is_served_and_reported_if_it_is_not_replaced(cell, cause):
+    needs_version(7, 0, feature="an offset in the master's dump")
+    with Group(cell) as group:
+        gate = group.gate({"failover.empty_master": "serve"} if cause == "serve is set" else {})
+        client = cell.connect(gate)
+        count_past_a_snapshot(group, client)
+        for replica in group.replicas if cause == "no replica is left" else []:
+            replica.kill()
+        for sentinel in group.sentinels if cause == "sentinels refuse" else []:
+            sentinel.direct.must("ACL", "SETUSER", "default", "-sentinel|failover")
+        restart(group.master)
+        expect(eventually(lambda: "acknowledged writes were lost" in gate.log()), "the loss is not reported")
+        expect_equal([client.call("GET", "count"), group.epoch()], ["1", 0], "the value, and the number of failovers")
+        reason = {"no replica is left": "no replica has the former data", "sentinels refuse": "the failover is refused"}.get(cause)
+        expect(reason in gate.log() if reason else "is being replaced" not in gate.log(), "the log gives no reason, or a wrong one")
+
+
+@promise(RESCUE, [RESP2], where=once)
+def test_master_that_takes_no_new_connection_is_not_taken_for_restarted(cell):
+    with Group(cell) as group:
+        gate, direct = group.gate(), group.master.direct
+        client = cell.connect(gate)
+        client.must("SET", "key", 1)
+        client.must("GET", "key")
+        direct.must("CONFIG", "SET", "slowlog-log-slower-than", 0)
+        direct.must("CONFIG", "SET", "slowlog-max-len", 100_000)
+        client.must("SET", "key", 2)
+        watch = next(entry[4] for entry in direct.must("SLOWLOG", "GET", 100_000) if "watch:" in str(entry[3]))
+        direct.must("CONFIG", "SET", "maxclients", 1)
+        direct.must("CLIENT", "KILL", watch)
+        wait_until(lambda: group.master.info("stats")["rejected_connections"] != "0", "the watch is refused")
+        expect_equal(client.call("GET", "key"), "2", "GET")
+
+
+@promise(RESCUE, [RESP2], where=once)
+def test_race_with_the_replicas_is_named_beforehand(cell):
+    with Group(cell) as group:
+        hasty = group.gate()
+        expect(eventually(lambda: "with repl-diskless-sync no" in concerns(hasty)), f"the concerns: {concerns(hasty)}")
+        group.master.direct.must("CONFIG", "SET", "repl-diskless-sync", "yes")
+        sound = group.gate({"threads": 2})
+        expect("diskless" not in concerns(sound) and "restarts empty" not in concerns(sound), f"the concerns: {concerns(sound)}")
