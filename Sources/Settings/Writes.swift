@@ -37,6 +37,7 @@ extension Settings {
     var writeWarnings: [String] {
         pools.filter(\.routes.isEmpty).flatMap { pool in
             let writes = pool.redis.writes
+            let isFixed = if case .fixed = pool.source { true } else { false }
             let faults = [
                 (writes.holdsReads && !writes.areConfirmed, "writes.hold_reads has no effect without writes.confirm: replicas"),
                 (!writes.refusesWithoutReplica && !writes.areConfirmed, "writes.without_replica has no effect without writes.confirm: replicas"),
@@ -44,7 +45,7 @@ extension Settings {
                     writes.holdsReads && pool.redis.reading.policy != .master,
                     "writes.hold_reads does not hold what replicas answer (redis.read_policy)"
                 ),
-                (writes.choosesReplacement == true && pool.source == .servers, "failover.empty_master: replace has no effect without sentinels or a cluster"),
+                (writes.choosesReplacement == true && isFixed, "failover.empty_master: replace has no effect without sentinels or a cluster"),
             ]
             return faults.filter(\.0).map { "pool \(pool.name): \($0.1)" }
         }

@@ -384,6 +384,9 @@ final class ClusterWatch: PoolWatch {
                 // It is back before its links were cut. As a replica, it may have dropped what they wrote.
                 if replication.hasEnded, isOwner(id) { node.links?.routes.close() }
                 if let former = node.predecessor.take(), former !== node.links { replication.succeed(former.replication) }
+                for other in nodes.values where other.id == id && other !== node {
+                    if let former = other.links?.replication { replication.nodeMoved(from: former) }
+                }
                 (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), adaptedHold())
             }
             node.closesAt = nil

@@ -81,3 +81,7 @@ import Testing
         #expect(MasterOffsets(.array([.bulk("master"), .array([])])) == nil)
     }
 }
+
+extension ReplyValue {
+    fileprivate static func bulk(_ text: String) -> ReplyValue { .bulkString(Array(text.utf8)) }
+}

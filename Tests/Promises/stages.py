@@ -110,6 +110,7 @@ CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
 HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
 # Its cells empty the servers.
 MARKERS = Stage("markers", replicas=2)
+MOVED_RESTART = Stage("moved_restart", replicas=2)
 # The cells of these start servers of their own.
 RESCUE = Stage("rescue", replicas=0)
 FOLLOWERS = Stage("followers", replicas=0)
@@ -136,5 +137,5 @@ STALLED = Stage("conditions", conditions.stall)
 
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
-STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, STRICT_MASTER, DURABLE]
+STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

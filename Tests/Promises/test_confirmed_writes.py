@@ -13,7 +13,7 @@ from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, eventually, wait_until
 from servers import SETTER, WATCHER, Server
 from shards import Shard
-from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, FAILBACK, HANDOVER, STRICT_MASTER, Moment
+from stages import CONFIRMED, CONFIRMED_CRASH, EMPTY_RESTART, FAILBACK, HANDOVER, MOVED_RESTART, STRICT_MASTER, Moment
 from topologies import Cluster, Layout, OneServer, Routed
 
 CONFIRM = {"writes.confirm": "replicas", "threads": 2}
@@ -456,6 +456,18 @@ def test_master_that_is_back_empty_is_replaced(cell):
     home.master.start()
     expect_equal(client.call("INCR", key), 2, "INCR")
     expect("were lost" not in cell.last_gate.log(), "a loss is reported")
+
+
+@promise(MOVED_RESTART, [RESP2], where=lambda layout: layout is Cluster)
+def test_master_that_is_back_empty_at_another_address_is_replaced(cell):
+    needs_version(7, 0, feature="cluster-port")
+    client, key, master = confirming(cell), cell.key(), cell.home.master
+    client.must("SET", key, 1)
+    master.configuration += ["repl-diskless-sync yes", "repl-diskless-sync-delay 600", "dbfilename none.rdb"]
+    master.configuration += [f"port {master.workspace.port()}", f"cluster-port {master.workspace.port()}"]
+    master.kill()
+    master.start()
+    expect_equal(client.call("INCR", key), 2, "INCR")
 
 
 @promise(STRICT_MASTER, [RESP2], where=lambda layout: layout in (Routed, Cluster))

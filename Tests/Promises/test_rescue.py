@@ -57,7 +57,7 @@ def test_promotion_of_a_replica_that_was_cut_off_is_undone(cell):
         expect_equal(client.call("INCR", "count"), 1, "INCR")
         await_in_step(idle, [current])
         group.sentinels[0].fail_over()
-        wait_until(lambda: all(f"new=\"{stale.address}" in gate.log() for gate in (idle, busy)), "the stale replica is the master")
+        wait_until(lambda: all(f'new="{stale.address}' in gate.log() for gate in (idle, busy)), "the stale replica is the master")
         expect_equal(cell.connect(idle).call("GET", "count"), "1", "the read at an instance that has not written")
         expect_equal(client.call("INCR", "count"), 2, "the next INCR")
         expect("were lost" not in busy.log(), "a loss is reported")

@@ -46,7 +46,12 @@ extension FixedUpstream: FailoverArbiter {
     func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { nil }
     func followingReplicas(at context: WatchContext) -> [Endpoint]? { nil }
     func askArbiters() {}
-    var concerns: [String] { ["without sentinels, a replica that is cut off and then promoted lacks writes", "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over"] }
+    var concerns: [String] {
+        [
+            "without sentinels, a replica that is cut off and then promoted lacks writes",
+            "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over",
+        ]
+    }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext) { context.losses.add(loss) }
 }
 

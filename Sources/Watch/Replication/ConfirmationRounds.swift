@@ -170,7 +170,8 @@ final class ConfirmationRounds {
     func trial(markerTag: String?) -> ScriptedQuestions.Script {
         triedAt = now
         let key = markerTag.map { Marker(name: name, tag: $0, database: 0).key }
-        let commands = [["CLIENT", "KILL", "ID", "\(Int64.max)"], ["SELECT", "0"], ["WAIT", "0", "1"]] + (key.map { [["PEXPIRETIME", $0]] } ?? [])
+        let commands =
+            [["CLIENT", "KILL", "ID", "\(Int64.max)"], ["SELECT", "0"], ["WAIT", "0", "1"]] + (key.map { [["PEXPIRETIME", $0]] } ?? [])
         return commands.map { command in
             // A server that lacks a command is reported by its version.
             let answered: ScriptedQuestions.Question = { [unowned self] in

@@ -116,7 +116,7 @@ package final class ReplicationWatch {
 
     func routeClosed() {
         place = nil
-        if hasEnded { admission.open() }
+        if hasEnded { admission.open() } else { admission.routeClosed() }
         connect()
     }
 
@@ -146,6 +146,9 @@ package final class ReplicationWatch {
         former.connect()
         connect()
     }
+
+    /// Notes that the node of a cluster is the one that `former` has watched at another address. Call it before the route opens.
+    func nodeMoved(from former: ReplicationWatch) { admission.takeStream(from: former.admission) }
 
     package func asked(_ request: ConfirmationRequest, by loop: Int) {
         switch request {

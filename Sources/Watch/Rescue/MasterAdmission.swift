@@ -48,9 +48,15 @@ final class MasterAdmission {
 
     func forgetStream() { rescue = MasterRescue() }
 
-    func routeWillOpen() {
+    func takeStream(from other: MasterAdmission) { if !rescue.hasPosition { rescue = exchange(&other.rescue, with: MasterRescue()) } }
+
+    func routeClosed() {
         applicant = nil
         witness.take()?.cancel()
+    }
+
+    func routeWillOpen() {
+        routeClosed()
         if isOn, confirms, rescue.hasPosition { context.routes.hold(.restart) }
     }
 

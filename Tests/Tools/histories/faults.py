@@ -32,7 +32,6 @@ class Target:
 
 Fault = Callable[[Target], None]
 COMMON: dict[str, Fault] = {}
-# Nothing is promised for a cluster's master that restarts before it is replaced.
 SENTINELS_ONLY: dict[str, Fault] = {}
 
 
@@ -205,15 +204,15 @@ def crash_after_snapshot(master: Host, *arguments: str) -> None:
     master.start(*arguments)
 
 
-@sentinels_only
+@common
 def restart_from_snapshot(target: Target) -> None:
-    """The master crashes, and is back with an older snapshot before the sentinels miss it."""
+    """The master crashes, and is back with an older snapshot before it is missed."""
     crash_after_snapshot(target.master)
 
 
 def crash_and_load(target: Target, seconds: float, *arguments: str) -> None:
     # A loading server answers each time that it has read 1 KB, so the values are larger, and cannot be compressed.
-    ballast = [word for number in range(1000) for word in (f"ballast:{number}", target.chance.randbytes(1100))]
+    ballast = [word for number in range(1000) for word in (f"{target.shard.tag}ballast:{number}", target.chance.randbytes(1100))]
     must(target.master, "MSET", *ballast)
     microseconds = int(seconds * 1e6 / must(target.master, "DBSIZE"))
     crash_after_snapshot(target.master, "--key-load-delay", str(microseconds), "--loading-process-events-interval-bytes", "1024", *arguments)
@@ -225,13 +224,13 @@ def configure(servers: list[Host], name: str, value: str) -> None:
     wait_for(f"the servers to take {name}", lambda: all(server.call("CONFIG", "SET", name, value) == "OK" for server in servers))
 
 
-@sentinels_only
+@common
 def load_for_long(target: Target) -> None:
     """The same, and it loads until the sentinels find the replicas too old to promote."""
     crash_and_load(target, 12 * DOWN_AFTER_SECONDS)
 
 
-@sentinels_only
+@common
 def load_with_disk_sync(target: Target) -> None:
     """The same with a load of 3 s and `repl-diskless-sync no`: the replicas copy it without a delay."""
     configure(target.shard.servers, "repl-diskless-sync", "no")

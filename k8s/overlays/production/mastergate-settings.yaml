@@ -8,7 +8,6 @@ redis:
   password: file:/run/secrets/mastergate/redis
 # Take the # away so that no acknowledged write is lost in a failover. Writes then wait for the replicas, and are refused without one.
 # writes: {confirm: replicas}
-# failover: {empty_master: replace}
 listen:
   address: ":6379"
 http:
