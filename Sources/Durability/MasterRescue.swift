@@ -114,7 +114,7 @@ public struct MasterRescue: ~Copyable {
 
     private func reasonToGiveUp(_ attempt: Attempt, now: Int) -> String? {
         if let obstacle = attempt.obstacle { return obstacle }
-        if holders.isEmpty, haveAllReported { return "no replica has the former data" }
+        if holders.isEmpty, haveAllReported { return "no replica that can take over has the former data" }
         if now - certainAt > Self.unseenMillisecondsMax { return "it has a replica, so it may have confirmed writes of its own" }
         guard now >= attempt.deadline ?? .max else { return nil }
         return holders.isEmpty ? "no server with the former data has answered in time" : "it was not replaced in time"

@@ -31,6 +31,9 @@ package struct PromotionProspects: Sendable {
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
         guard !informed.values.contains(where: { $0.flags.contains("failover_in_progress") }) else { return [] }
+        // A sentinel promotes a replica with `replica-announced no` without listing it.
+        let listed = informed.values.flatMap(\.replicas).map(\.endpoint)
+        if !successors.isEmpty, successors.isDisjoint(with: listed) { return Set(informed.keys) }
         let able = informed.filter { _, report in
             report.replicas.contains { successors.contains($0.endpoint) && $0.isAnswering && $0.isIdentified && $0.mayBePromoted }
         }

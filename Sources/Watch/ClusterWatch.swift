@@ -262,7 +262,7 @@ final class ClusterWatch: PoolWatch {
         nodes[node.endpoint] = nil
     }
 
-    private func port(of node: ClusterReport.Node) -> UInt16 { context.settings.redis.tls == nil ? node.port : node.tlsPort ?? node.port }
+    func port(of node: ClusterReport.Node) -> UInt16 { context.settings.redis.tls == nil ? node.port : node.tlsPort ?? node.port }
 
     /// Returns false, and learns nothing, if the node belongs to another cluster.
     private func learn(_ report: ClusterReport, _ node: Node, _ address: SocketAddress) -> Bool {

@@ -59,10 +59,25 @@ import Testing
         let instance = Instance()
         #expect(instance.meets("b", from: ("a", 50)) == .hold)
         #expect(instance.prefers(51) && !instance.prefers(50))
-        #expect(instance.meets("b", from: ("a", 50)) == .giveUp("no replica has the former data"))
+        #expect(instance.meets("b", from: ("a", 50)) == .giveUp("no replica that can take over has the former data"))
         let afterAppendOnlyFile = Instance()
         #expect(afterAppendOnlyFile.meets("b", from: nil) == .hold)
         #expect(afterAppendOnlyFile.prefers(100) && !afterAppendOnlyFile.prefers(99))
+    }
+
+    @Test("a new instance believes only replicas that have lost the master's former process") func orphans() {
+        var sample = ReplicationHistory.Sample()
+        let servers = (0..<5).map { Endpoint(host: "replica", port: $0) }
+        let master = MasterRescue.Master(sample, isLoading: false, hasReplica: false)
+        var search = OrphanSearch(master, uptimeSeconds: 10, servers: Set(servers), now: 0)
+        for (server, linkDownSeconds) in zip(servers, [500, 10, 5, -1, nil]) {
+            #expect(search?.isOver(now: 0) == false)
+            sample.offset += 100
+            search?.serverReported(server, sample, linkDownSeconds: linkDownSeconds)
+        }
+        #expect(search?.isOver(now: 0) == true && search?.best?.offset == 200)
+        #expect(OrphanSearch(master, uptimeSeconds: 61, servers: [], now: 0) == nil)
+        #expect(OrphanSearch(MasterRescue.Master(sample, isLoading: false, hasReplica: true), uptimeSeconds: 1, servers: [], now: 0) == nil)
     }
 
     @Test("a rescue ends in time") func bound() {

@@ -46,6 +46,28 @@ def test_restarted_master_is_replaced_once(cell, start):
 
 
 @promise(RESCUE, [RESP2], where=once)
+def test_instance_that_starts_after_the_restart_rescues_too(cell):
+    with Group(cell) as group:
+        former = group.gate()
+        count_past_a_snapshot(group, cell.connect(former))
+        cell.scene.stop_gates(cell.name)
+        restart(group.master)
+        expect_equal(cell.connect(cell.own_gate(former.settings)).call("GET", "count"), "2", "GET")
+
+
+@promise(RESCUE, [RESP2], where=once)
+def test_replicas_that_the_sentinels_do_not_list_are_promoted(cell):
+    with Group(cell) as group:
+        for replica in group.replicas:
+            replica.direct.must("CONFIG", "SET", "replica-announced", "no")
+        wait_until(lambda: not any(sentinel.direct.must("SENTINEL", "REPLICAS", "mymaster") for sentinel in group.sentinels), "none is listed")
+        client = cell.connect(group.gate())
+        count_past_a_snapshot(group, client)
+        restart(group.master)
+        expect_equal(client.call("INCR", "count"), 3, "INCR")
+
+
+@promise(RESCUE, [RESP2], where=once)
 def test_promotion_of_a_replica_that_was_cut_off_is_undone(cell):
     with Group(cell, priorities=(1, 50)) as group:
         stale, current = group.replicas
@@ -93,7 +115,7 @@ def test_stale_master_is_served_and_reported_if_it_is_not_replaced(cell, cause):
         restart(group.master)
         expect(eventually(lambda: "acknowledged writes were lost" in gate.log()), "the loss is not reported")
         expect_equal([client.call("GET", "count"), group.epoch()], ["1", 0], "the value, and the number of failovers")
-        reason = {"no replica is left": "no replica has the former data", "sentinels refuse": "the failover is refused"}.get(cause)
+        reason = {"no replica is left": "no replica that can take over has the former data", "sentinels refuse": "the failover is refused"}.get(cause)
         expect(reason in gate.log() if reason else "is being replaced" not in gate.log(), "the log gives no reason, or a wrong one")
 
 

@@ -214,7 +214,7 @@ package final class ReplicationWatch {
     private func lost(isTimeout: Bool) {
         isIdentified = false
         // A master that is only slow may need a SCRIPT KILL.
-        if let master, let process, !isTimeout { admission.connectionClosed(to: master, processID: process.id) }
+        if let master, !isTimeout { admission.connectionClosed(to: master, processID: process?.id) }
         ask(after: Self.retryMilliseconds)
     }
 
@@ -354,7 +354,9 @@ package final class ReplicationWatch {
         let isSuspect = confirms ? id != process?.id || wasReplica : hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
         if isSuspect, !concerns.isBlind, let master {
             let report = MasterRescue.Master(sample, isLoading: survey.isLoading, hasReplica: survey.replication?.replicas.isEmpty == false)
-            let applicant = MasterAdmission.Applicant(endpoint: master, address: place.address, report: report)
+            let applicant = MasterAdmission.Applicant(
+                endpoint: master, address: place.address, report: report, uptimeSeconds: survey.number("uptime_in_seconds:"),
+                formerReplicas: hasRestarted ? rounds.roster.inStep.members : [])
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: admission.pauseMilliseconds) }
         }
         guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }

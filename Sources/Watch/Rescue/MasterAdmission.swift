@@ -11,6 +11,9 @@ final class MasterAdmission {
         let endpoint: Endpoint
         let address: SocketAddress
         let report: MasterRescue.Master
+        let uptimeSeconds: Int?
+        /// The replicas that were in step before it restarted. Sentinels do not list those with `replica-announced no`.
+        let formerReplicas: [Endpoint]
     }
 
     /// With confirmed writes, a rescue may outlast `failover.hold`: an error is better than a loss. A failed election takes 10 s.
@@ -24,6 +27,9 @@ final class MasterAdmission {
     private unowned let context: WatchContext
     weak var replacer: (any MasterReplacer)?
     private var rescue = MasterRescue()
+    /// Whether no master has been served yet, so that only the replicas know how far the stream had come.
+    private var isStarting = true
+    private var search: OrphanSearch?
     private var applicant: Applicant?
     private var servers: [Endpoint: ServerInterest] = [:]
     private var fences: [SocketAddress: SyncFence] = [:]
@@ -40,33 +46,41 @@ final class MasterAdmission {
 
     var isOn: Bool { replacer != nil && context.settings.redis.writes.replacesEmptyMaster }
     /// The time until a master that was not admitted is asked again.
-    var pauseMilliseconds: Int { rescue.holders.isEmpty ? context.settings.redis.probeIntervalMilliseconds : Self.urgentMilliseconds }
+    var pauseMilliseconds: Int {
+        rescue.holders.isEmpty && search == nil ? context.settings.redis.probeIntervalMilliseconds : Self.urgentMilliseconds
+    }
 
     func streamAdvanced(to offset: UInt64, of streamID: String?) {
         if let streamID { rescue.streamAdvanced(to: offset, of: streamID, isReplicated: confirms, now: now) }
     }
 
-    func forgetStream() { rescue = MasterRescue() }
+    func forgetStream() {
+        rescue = MasterRescue()
+        isStarting = false
+    }
 
     func takeStream(from other: MasterAdmission) { if !rescue.hasPosition { rescue = exchange(&other.rescue, with: MasterRescue()) } }
 
     func routeClosed() {
+        search = nil
         applicant = nil
         witness.take()?.cancel()
     }
 
     func routeWillOpen() {
         routeClosed()
-        if isOn, confirms, rescue.hasPosition { context.routes.hold(.restart) }
+        if isOn, confirms, rescue.hasPosition || isStarting { context.routes.hold(.restart) }
     }
 
     /// Holds the clients, because another process may answer next. A master that only refuses new connections is served on.
-    func connectionClosed(to master: Endpoint, processID: String) {
-        guard isOn, rescue.hasPosition, witness == nil else { return }
+    func connectionClosed(to master: Endpoint, processID: String?) {
+        guard isOn, rescue.hasPosition else { return context.routes.release(.restart) }
+        guard witness == nil else { return }
         context.routes.hold(.restart)
         witness = context.observers.observe(master, .information, every: context.settings.redis.probeIntervalMilliseconds) { [unowned self] event in
             switch event {
-            case .answered(let report, _): if report.identity?.processID == processID, applicant == nil { context.routes.release(.restart) }
+            case .answered(let report, _):
+                if let processID, report.identity?.processID == processID, applicant == nil { context.routes.release(.restart) }
             case .interrupted, .lost: context.routes.hold(.restart)
             case .overdue: break
             }
@@ -75,7 +89,8 @@ final class MasterAdmission {
 
     /// Returns whether the master may be served. Call ``open()`` then.
     func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
-        guard isOn, let others = replacer?.servers(beside: master.endpoint) else { return true }
+        guard isOn, let others = replacer?.servers(beside: master.endpoint).union(master.formerReplicas) else { return true }
+        if isSearching(for: master, among: others) { return false }
         let limit = max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0)
         switch rescue.masterReported(master.report, servers: others, limitMilliseconds: limit, now: now) {
         case .serve: return true
@@ -98,9 +113,8 @@ final class MasterAdmission {
     /// Ends a rescue, and lets the clients go on.
     func open() {
         rescue.masterAccepted()
-        applicant = nil
+        routeClosed()
         foundAt = nil
-        witness.take()?.cancel()
         for server in exchange(&servers, with: [:]).values { server.cancel() }
         for fence in exchange(&fences, with: [:]).values { fence.close() }
         context.routes.release(.restart)
@@ -108,6 +122,20 @@ final class MasterAdmission {
 
     /// Notes that the master shows no data, as a replica or a busy server. A script may have to be killed there, unless a rescue is under way.
     func masterWithheldData() { if !isOn || rescue.holders.isEmpty { context.routes.release(.restart) } }
+
+    /// Returns whether the replicas are still being asked for the position that this instance lacks.
+    private func isSearching(for master: Applicant, among others: Set<Endpoint>) -> Bool {
+        if exchange(&isStarting, with: false), !rescue.hasPosition, let uptime = master.uptimeSeconds {
+            search = OrphanSearch(master.report, uptimeSeconds: uptime, servers: others, now: now)
+        }
+        if search?.isOver(now: now) == false {
+            context.routes.hold(.restart)
+            for server in others { ask(server) }
+            return true
+        }
+        if let orphan = search.take()?.best { streamAdvanced(to: orphan.offset, of: orphan.id) }
+        return false
+    }
 
     private func ask(_ server: Endpoint) {
         servers[server] = servers[server] ?? context.observers.observe(server, .replication) { [unowned self] in observed(server, $0) }
@@ -120,8 +148,11 @@ final class MasterAdmission {
         case .answered(let report, _):
             // A replica that loads a copy has dropped its data, and still shows their offset.
             let isUsable = !report.information.isLoading && report.information.mayBePromoted
-            rescue.serverReported(server, isUsable ? report.information.sample : nil)
+            let sample = isUsable ? report.information.sample : nil
+            search?.serverReported(server, sample, linkDownSeconds: report.information.number("master_link_down_since_seconds:"))
+            rescue.serverReported(server, sample)
         case .lost, .overdue:
+            if case .lost = event { search?.serverReported(server, nil, linkDownSeconds: nil) }
             // Confirmed writes are worth waiting for the end of a partition.
             if !confirms || servers[server]?.observer.isOverdue != true { rescue.serverReported(server, nil) }
         case .interrupted: break

@@ -31,7 +31,10 @@ extension ClusterWatch: MasterReplacer {
     func servers(beside master: Endpoint) -> Set<Endpoint> {
         guard let id = nodes[master]?.id, isOwner(id) else { return [] }
         let replicas = nodes.values.filter { $0.masterID == id && $0.report?.myself?.mayFailOver != false }
-        return Set(replicas.compactMap { $0.id.flatMap(node)?.endpoint })
+        // At the start, only the master may have answered.
+        let unheard = nodes[master]?.report?.nodes.filter { $0.masterID == id && $0.mayFailOver && node($0.id) == nil } ?? []
+        let addresses = unheard.map { Endpoint(host: $0.host, port: port(of: $0)) }.filter(nodes.keys.contains)
+        return Set(replicas.compactMap { $0.id.flatMap(node)?.endpoint } + addresses)
     }
 
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
