@@ -27,6 +27,9 @@ public struct FirstInFirstOut<Element> {
         set { if let newValue, !isEmpty { items[items.count &- 1] = newValue } }
     }
 
+    /// Changes the newest element, if there is one, without the copies that setting ``last`` makes.
+    @inlinable public mutating func updateLast(_ change: (inout Element) -> Void) { if !isEmpty { change(&items[items.count &- 1]) } }
+
     @inlinable public mutating func append(_ element: Element) { items.append(element) }
 
     /// Inserts `elements` at the front.

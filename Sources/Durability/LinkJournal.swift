@@ -37,8 +37,8 @@ public struct LinkJournal: ~Copyable {
             case listing
             /// One of the ``KeyspaceScripts`` before the request that it answers, or their trial.
             case keyspaceScript, keyspaceTrial
-            /// A command of the proxy stands in for a request, whose client gets this error.
-            case refusal([UInt8])
+            /// A command of the proxy stands in for a request, whose client gets a ``ReplicaRefusal``.
+            case refusal(isExec: Bool)
             /// All the rest, whose replies cannot be counted.
             case uncounted
         }
@@ -152,8 +152,10 @@ public struct LinkJournal: ~Copyable {
                 entries.last?.sentBytes = script.count
             } else {
                 output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + piece.byteCount)]))
-                entries.last?.ownerBytes += piece.byteCount
-                entries.last?.sentBytes += piece.byteCount
+                entries.updateLast {
+                    $0.ownerBytes += piece.byteCount
+                    $0.sentBytes += piece.byteCount
+                }
             }
             start += piece.byteCount
         }
@@ -269,7 +271,7 @@ public struct LinkJournal: ~Copyable {
         output.append(standIn)
         entries.append(
             Entry(
-                role: .refusal(isExec ? ReplicaRefusal.ofTransaction : ReplicaRefusal.ofCommand), repliesLeft: 1, ownerBytes: byteCount,
+                role: .refusal(isExec: isExec), repliesLeft: 1, ownerBytes: byteCount,
                 sentBytes: standIn.count))
     }
 
@@ -282,8 +284,10 @@ public struct LinkJournal: ~Copyable {
         if standsAlone || last?.role != role || role == .requests && (last?.isHeld != isHeld || last?.mark != openMark) {
             entries.append(Entry(role: role, hiding: hiding, database: selected, mark: role == .requests ? openMark : nil))
         }
-        entries.last?.repliesLeft += 1
-        if isHeld { entries.last?.isHeld = true }
+        entries.updateLast {
+            $0.repliesLeft += 1
+            if isHeld { $0.isHeld = true }
+        }
         if !piece.kind.isAnsweredByServer { entries.last?.hasScripts = true }
     }
 
@@ -379,7 +383,7 @@ public struct LinkJournal: ~Copyable {
         switch entry.role {
         case .requests, .uncounted, .listing, .keyspaceScript: break
         case .keyspaceTrial: trial.answered(isError: isError)
-        case .refusal(let error): error.withUnsafeBytes { held.append($0) }
+        case .refusal(let isExec): (isExec ? ReplicaRefusal.ofTransaction : ReplicaRefusal.ofCommand).withUnsafeBytes { held.append($0) }
         case .creation where isError:
             marker.refused(isByNoMaster: NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: "-MOVED ".utf8), now: now)
             markerRefusal = errorText
@@ -396,7 +400,7 @@ public struct LinkJournal: ~Copyable {
             markerFailed(mark, now: now)
         case .marker: break
         }
-        beginning.removeAll(keepingCapacity: true)
+        if !beginning.isEmpty { beginning.removeAll(keepingCapacity: true) }
         entry.repliesEnd = held.end
         entries[answeredCount] = entry
         if entry.repliesLeft == 0 { answeredCount += 1 }

@@ -40,6 +40,7 @@ struct RequestSorter {
 
     /// Returns the next piece; nil if more bytes must come. ``take(_:of:)`` goes on behind it.
     func peek(_ bytes: Span<UInt8>) -> Piece? {
+        if !isMidRequest, !isUnreadable, let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return piece(frame, in: bytes) }
         var copy = self
         return copy.scan(bytes)
     }
@@ -75,7 +76,6 @@ struct RequestSorter {
 
     private mutating func scan(_ bytes: Span<UInt8>) -> Piece? {
         guard bytes.count > 0 else { return nil }
-        if !isMidRequest, !isUnreadable, let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return piece(frame, in: bytes) }
         var next: Piece
         switch isUnreadable ? .nothing(byteCount: 0) : scanner.scan(bytes, limits: .checkedBefore) {
         case .complete(let frame) where !frame.isInline:

@@ -85,9 +85,11 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
 
     private func send(_ asked: [(Questions.Question, command: [String])]) {
         var output: [UInt8] = []
+        output.reserveCapacity(64 * asked.count)
         for (question, command) in asked {
             awaited.append(.answer(question))
-            CommandWriter.append(command.map { Array($0.utf8) }, to: &output)
+            CommandWriter.appendHead(argumentCount: command.count, to: &output)
+            for var word in command { word.withUTF8 { CommandWriter.appendBulk($0, to: &output) } }
         }
         stream?.send(output)
     }
