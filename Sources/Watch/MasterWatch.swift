@@ -232,6 +232,8 @@ final class MasterWatch: PoolWatch {
         case .refused, .undisclosed:
             if report.condition != .busy { hasMasterRole = false }
             policy.masterWithheldRole()
+            // A master that has restarted at a new address must be replaced before its load ends.
+            if report.condition == .loading, context.settings.redis.writes.replacesEmptyMaster { followAddress(address) }
         case .replica, .sentinel:
             if exchange(&hasMasterRole, with: false) { monitor?.observer.renewConnection() }
             apply(policy.masterDeniedRole("its role is \(report.role)"))
@@ -252,12 +254,13 @@ final class MasterWatch: PoolWatch {
         hasMasterRole = true
         silentSince = nil
         // The route must lead to the new address before a hold ends, or the old address would be used once more.
-        if address != from {
-            address = from
-            if topology.availability == .serving { openRoute() }
-        }
+        followAddress(from)
         policy.masterConfirmedRole(now: now)
         follow(agreement.masterAnswered(isMaster: true, now: now))
+    }
+
+    private func followAddress(_ current: SocketAddress) {
+        if exchange(&address, with: current) != current, topology.availability == .serving { openRoute() }
     }
 
     func askMaster() { monitor?.ask() }

@@ -31,6 +31,20 @@ def test_idle_proxy_changes_no_data(cell):
     expect_equal(master.direct.must("KEYS", "__mastergate:*watch:*"), [], "the keys of the watch")
 
 
+@promise(EVERY_DAY, [RESP2], where=lambda layout: layout is OneServer)
+def test_idle_watch_that_may_not_call_info_asks_calmly(cell):
+    master = cell.home.master
+    master.direct.must("ACL", "SETUSER", WATCHER[0], "-info")
+    try:
+        own_client(cell, {"redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]})
+        began, before = time.monotonic(), master.calls()["role"]
+        time.sleep(1)
+        rate = (master.calls()["role"] - before) / (time.monotonic() - began)
+        expect(rate < 50, f"{rate:.0f} ROLE a second")
+    finally:
+        master.direct.must("ACL", "SETUSER", WATCHER[0], "+@all")
+
+
 @promise(EVERY_DAY, [RESP2], where=has_own_watch, policy=["noeviction", "volatile-lru"], rights=["+eval", "-eval"])
 def test_full_master_asks_its_replicas_for_each_pop(cell, policy, rights):
     master, queue, count = cell.home.master, cell.key(), 20

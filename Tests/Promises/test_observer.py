@@ -1,6 +1,7 @@
 """What the watch makes of a server that is slow, loading, broken or a stranger, and how much it asks."""
 
 import contextlib
+import os
 import re
 import select
 import subprocess
@@ -301,22 +302,44 @@ def test_dead_sentinels_count_against_the_majority(cell):
         rig.expect_readiness(200, "1 of the 3")
 
 
-@alone(kind=["fixed", "watched", "sharded"])
-def test_name_that_stops_resolving_keeps_its_address(cell, kind):
+def confine(rig, cell):
+    """Gives Mastergate a hosts file of its own, with the name redis.test, and returns its path."""
     unshare = ["unshare", "--map-root-user", "--mount"]
     if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode:
         pytest.skip("a hosts file of its own needs a mount namespace")
+    folder = rig.workspace.folder
+    (folder / "hosts").write_text(f"{HOST} redis.test\n")
+    (folder / "nsswitch.conf").write_text("hosts: files\n")
+    mounts = " && ".join(f"mount --bind {folder / name} /etc/{name}" for name in ("hosts", "nsswitch.conf"))
+    rig.program = folder / "confined"
+    rig.program.write_text(f'#!/bin/sh\nexec {" ".join(unshare)} sh -c \'{mounts} && exec "$@"\' sh {cell.scene.program} "$@"\n')
+    rig.program.chmod(0o755)
+    return folder / "hosts"
+
+
+@alone()
+def test_master_that_loads_at_a_new_address_is_replaced(cell):
+    with Rig(cell) as rig:
+        master = rig.start("watched").master
+        hosts = confine(rig, cell)
+        client = rig.serve({"redis.address_map": [f"{master.address}=redis.test:{master.port}"], "writes.confirm": "replicas"})
+        master.direct.pipeline(*[["SET", number, os.urandom(1000).hex()] for number in range(2000)], ["SAVE"])
+        client.must("SET", rig.key, "newer")
+        master.configuration += ["bind 127.0.0.2", "protected-mode no", "key-load-delay 100000", "loading-process-events-interval-bytes 1024"]
+        master.kill()
+        hosts.write_text("127.0.0.2 redis.test\n")
+        master.start()
+        expect(eventually(lambda: "is being replaced" in rig.gate.log()), "Mastergate waits for the end of the load")
+        expect_equal(client.call("GET", rig.key), "newer", "the reply")
+
+
+@alone(kind=["fixed", "watched", "sharded"])
+def test_name_that_stops_resolving_keeps_its_address(cell, kind):
     with Rig(cell) as rig:
         master = rig.start(kind).master
-        folder = rig.workspace.folder
-        (folder / "hosts").write_text(f"{HOST} redis.test\n")
-        (folder / "nsswitch.conf").write_text("hosts: files\n")
-        mounts = " && ".join(f"mount --bind {folder / name} /etc/{name}" for name in ("hosts", "nsswitch.conf"))
-        rig.program = folder / "confined"
-        rig.program.write_text(f'#!/bin/sh\nexec {" ".join(unshare)} sh -c \'{mounts} && exec "$@"\' sh {cell.scene.program} "$@"\n')
-        rig.program.chmod(0o755)
+        hosts = confine(rig, cell)
         client = rig.serve({"redis.address_map": [f"{master.address}=redis.test:{master.port}"]})
-        (folder / "hosts").write_text("")
+        hosts.write_text("")
         master.direct.must("CLIENT", "KILL", "TYPE", "normal")
         expect(eventually(lambda: "no longer resolves" in rig.gate.log()), "the log does not say it")
         expect(eventually(lambda: observers(master)), "the watch does not come back")

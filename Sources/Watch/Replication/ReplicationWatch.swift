@@ -324,7 +324,8 @@ package final class ReplicationWatch {
         if rounds.isMaster, let offset = rounds.roster.inStep.confirmedOffset ?? acknowledged { admission.streamAdvanced(to: offset, of: history.id) }
         if survey != nil || concerns.isBlind { updateConcerns() }
         publish()
-        ask(after: min(rounds.pauseMilliseconds, max(1, surveyedAt + surveyPause - now)))
+        let untilSurvey = concerns.isBlind ? context.settings.redis.probeIntervalMilliseconds : max(1, surveyedAt + surveyPause - now)
+        ask(after: min(rounds.pauseMilliseconds, untilSurvey))
     }
 
     private func updateConcerns() {
