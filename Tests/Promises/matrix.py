@@ -26,7 +26,7 @@ class Broken(Exception):
 
 
 class Starved(Exception):
-    """Mastergate has stood still, so the cell proves nothing. It runs again, and fails if that happens each time."""
+    """Mastergate has stood still, or a fault was mistimed, so the cell proves nothing. It runs again, and fails if that happens each time."""
 
 
 def expect(condition, complaint):
@@ -46,6 +46,13 @@ def expect_as_direct(replies, direct):
     wrong = [(reply, wanted) for reply, wanted in itertools.zip_longest(replies, direct, fillvalue="nothing") if reply != wanted]
     if wrong:
         raise Broken(f"{len(wrong)} of {len(direct)} replies differ: {str(wrong[0][0])[:300]}, directly {str(wrong[0][1])[:100]}")
+
+
+def unless_answered(reply, own):
+    """For a reply that a frozen master was to lose. One that froze just before it read that connection answers a turn before it cuts the links."""
+    if reply == own:
+        raise Starved(f"the master's own reply has come: {reply}")
+    return reply
 
 
 def needs_version(*version, feature):

@@ -9,7 +9,7 @@ import subprocess
 import threading
 
 from clients import HTTP, RESP, RESP2, RESPClient, verdict
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, promise, unless_answered
 from processes import HOST, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
 from topologies import Cluster, OneServer, Routed
@@ -148,7 +148,7 @@ def test_write_of_unknown_outcome_is_logged_with_its_client(cell):
     with cell.delivery():
         client.send("MSET", key, "secret-value", cell.long_key(), 1)
     yield Moment.LINKS_LOST
-    assert verdict(client.receive()) == "UNKNOWN"
+    assert verdict(unless_answered(client.receive(), "OK")) == "UNKNOWN"
     failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
     expect_equal(failed, [("MSET", key, "UNKNOWN", address_of(client))], "the log")
     expect_equal(report(gate, "error_kinds"), [{"kind": "UNKNOWN", "count": 1}], "the kinds of error")

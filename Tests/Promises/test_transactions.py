@@ -4,7 +4,7 @@ Those that are sent to a frozen master have a Mastergate of their own: another c
 """
 
 from clients import RESP, RESP2, is_error, verdict
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, promise, unless_answered
 from stages import CALM, CRASH, LOST_REPLIES, Moment
 
 
@@ -78,7 +78,7 @@ def test_transaction_without_a_reply_runs_once(cell):
         client.send_transaction(*increments(keys))
     yield Moment.LINKS_LOST
     assert cell.stored(keys[0]) != "1", "the transaction has not run"
-    reply = client.receive_transaction()
+    reply = unless_answered(client.receive_transaction(), [2, 2])
     expect(verdict(reply) == "UNKNOWN", f"EXEC: {reply}")
     expect_equal(client.transaction(*increments(keys)), [3, 3], "the next transaction")
 

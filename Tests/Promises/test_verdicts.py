@@ -2,7 +2,7 @@
 
 import pytest
 from clients import CLOSED, RESP2, RESP3, is_error, verdict
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, promise, unless_answered
 from processes import eventually, wait_until
 from stages import CALM, CRASH, LOST_REPLIES, Moment
 
@@ -74,7 +74,7 @@ def test_client_on_its_way_is_closed_if_that_is_wanted(cell):
     with cell.delivery():
         client.send("INCR", key)
     yield Moment.LINKS_LOST
-    expect_equal(client.receive(), CLOSED, "INCR")
+    expect_equal(unless_answered(client.receive(), 2), CLOSED, "INCR")
 
 
 @promise(CRASH, request=["transaction", "script"])
@@ -104,7 +104,7 @@ def test_write_without_a_reply_runs_once(cell, write):
         client.send(*WRITES[write](key))
     yield Moment.LINKS_LOST
     assert cell.stored(key) != "1", "the write has not run"
-    reply = client.receive()
+    reply = unless_answered(client.receive(), 2)
     expect(verdict(reply) == "UNKNOWN", f"the write: {reply}")
     expect_equal(client.call("INCR", key), 3, "the next INCR")
 
