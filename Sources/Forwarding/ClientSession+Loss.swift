@@ -59,6 +59,16 @@ extension ClientSession {
         return returned
     }
 
+    /// Returns how many replies the server owes on the own link, whose last `heldBytes` are not sent.
+    ///
+    /// - Parameter blockedBefore: a blocking command that was sent before this time is blocked, and so is all behind it.
+    public func owedOnOwnLink(heldBytes: Int, blockedBefore: Int) -> Int {
+        guard let box = pinBox, isMatched, let kind = box.sent.firstKind, let sentAt = box.sent.firstSentAt else { return 0 }
+        let mayBlock = [.blocking, .blocksWhenTold, .readBlocksWhenTold, .waitsForReplicas].contains(kind)
+        if mayBlock, sentAt < blockedBefore { return 0 }
+        return heldBytes == 0 ? box.sent.count : box.sent.all(unsentBytes: heldBytes).count { $0.wasHandedOver }
+    }
+
     /// Refuses the complete request of the last ``Step/needLink(end:)`` for lack of a master. Returns the reply to
     /// the client, usually `refusal`.
     ///

@@ -190,6 +190,11 @@ final class OwnLink: UpstreamLinkOwner {
     func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
     var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
 
+    func owedReplyCount(on link: UpstreamLink) -> Int {
+        let blockedBefore = context.loop.nowMilliseconds - UpstreamLink.blockedAfterMilliseconds
+        return client.session.owedOnOwnLink(heldBytes: link.heldBackBytes, blockedBefore: blockedBefore)
+    }
+
     // MARK: Replies
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {

@@ -284,6 +284,11 @@ final class Worker {
         control.loop(context.index, serves: pool, generation: generation)
     }
 
+    /// Returns how many replies the servers of `pools` owe to this loop.
+    func owedReplyCount(at pools: [Int]) -> Int {
+        pools.filter(context.pools.indices.contains).reduce(0) { $0 + context.pools[$1].owedReplyCount }
+    }
+
     /// Notes the address from which the watch now connects to Redis.
     func watchSpeaks(from address: [UInt8]) { context.ownTraffic.hide(from: address) }
 

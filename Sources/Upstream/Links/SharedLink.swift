@@ -485,6 +485,15 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         retire()
     }
 
+    public func owedReplyCount(on link: UpstreamLink) -> Int {
+        guard let next = session.ledger.next else { return 0 }
+        let isLate = loop.nowMilliseconds - waitingSince > UpstreamLink.blockedAfterMilliseconds
+        if isLate, session.mayBeBlocked, session.ledger.isOnly(next) { return 0 }
+        let heldBytes = link.isHeld ? unsentBytes(of: link) : 0
+        guard heldBytes > 0 else { return session.ledger.count }
+        return session.expectsReply(unsentBytes: heldBytes + (translations?.savedBytes ?? 0)) ? session.ledger.count : 0
+    }
+
     /// Ends a disowned link once its server owes no more replies.
     private func endIfAnswered() {
         guard let link else { return }

@@ -249,6 +249,12 @@ public final class UpstreamLink: StreamSocketDelegate {
     var hasOnlyBlockingCommand: Bool { isReady && unsentBytes == 0 && owner?.hasOnlyBlockingCommand == true }
     var isGone: Bool { socket == nil }
 
+    /// How long a command that may block must be unanswered to count as blocked, in milliseconds.
+    public static let blockedAfterMilliseconds = 100
+    /// The unsent bytes that stay so until the route opens.
+    public var heldBackBytes: Int { isHeld ? unsentBytes : 0 }
+    var owedReplyCount: Int { isReady ? owner?.owedReplyCount(on: self) ?? 0 : 0 }
+
     /// Keeps the link only until its blocking command ends.
     func beginUnblocking() {
         isUnblocking = true

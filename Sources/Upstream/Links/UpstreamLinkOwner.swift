@@ -19,6 +19,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
     /// Whether a blocking command is all that is in flight on the link.
     var hasOnlyBlockingCommand: Bool { get }
+    /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
+    func owedReplyCount(on link: UpstreamLink) -> Int
 }
 
 extension UpstreamLinkOwner {
@@ -27,6 +29,7 @@ extension UpstreamLinkOwner {
     public func linkDrained(_ link: UpstreamLink) {}
     public func linkIsEnding(_ link: UpstreamLink) {}
     public var hasOnlyBlockingCommand: Bool { false }
+    public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
 }
 
 /// Why a link ended.

@@ -161,6 +161,9 @@ public final class UpstreamPool {
     /// Whether a question would probably be answered now.
     var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!links.isLost || sharedLinks.acceptingCount > 0) }
 
+    /// The replies that a pause or a reload waits for.
+    public var owedReplyCount: Int { links.all.values.reduce(0) { $0 + $1.owedReplyCount } }
+
     /// Counters since the start.
     package var counters = PoolCounters()
     /// Commands by kind, from clients of all fronts.

@@ -219,6 +219,11 @@ final class StreamedRequest: UpstreamLinkOwner {
         }
     }
 
+    func owedReplyCount(on link: UpstreamLink) -> Int {
+        guard case .sending = phase, link.heldBackBytes == 0 else { return 0 }
+        return 1
+    }
+
     func linkDrained(_ link: UpstreamLink) { router.proceed() }
 
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
