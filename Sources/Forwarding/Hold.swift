@@ -12,6 +12,8 @@ public enum Hold: String, Hashable, Sendable {
     case restart
     /// An operator has paused the service.
     case pause
+    /// A reload is about to cut the links, and waits for the replies that they are owed.
+    case reload
 
     /// The reason as shown to clients.
     public var reason: String {
@@ -21,6 +23,7 @@ public enum Hold: String, Hashable, Sendable {
         case .succession: "another master is being confirmed"
         case .restart: "the master is gone, or is back without its data"
         case .pause: "the service is paused"
+        case .reload: "the configuration is being changed"
         }
     }
 }

@@ -150,7 +150,7 @@ private final class ServerLife {
         control.beginDrain = { [unowned self] in if !isDraining { drain() } }
         if settings.reloadsOnChange, !configuration.current.files.isEmpty {
             fileCheck = LoopTimer(loop, milliseconds: Self.fileCheckMilliseconds, repeating: true) { [unowned self] in
-                if configuration.hasChangedFiles() { _ = control.reload() }
+                if configuration.hasChangedFiles() { control.reloads.request() }
             }
         }
         control.beginUpgrade = { [unowned self] done in beginUpgrade(done) }
@@ -166,7 +166,7 @@ private final class ServerLife {
             SignalSource(loop, signal: SIGHUP) { [unowned self] in
                 // Log rotation renames the file and then sends this signal.
                 configuration.logWriter.reopen()
-                _ = control.reload(isRequested: true)
+                control.reloads.demand()
             },
         ]
     }

@@ -21,17 +21,31 @@ extension Settings {
 
         /// Returns whether its master is sought where that of `other` is.
         package func hasServers(of other: Pool) -> Bool {
-            // Clients stay while the routes change.
-            if !routes.isEmpty, !other.routes.isEmpty { return true }
-            guard source == other.source, masterName == other.masterName else { return false }
-            return source != .sentinels || sentinel.addresses.contains { other.sentinel.addresses.contains($0) }
+            switch (source, other.source) {
+            case (.routes, .routes): true
+            case (.sentinels, .sentinels): masterName == other.masterName && sentinel.addresses.contains(where: other.sentinel.addresses.contains)
+            case (.cluster(let seeds), .cluster(let others)): seeds.contains(where: others.contains)
+            case (.fixed(let servers), .fixed(let others)): Set(servers) == Set(others)
+            default: false
+            }
+        }
+
+        /// Returns whether the route of `other` stays open for this pool: it has the same servers, and TLS is neither switched on nor off.
+        package func keepsRoute(of other: Pool) -> Bool {
+            hasServers(of: other) && (!routes.isEmpty || (redis.tls == nil) == (other.redis.tls == nil))
+        }
+
+        /// Returns whether the open links of `other` can serve this pool. A link confirms writes in one way for all its life.
+        package func keepsLinks(of other: Pool) -> Bool {
+            keepsRoute(of: other) && redis.writes.areConfirmed == other.redis.writes.areConfirmed
+                && redis.writes.holdsReads == other.redis.writes.holdsReads
         }
 
         /// Returns whether `other` is found and queried in the same way, apart from the credentials.
         package func isWatched(as other: Pool) -> Bool {
             var (own, others) = (sentinel, other.sentinel)
             (own.credentials, own.redisCredentials, others.credentials, others.redisCredentials) = (nil, nil, nil, nil)
-            return source == other.source && own == others && redis.tls == other.redis.tls
+            return source == other.source && isDescribed == other.isDescribed && own == others && redis.tls == other.redis.tls
                 && redis.probeIntervalMilliseconds == other.redis.probeIntervalMilliseconds
                 && redis.probeTimeoutMilliseconds == other.redis.probeTimeoutMilliseconds && redis.reading == other.redis.reading
         }

@@ -30,8 +30,8 @@ package struct SettingsChange: Sendable {
             let reason = "would listen elsewhere, as a password or an allowlist has come or gone: that changes with a restart only"
             errors.append(SettingsError(new.resolved.source(of: key), key: key.path, reason))
         }
-        // Whoever changes the routes means the clients to follow.
-        let isRouted = [old, new].allSatisfy { !$0.resolved[.routes].routes.isEmpty }
+        // Routes at the top of the file say where an address without a name leads, so that is no accident.
+        let isRouted = !new.resolved[.routes].routes.isEmpty
         if errors.isEmpty, !isRouted, let error = Self.movedAddress(old.settings, new) { errors.append(error) }
         keys = changed
         self.errors = errors
@@ -63,6 +63,8 @@ extension SettingKey {
 
     private static let live = Set(
         ([
+            .upstream, .cluster, .sentinelAddresses, .sentinelMasterNames,
+            .redisTLS, .redisTLSServerName, .redisTLSVerify, .sentinelTLS, .sentinelTLSServerName, .sentinelTLSVerify,
             .sentinelUser, .sentinelPassword, .sentinelRedisUser, .sentinelRedisPassword, .sentinelOnQuorumLoss, .sentinelLease, .redisUser,
             .redisPassword, .redisWatchUser, .redisWatchPassword, .redisInfo, .redisTLSCA, .redisTLSCert, .redisTLSKey,
             .sentinelTLSCA, .sentinelTLSCert, .sentinelTLSKey, .listenTLSCert, .listenTLSKey, .listenTLSClientCA, .listenSentinelPassword,

@@ -30,6 +30,8 @@ package final class RoutePublisher {
 
     /// Whether every loop uses the current route.
     package var isOpen: Bool { round.isOpen }
+    /// Whether there is a route, if only a held one.
+    var hasPlace: Bool { place != nil }
     /// The reasons why nothing is sent although there is a route.
     package var holds: Set<Hold> { round.holds }
 
@@ -66,10 +68,10 @@ package final class RoutePublisher {
     func prepare(for address: SocketAddress, serverName: String) { sink.prepare(pool: pool, for: address, serverName: serverName) }
 
     /// Makes every loop keep its links but send nothing until ``release(_:)``.
-    func hold(_ reason: Hold) { perform(round.held(reason)) }
+    package func hold(_ reason: Hold) { perform(round.held(reason)) }
 
     /// Lets every loop continue, unless there is another reason to hold commands back.
-    func release(_ reason: Hold) { perform(round.released(reason)) }
+    package func release(_ reason: Hold) { perform(round.released(reason)) }
 
     /// Ends every hold but the operator's. Some may remain from a time when other servers or sentinels were watched.
     func releaseAll() { for hold in [Hold.unconfirmed, .promotion, .succession, .handover] { release(hold) } }

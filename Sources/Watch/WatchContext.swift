@@ -42,12 +42,12 @@ package final class WatchContext {
     unowned let events: any WatchEvents
     private let lookups: NameLookups
     /// The group of settings for connections to the pool's servers: `redis` or `pools.NAME`.
-    private let settingsPrefix: String
+    var settingsPrefix = "redis"
     private var generator = SystemRandomNumberGenerator()
     /// What was last logged about the servers' password.
     private var loginTrouble: String?
     /// The settings, with `source`, `sentinel` and `redis` of this pool.
-    var settings: Settings {
+    package internal(set) var settings: Settings {
         didSet {
             redisLogin.change(to: Self.redisLogin(settings))
             sentinelLogin.change(to: .init(settings.sentinel.credentials))
@@ -61,17 +61,16 @@ package final class WatchContext {
     /// What the watch's own connections show.
     private(set) var redisLogin: ChangingLogin
     private(set) var sentinelLogin: ChangingLogin
-    var tls: UpstreamTLSContexts
+    package internal(set) var tls: UpstreamTLSContexts
 
     package init(
-        _ loop: EventLoop, _ log: Logger, pool: Int, settingsPrefix: String, _ settings: Settings, _ tls: UpstreamTLSContexts, _ lookups: NameLookups,
+        _ loop: EventLoop, _ log: Logger, pool: Int, _ settings: Settings, _ tls: UpstreamTLSContexts, _ lookups: NameLookups,
         _ sink: any RouteSink,
         _ events: any WatchEvents
     ) {
         self.loop = loop
         self.log = log
         self.pool = pool
-        self.settingsPrefix = settingsPrefix
         self.settings = settings
         redisLogin = ChangingLogin(Self.redisLogin(settings))
         sentinelLogin = ChangingLogin(.init(settings.sentinel.credentials))

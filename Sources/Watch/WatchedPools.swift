@@ -23,20 +23,35 @@ package final class WatchedPool {
     package let cluster: Int?
     private var linkRefusals = LinkRefusals()
     private var linkFailureReportedAt = 0
-    /// Whether it is no longer in the configuration.
+    /// Whether it is no longer in the configuration. It keeps its last settings.
     package fileprivate(set) var isGone = false
 
-    fileprivate init(
-        _ settings: Settings.Pool, _ context: WatchContext, _ sentinels: SentinelWatcher?, _ watch: any PoolWatch, nodeOf cluster: Int? = nil,
-        role: NodeRole = .master
-    ) {
+    fileprivate init(_ settings: Settings.Pool, _ context: WatchContext, nodeOf cluster: Int? = nil, role: NodeRole = .master) {
         self.role = role
         self.cluster = cluster
         name = settings.name
         self.settings = settings
         self.context = context
-        self.sentinels = sentinels
-        self.watch = watch
+        // Does nothing. The real watch needs the indices of all pools, which are not known yet.
+        watch = ClusterNodeWatch(nil, name: settings.name)
+    }
+
+    fileprivate func configure(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) {
+        isGone = false
+        settings = pool
+        context.settingsPrefix = pool.isDescribed ? "pools.\(pool.name)" : "redis"
+        context.settings = scoped
+        context.tls = tls
+    }
+
+    fileprivate func configure(asNodeOf cluster: WatchedPool) { configure(cluster.settings, cluster.context.settings, cluster.context.tls) }
+
+    /// Cuts the links for good. Nothing that is known of the servers applies to the next ones.
+    fileprivate func leaveServers() {
+        context.routes.close()
+        context.routes.otherServersFollow()
+        context.routes.releaseAll()
+        linkRefusals.ended()
     }
 
     /// The last failovers, oldest first, including one in progress.
@@ -62,7 +77,7 @@ package final class WatchedPool {
 
     /// Reports a failed link to the watch, but not each of many that fail together.
     package func linkFailed() {
-        guard context.loop.nowMilliseconds - linkFailureReportedAt >= Self.linkFailureMilliseconds else { return }
+        guard !isGone, context.loop.nowMilliseconds - linkFailureReportedAt >= Self.linkFailureMilliseconds else { return }
         linkFailureReportedAt = context.loop.nowMilliseconds
         watch.linkFailed()
     }
@@ -73,9 +88,25 @@ package final class WatchedPool {
 
 /// All current and former pools with their watches, by index.
 package final class WatchedPools {
+    /// What an index stands for. A loop's pool cannot change its kind.
+    private struct Identity: Hashable {
+        let name: String
+        let isCombined: Bool
+        let hasRoutes: Bool
+
+        init(_ pool: Settings.Pool) {
+            name = pool.name
+            isCombined = pool.source.isCombined
+            hasRoutes = !pool.routes.isEmpty
+        }
+    }
+
     package private(set) var all: [WatchedPool] = []
-    /// The index of each pool that is no node of another, by name.
+    /// The index of each pool of the current configuration, by name.
     private var indices: [String: Int] = [:]
+    /// The index of each pool that has ever been configured. One that returns gets it again, so that reloads don't make the tables grow.
+    private var places: [Identity: Int] = [:]
+    package var pauses = Pauses() { didSet { for pool in current { applyPause(to: pool) } } }
     private let makeContext: (_ index: Int, _ pool: Settings.Pool, _ settings: Settings, _ tls: UpstreamTLSContexts) -> WatchContext
 
     package init(_ makeContext: @escaping (_ index: Int, _ pool: Settings.Pool, _ settings: Settings, _ tls: UpstreamTLSContexts) -> WatchContext) {
@@ -94,41 +125,82 @@ package final class WatchedPools {
         }
     }
 
-    func index(of name: String) -> Int? { indices[name].flatMap { all[$0].isGone ? nil : $0 } }
+    /// Returns the pools whose links ``apply(_:_:announce:)`` would cut.
+    package func losingLinks(by settings: Settings) -> [WatchedPool] {
+        let wanted = Self.byIdentity(settings)
+        return current.filter { $0.settings.routes.isEmpty && wanted[Identity($0.settings)]?.keepsLinks(of: $0.settings) != true }
+    }
 
-    /// Applies new settings: watches new pools, restarts the watches of pools that have moved, and ends those of removed pools.
-    package func apply(_ settings: Settings, _ tls: TLSContexts) {
-        let common = settings.pools.filter { !$0.isDescribed && index(of: $0.name) == nil }
-        if !common.isEmpty { add(common, settings, tls) }
-        for pool in settings.pools {
-            // A pool that returns gets its old index, so that reloads don't make the tables grow.
-            guard let known = indices[pool.name].map({ all[$0] }) else {
-                add([pool], settings, tls)
+    /// Returns the indices of `pools` and of the masters of their clusters.
+    package func masterIndices(of pools: [WatchedPool]) -> [Int] {
+        let owners = Set(pools.map(\.context.pool))
+        return all.indices.filter { all[$0].role == .master && owners.contains(all[$0].cluster ?? $0) }
+    }
+
+    private static func byIdentity(_ settings: Settings) -> [Identity: Settings.Pool] {
+        Dictionary(settings.pools.map { (Identity($0), $0) }) { first, _ in first }
+    }
+
+    /// Applies new settings: ends the watches of removed pools, restarts those of changed pools, and watches new pools.
+    ///
+    /// - Parameter announce: tells the loops of the pools, and gets those that begin without a route. By then the links to former servers
+    ///   are cut, so these never see a new password, and no new watch has started.
+    package func apply(_ settings: Settings, _ tls: TLSContexts, announce: ([WatchedPool]) -> Void) {
+        let undisturbed = endOutdatedWatches(Self.byIdentity(settings))
+        indices = [:]
+        let configured = settings.pools.map { place($0, settings.scoped(to: $0), tls[pool: $0.name]) }
+        for node in all where !node.isGone {
+            if let cluster = node.cluster { node.configure(asNodeOf: all[cluster]) }
+        }
+        let starting = configured.filter { !undisturbed.contains($0.name) }
+        let sentinels = makeWatches(for: starting)
+        for pool in starting { applyPause(to: pool) }
+        announce(starting.filter { !$0.context.routes.hasPlace })
+        for pool in starting { pool.watch.start() }
+        for watcher in sentinels { watcher.start() }
+        for pool in starting { pool.followReplicas() }
+    }
+
+    /// Ends the watches and the routes that do not fit the `wanted` pools. Returns the names of the pools whose watches go on.
+    private func endOutdatedWatches(_ wanted: [Identity: Settings.Pool]) -> Set<String> {
+        let leaving = Set(current.filter { wanted[Identity($0.settings)] == nil }.map(\.name))
+        var undisturbed: Set<String> = []
+        for pool in current {
+            let next = wanted[Identity(pool.settings)]
+            // Routes know their pools by index, which changes with a pool's kind.
+            let targets = pool.settings.routes.flatMap { [$0.pool] + $0.mirrors.map(\.pool) }
+            if next?.isWatched(as: pool.settings) == true, leaving.isDisjoint(with: targets) {
+                undisturbed.insert(pool.name)
                 continue
             }
-            let (former, wasGone) = (known.settings, known.isGone)
-            (known.settings, known.isGone) = (pool, false)
-            (known.context.settings, known.context.tls) = (settings.scoped(to: pool), tls[pool: pool.name])
-            // If TLS was switched on or off, the old links must not be used any longer. And a password for new servers must not be shown
-            // to the old ones, to which links would go until the new master is found.
-            let hasOtherServers = !pool.hasServers(of: former)
-            if hasOtherServers { known.context.routes.otherServersFollow() }
-            let isPasswordForOthers = pool.redis.credentials != former.redis.credentials && hasOtherServers
-            if (pool.redis.tls == nil) != (former.redis.tls == nil) || isPasswordForOthers { known.context.routes.close() }
-            if wasGone || !pool.isWatched(as: former) { restartWatch(known) }
+            end(pool)
+            pool.isGone = next == nil
+            guard next?.keepsRoute(of: pool.settings) != true else { continue }
+            let nodes = all.filter { $0.cluster == pool.context.pool }
+            if next?.hasServers(of: pool.settings) == true {
+                for part in [pool] + nodes { part.context.routes.close() }
+            } else {
+                for part in [pool] + nodes { part.leaveServers() }
+                for node in nodes { node.isGone = true }
+            }
         }
-        for node in all {
-            guard let cluster = node.cluster else { continue }
-            (node.settings, node.context.settings, node.context.tls) = (
-                all[cluster].settings, all[cluster].context.settings, all[cluster].context.tls
-            )
-        }
-        let wanted = Set(settings.pools.map(\.name))
-        for known in current where !wanted.contains(known.name) {
-            known.isGone = true
-            end(known)
-            known.context.routes.close()
-        }
+        return undisturbed
+    }
+
+    /// Gives `pool` its index and its settings.
+    private func place(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) -> WatchedPool {
+        let index = places[Identity(pool)] ?? all.count
+        if index == all.count { all.append(WatchedPool(pool, makeContext(index, pool, scoped, tls))) }
+        places[Identity(pool)] = index
+        indices[pool.name] = index
+        all[index].configure(pool, scoped, tls)
+        return all[index]
+    }
+
+    private func applyPause(to pool: WatchedPool) {
+        let isPaused = pauses.cover(pool.settings)
+        // The route outlasts its watches, and may be held since before the pool was removed.
+        if isPaused != pool.watch.topology.isPaused || isPaused != pool.context.routes.holds.contains(.pause) { pool.watch.pause(isPaused) }
     }
 
     package func stop() { for pool in current { end(pool) } }
@@ -143,32 +215,27 @@ package final class WatchedPools {
         pool.sentinels = nil
     }
 
-    /// Adds `pools`, which share their sentinels.
-    private func add(_ pools: [Settings.Pool], _ settings: Settings, _ tls: TLSContexts) {
-        let contexts = pools.enumerated().map {
-            makeContext(all.count + $0.offset, $0.element, settings.scoped(to: $0.element), tls[pool: $0.element.name])
+    /// Gives each of `pools` a new watch, and returns the watchers of their sentinels. Nothing is started.
+    private func makeWatches(for pools: [WatchedPool]) -> [SentinelWatcher] {
+        var watchers: [SentinelWatcher] = []
+        // The masters of `sentinel.master_names` have the same settings, so their watches always begin and end together.
+        var shared: SentinelWatcher?
+        for pool in pools {
+            switch pool.settings.source {
+            case .routes(let routes, let faults): pool.watch = RoutedPools(pool.context, routes, faults, name: pool.name, pools: indices)
+            case .fixed(let servers): pool.watch = FixedUpstream(pool.context, servers, name: pool.name)
+            case .cluster(let seeds): pool.watch = ClusterWatch(pool.context, seeds, name: pool.name)
+            case .sentinels:
+                let sentinels = (pool.settings.isDescribed ? nil : shared) ?? SentinelWatcher(pool.context)
+                if !pool.settings.isDescribed { shared = sentinels }
+                if sentinels.masters.isEmpty { watchers.append(sentinels) }
+                let watch = MasterWatch(pool.context, sentinels, masterName: pool.settings.masterName, poolName: pool.name)
+                sentinels.masters.append(watch)
+                pool.sentinels = sentinels
+                pool.watch = watch
+            }
         }
-        let (sentinels, watches) = makeWatches(pools, contexts)
-        for (index, pool) in pools.enumerated() {
-            indices[pool.name] = all.count
-            all.append(WatchedPool(pool, contexts[index], sentinels, watches[index]))
-        }
-        for watch in watches { watch.start() }
-        sentinels?.start()
-        for pool in all.suffix(pools.count) { pool.followReplicas() }
-    }
-
-    private func makeWatches(_ pools: [Settings.Pool], _ contexts: [WatchContext]) -> (SentinelWatcher?, [any PoolWatch]) {
-        if case .routes(let routes, let faults)? = pools.first?.source {
-            return (nil, contexts.map { RoutedPools($0, routes, faults, name: pools[0].name, pools: indices) })
-        }
-        if case .fixed(let servers)? = pools.first?.source { return (nil, contexts.map { FixedUpstream($0, servers, name: pools[0].name) }) }
-        if case .cluster(let nodes)? = pools.first?.source { return (nil, contexts.map { ClusterWatch($0, nodes, name: pools[0].name) }) }
-        guard let first = contexts.first else { return (nil, []) }
-        let sentinels = SentinelWatcher(first)
-        let watches = zip(pools, contexts).map { MasterWatch($1, sentinels, masterName: $0.masterName, poolName: $0.name) }
-        sentinels.masters = watches
-        return (sentinels, watches)
+        return watchers
     }
 
     /// Returns how writes are confirmed at the master of `pool`, or at each of its cluster.
@@ -188,28 +255,15 @@ package final class WatchedPools {
         var settings = cluster.settings
         settings.name = "\(cluster.name)/\(name)\(role == .master ? "" : " (\(role))")"
         // A node that comes back keeps its index, so that the tables do not grow.
-        if let known = all.first(where: { $0.name == settings.name && $0.cluster == pool }) {
-            known.watch = ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name)
-            return known.context
+        let index = all.firstIndex { $0.name == settings.name && $0.cluster == pool } ?? all.count
+        if index == all.count {
+            let context = makeContext(index, cluster.settings, cluster.context.settings, cluster.context.tls)
+            context.observers = cluster.context.observers
+            all.append(WatchedPool(settings, context, nodeOf: pool, role: role))
         }
-        let context = makeContext(all.count, cluster.settings, cluster.context.settings, cluster.context.tls)
-        context.observers = cluster.context.observers
-        all.append(
-            WatchedPool(
-                settings, context, nil, ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name), nodeOf: pool, role: role))
-        return context
-    }
-
-    /// Replaces the watch of a pool that has other sentinels or servers now.
-    private func restartWatch(_ pool: WatchedPool) {
-        let isPaused = pool.watch.topology.isPaused
-        end(pool)
-        let (sentinels, watches) = makeWatches([pool.settings], [pool.context])
-        guard let watch = watches.first else { return }
-        (pool.sentinels, pool.watch) = (sentinels, watch)
-        if isPaused { watch.pause(true) }
-        watch.start()
-        sentinels?.start()
-        pool.followReplicas()
+        let node = all[index]
+        node.configure(asNodeOf: cluster)
+        node.watch = ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name)
+        return node.context
     }
 }

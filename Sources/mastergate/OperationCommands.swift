@@ -42,7 +42,8 @@ struct AdminOptions: ParsableArguments {
 /// The admin port of a running Mastergate, and the master that a command is for.
 struct OperationOptions: ParsableArguments {
     @OptionGroup var admin: AdminOptions
-    @Option(help: ArgumentHelp("The master, by the sentinels' name; not needed where one is served", valueName: "name")) var masterName: String?
+    @Option(help: ArgumentHelp("The pool or master; without it, the only one, or all for pause and resume", valueName: "name")) var masterName:
+        String?
 
     /// Sends the command and prints the response. Exits with an error if the command was refused.
     func give(_ command: String) throws {

@@ -79,6 +79,10 @@ import Testing
             ])
         #expect(try errors(pools, pools + "services: {main: {routes: [{pool: main}]}, web: {routes: [{pool: other}]}}") == [])
         #expect(try errors(pools, "pools: {another: {servers: y}}") == [])
+        #expect(try errors(pools, pools + "routes: [{pool: other}]") == [])
+        #expect(try errors(pools + "routes: [{prefix: o, pool: other}, {pool: main}]", pools) == [])
+        #expect(try errors(pools + "routes: [{pool: other}]", pools).count == 1)
+        #expect(try errors("upstream: x", "cluster: y\nredis: {tls: true}") == [])
         let named = "listen: {address: \"main=:6379\"}\nhttp: {address: off}\n" + pools
         #expect(try errors(named, named + "services: {web: {routes: [{pool: other}]}}") == [])
     }

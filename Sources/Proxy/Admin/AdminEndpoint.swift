@@ -187,9 +187,10 @@ final class AdminEndpoint {
     /// Runs an operator's command, and passes the result to `done` on the control loop.
     ///
     /// - Parameters:
-    ///   - query: may contain `master=NAME` or `pool=NAME`, which is optional if there is only one pool.
+    ///   - query: may contain `master=NAME` or `pool=NAME`, which a failover needs if there are several pools.
     ///   - peer: the client's address.
     func command(_ path: String, query: String, from peer: SocketAddress? = nil, _ done: @escaping (AdminPage) -> Void) {
+        let poolName = Self.value("master", in: query) ?? Self.value("pool", in: query)
         switch path {
         case "/try": tryCommand(query, peer, done)
         case "/drain":
@@ -214,41 +215,47 @@ final class AdminEndpoint {
             let text = pools.isEmpty ? "no service has faults" : "\(state ?? ""), until the configuration changes: \(pools.joined(separator: ", "))"
             done(AdminPage(status: pools.isEmpty ? 404 : 200, text: text + "\n"))
         case "/reload":
-            let problem = control.reload(isRequested: true)
-            done(AdminPage(status: problem == nil ? 200 : 409, text: (problem ?? "reloaded") + "\n"))
-        case "/failover", "/pause", "/resume":
-            let name = Self.value("master", in: query) ?? Self.value("pool", in: query)
-            let pools = control.pools.current
-            let masters = pools.filter { if case .routes = $0.settings.source { false } else { true } }
-            guard let pool = name.map({ name in pools.first { $0.name == name } }) ?? (masters.count == 1 ? masters[0] : nil) else {
-                return done(noSuchPool(name == nil ? "no master is named" : "no such master"))
+            control.reloads.demand { outcome in
+                let lines = outcome.problems.isEmpty ? ["reloaded"] : outcome.problems
+                done(AdminPage(status: outcome.problems.isEmpty ? 200 : 409, text: lines.joined(separator: "\n") + "\n"))
             }
-            command(path, for: pool, done)
+        case "/failover": failOver(poolName, done)
+        case "/pause": pause(poolName, done)
+        case "/resume": resume(poolName, done)
         default:
             done(AdminPage(status: 404, text: "no such command; there are /failover /pause /resume /reload /drain /upgrade /log_level /faults\n"))
         }
     }
 
-    private func command(_ path: String, for pool: WatchedPool, _ done: @escaping (AdminPage) -> Void) {
-        let master = pool.name
-        switch path {
-        case "/failover":
-            control.planFailover(pool) { outcome in
-                switch outcome {
-                case .switched(let old, let new, let milliseconds):
-                    done(AdminPage(status: 200, text: "\(master): \(old.endpoint) -> \(new.endpoint) in \(milliseconds) ms\n"))
-                case .failed(let reason): done(AdminPage(status: 409, text: "\(master): \(reason)\n"))
-                }
-            }
-        case "/pause":
-            control.pause(pool) { inFlight in
-                let rest = inFlight == 0 ? "nothing is in flight" : "still in flight: \(inFlight)"
-                done(AdminPage(status: 200, text: "\(master): paused; \(rest)\n"))
-            }
-        default:
-            control.resume(pool)
-            done(AdminPage(status: 200, text: "\(master): resumed\n"))
+    private func failOver(_ name: String?, _ done: @escaping (AdminPage) -> Void) {
+        let candidates = control.pools.current.filter { name == nil ? $0.settings.routes.isEmpty : $0.name == name }
+        guard let pool = candidates.first, candidates.count == 1 else {
+            return done(noSuchPool(name == nil ? "no master is named" : "no such master"))
         }
+        control.planFailover(pool) { outcome in
+            switch outcome {
+            case .switched(let old, let new, let milliseconds):
+                done(AdminPage(status: 200, text: "\(pool.name): \(old.endpoint) -> \(new.endpoint) in \(milliseconds) ms\n"))
+            case .failed(let reason): done(AdminPage(status: 409, text: "\(pool.name): \(reason)\n"))
+            }
+        }
+    }
+
+    private func pause(_ name: String?, _ done: @escaping (AdminPage) -> Void) {
+        guard name == nil || control.pools.current.contains(where: { $0.name == name }) else { return done(noSuchPool("no such master")) }
+        let subject = name ?? control.masterNames
+        control.pause(name) { inFlight in
+            let rest = inFlight == 0 ? "nothing is in flight" : "still in flight: \(inFlight)"
+            done(AdminPage(status: 200, text: "\(subject): paused; \(rest)\n"))
+        }
+    }
+
+    private func resume(_ name: String?, _ done: @escaping (AdminPage) -> Void) {
+        // A reload may have removed the pool since it was paused.
+        let isKnown = name == nil || control.pools.all.contains { $0.name == name && $0.cluster == nil }
+        guard isKnown else { return done(noSuchPool("no such master")) }
+        control.resume(name)
+        done(AdminPage(status: 200, text: "\(name ?? control.masterNames): resumed\n"))
     }
 }
 

@@ -19,7 +19,7 @@ extension ControlPlane {
     /// Returns the replicas that answer reads.
     func readingReplicas(_ counters: LoopCounters) -> [(pool: String, address: String, counters: PoolCounters)] {
         zip(pools.all, counters.nodes).compactMap { replica, counters in
-            guard replica.role == .replica, let owner = replica.cluster else { return nil }
+            guard replica.role == .replica, !replica.isGone, let owner = replica.cluster else { return nil }
             let pool = pools.all[owner].name
             return (pool, String(replica.name.dropFirst(pool.count + 1).prefix { $0 != " " }), counters)
         }

@@ -5,13 +5,17 @@ import Settings
 
 /// The current settings, and how to read them again.
 final class Configuration {
-    /// The result of reading the settings again.
-    enum Outcome {
-        case unchanged
-        /// The values of these keys have changed.
-        case changed([String])
-        /// None of the new settings was applied, for these reasons.
-        case refused([String])
+    /// Settings that were read again, and are not in force yet.
+    struct Candidate {
+        let loaded: LoadedSettings
+        let changedKeys: [String]
+        /// The files as they were then. A later change needs another reload.
+        fileprivate let stamps: [FileStamp?]
+    }
+
+    /// Why none of the new settings is applied.
+    struct Refusal: Error {
+        let reasons: [String]
     }
 
     private(set) var current: LoadedSettings
@@ -51,25 +55,25 @@ final class Configuration {
         return true
     }
 
-    /// Reads the settings again, and applies all of them or none.
-    ///
-    /// - Parameter objections: returns reasons to refuse settings that are valid in themselves.
-    func reread(_ objections: (Settings) -> [String]) -> Outcome {
+    /// Reads the settings again. ``adopt(_:)`` or ``noteRefusal()`` follows.
+    func read() throws(Refusal) -> Candidate {
         stamps = current.files.map { FileStamp($0) }
-        do throws(SettingsErrors) {
-            let fresh = try load(followed)
-            let change = SettingsChange(from: current, to: fresh)
-            isLastReadingGood = change.errors.isEmpty
-            guard change.errors.isEmpty else { return .refused(change.errors.map(\.description)) }
-            let objections = objections(fresh.settings)
-            isLastReadingGood = objections.isEmpty
-            guard objections.isEmpty else { return .refused(objections) }
-            current = fresh
-            stamps = fresh.files.map { FileStamp($0) }
-            return change.keys.isEmpty ? .unchanged : .changed(change.keys.map(\.path))
+        let fresh: LoadedSettings
+        do {
+            fresh = try load(followed)
         } catch {
-            isLastReadingGood = false
-            return .refused(error.errors.map(\.description))
+            throw Refusal(reasons: error.errors.map(\.description))
         }
+        let change = SettingsChange(from: current, to: fresh)
+        guard change.errors.isEmpty else { throw Refusal(reasons: change.errors.map(\.description)) }
+        return Candidate(loaded: fresh, changedKeys: change.keys.map(\.path), stamps: fresh.files.map { FileStamp($0) })
     }
+
+    func adopt(_ candidate: Candidate) {
+        current = candidate.loaded
+        stamps = candidate.stamps
+        isLastReadingGood = true
+    }
+
+    func noteRefusal() { isLastReadingGood = false }
 }

@@ -45,8 +45,7 @@ final class ControlPlane {
         var log = log
         // The sentinels' name for the master, in the field `master`, may be another one. For pools of the same sentinels it is the same.
         if pool.isDescribed { log[metadataKey: "pool"] = "\(pool.name)" }
-        return WatchContext(
-            loop, log, pool: index, settingsPrefix: pool.isDescribed ? "pools.\(pool.name)" : "redis", settings, tls, lookups, self, self)
+        return WatchContext(loop, log, pool: index, settings, tls, lookups, self, self)
     }
     private lazy var lookups: NameLookups = NameLookups(loop, log) { [mailbox] work in mailbox.post { work($0.lookups) } }
     private(set) var documents: KubernetesWatch?
@@ -56,9 +55,8 @@ final class ControlPlane {
     /// Handlers for answers from other loops; see ``expectAnswers(_:)``.
     var questions: [Int: (any Sendable) -> Bool] = [:]
     var lastQuestion = 0
-    /// The timers of all pauses that wait for commands in flight.
-    var quietWaits: [Int: LoopTimer] = [:]
-    var lastQuietWait = 0
+    private(set) lazy var polls = Polls(loop)
+    private(set) lazy var reloads = Reloads(self)
     /// Called for each worker loop whose connections have all ended, with the number of the request to end them.
     var drained: ((Int) -> Void)?
 
@@ -85,7 +83,7 @@ final class ControlPlane {
         loop.sleepLimitMilliseconds = Worker.sleepLimitMilliseconds
         loop.slept = { [unowned self] in loopSlept($0) }
         noteDocumentProblems(since: [])
-        pools.apply(settings, tls)
+        pools.apply(settings, tls) { _ in }
         followDocuments()
     }
 
@@ -94,8 +92,7 @@ final class ControlPlane {
         guard let wanted = settings.kubernetes else { return }
         documents = KubernetesWatch(loop, log, wanted, lookups) { [unowned self] in
             configuration.followed = $0
-            _ = reload()
-            documents?.tell(configuration.current.verdicts)
+            reloads.request { [unowned self] _ in documents?.tell(configuration.current.verdicts) }
         }
         documents?.start()
     }
@@ -122,14 +119,16 @@ final class ControlPlane {
         let known = names.indices.map { index in
             let cluster = pools.all.isEmpty ? nil : pools.all[index].cluster
             let name = names[cluster ?? index]
-            let pool = poolsByName[name]
-            let isGone = pool == nil || (!pools.all.isEmpty && pools.all[cluster ?? index].isGone)
+            // A pool that is gone keeps its kind and settings, while its name may stand for another one.
+            let watched = pools.all.isEmpty ? nil : pools.all[index]
+            let pool = watched?.settings ?? poolsByName[name]
+            let isGone = watched?.isGone == true
             let leadsToCluster = pool?.source.isCombined == true
             let kind: LoopPlan.Pool.Kind =
                 cluster == nil ? leadsToCluster ? .cluster : .server : .node(pools.all[index].role)
             return LoopPlan.Pool(
                 kind: kind, name: names[index],
-                settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: tls[pool: name].redis,
+                settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: (watched?.context.tls ?? tls[pool: name]).redis,
                 census: censuses[index], isGone: isGone,
                 caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init))
         }
@@ -157,9 +156,17 @@ final class ControlPlane {
     func settingsChanged(_ tls: TLSContexts) {
         noteServiceNames()
         self.tls = tls
-        pools.apply(settings, tls)
-        while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
-        for worker in workerMailboxes { worker.post { [settings, plan, tls] in $0.settingsChanged(settings, plan, tls) } }
+        pools.apply(settings, tls) { beginning in
+            while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
+            // Clients that move to a new pool must find it paused at once: they may have waited for longer than a failover may take.
+            let topologies = beginning.map { ($0.context.pool, $0.watch.topology) }
+            for worker in workerMailboxes {
+                worker.post { [settings, plan, tls] worker in
+                    worker.settingsChanged(settings, plan, tls)
+                    for (pool, topology) in topologies { worker.topologyChanged(pool: pool, topology) }
+                }
+            }
+        }
     }
 
     /// Makes all watches confirm their masters after a loop was suspended, as when a virtual machine is paused.
@@ -275,6 +282,7 @@ struct ControlDoor: ControlEvents {
     func loop(_ loop: Int, doubtedMasterOf pool: Int, count: Int) {
         mailbox.post { control in
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
+            guard !control.pools.all[pool].isGone else { return }
             control.pools.all[pool].watch.masterDoubted("a reply that no master gives")
         }
     }

@@ -1,0 +1,117 @@
+import Certificates
+import EventLoop
+import Logging
+import Settings
+import Watch
+
+/// One change of the configuration. It is applied as a whole or not at all.
+///
+///     read ──▶ pools that lose their links are held ──▶ their servers have answered ──▶ applied ──▶ every loop has it
+///       └──▶ refused
+///
+/// The former settings and watches stay in force during the wait, because confirmed writes need their watch to be answered.
+final class Reload {
+    struct Outcome {
+        let isRefused: Bool
+        /// The reasons for a refusal, and the TLS files that cannot be used.
+        let problems: [String]
+    }
+
+    /// How long a reload waits for the new master of a paused pool to be found.
+    private static let searchLimitMilliseconds = 2000
+
+    private let control: ControlPlane
+    private let done: (Outcome) -> Void
+    private var tls: TLSContexts
+    private var problems: [String] = []
+    private var held: [WatchedPool] = []
+    private var configuration: Configuration { control.configuration }
+    private var log: Logger { control.log }
+
+    init(_ control: ControlPlane, _ done: @escaping (Outcome) -> Void) {
+        self.control = control
+        self.done = done
+        tls = control.tls
+    }
+
+    func begin() {
+        ServiceNotification.reloading()
+        do {
+            let candidate = try configuration.read()
+            problems = tls.reread(candidate.loaded.settings, log)
+            // Without its TLS files a pool would be contacted in plain text.
+            guard !tls.lacksTLS(of: candidate.loaded.settings) else { return refuse(problems) }
+            // The files that were read before need not fit other servers.
+            guard problems.isEmpty || control.pools.losingLinks(by: candidate.loaded.settings).isEmpty else { return refuse(problems) }
+            holdPools(for: candidate)
+        } catch {
+            refuse(error.reasons)
+        }
+    }
+
+    private func holdPools(for candidate: Configuration.Candidate) {
+        held = control.pools.losingLinks(by: candidate.loaded.settings)
+        for pool in held { pool.context.routes.hold(.reload) }
+        if !held.isEmpty { log.notice("commands wait for the reload", metadata: ["pools": "\(held.map(\.name).joined(separator: ","))"]) }
+        // The commands that wait meanwhile need the rest of their time for the new master to be found.
+        let limit = min(ControlPlane.quietLimitMilliseconds, control.settings.failover.holdMilliseconds / 2)
+        control.awaitReplies(from: held, until: control.loop.nowMilliseconds + limit) { [self] owed in
+            if owed > 0 { log.warning("the reload cuts off commands that the former servers have not answered", metadata: ["commands": "\(owed)"]) }
+            apply(candidate)
+        }
+    }
+
+    private func apply(_ candidate: Configuration.Candidate) {
+        let former = configuration.current
+        configuration.adopt(candidate)
+        publish()
+        if candidate.changedKeys.isEmpty {
+            log.notice("configuration read again: nothing has changed")
+        } else {
+            log.notice("configuration read again", metadata: ["changed": "\(candidate.changedKeys.joined(separator: ","))"])
+        }
+        let formerWarnings = Set(former.allWarnings)
+        for warning in configuration.current.allWarnings where !formerWarnings.contains(warning) { log.warning("\(warning)") }
+        control.noteDocumentProblems(since: former.documentProblems)
+        configuration.applyLogLevel()
+        // The watches publish maps and cut links at the end of the turn, and that must come first.
+        control.loop.atTurnEnd { [self] in
+            for pool in held { pool.context.routes.release(.reload) }
+            awaitPausedMasters()
+        }
+    }
+
+    /// A `resume` may follow at once. Commands that have waited for longer than `failover.hold` would fail then, if there were no master yet.
+    private func awaitPausedMasters() {
+        let unknown: Polls.Count = { [control] counted in
+            let paused = control.pools.current.map(\.watch).filter(\.topology.isPaused)
+            counted(paused.count { $0.topology.availability != .serving || $0.cluster?.unownedSlots.isEmpty == false })
+        }
+        control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.searchLimitMilliseconds, of: unknown) { [self] _ in
+            end(isRefused: false)
+        }
+    }
+
+    private func refuse(_ reasons: [String]) {
+        configuration.noteRefusal()
+        // Certificates are renewed independently of the configuration, so they are read again even if it is refused.
+        tls = control.tls
+        problems = reasons + tls.reread(control.settings, log).filter { !reasons.contains($0) }
+        publish()
+        for reason in reasons { log.error("the new configuration is refused whole; the one in force stays", metadata: ["error": "\(reason)"]) }
+        end(isRefused: true)
+    }
+
+    /// The workers get the settings before the log tells of them, so whoever acts on the log finds them in force.
+    private func publish() {
+        control.settingsChanged(tls)
+        for leg in tls.renewedLegs { log.notice("TLS files read again", metadata: ["leg": "\(leg)"]) }
+    }
+
+    private func end(isRefused: Bool) {
+        control.awaitLoops { [self] in
+            ServiceNotification.ready()
+            done(Outcome(isRefused: isRefused, problems: problems))
+        }
+    }
+}
