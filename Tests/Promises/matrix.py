@@ -90,7 +90,7 @@ def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
         assert inspect.isgeneratorfunction(function) == bool(stage.plot), "a promise yields if and only if its stage has a plot"
         parameters = []
         for topology, protocol, *values in itertools.product(TOPOLOGIES, protocols, *variants.values()):
-            if where(topology.layout):
+            if topology.takes(function) and where(topology.layout):
                 case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
                 marks = [pytest.mark.xdist_group(case.group)]
                 if case.issue:
@@ -127,7 +127,7 @@ class Cell:
         self.patience = 0.3 if case.issue and case.issue.hangs and not scene.run_xfail else PATIENCE
 
     def key(self, name="key", shard=None):
-        return f"{(shard or self.home).prefix}{self.name}:{name}"
+        return f"{self.layout.client_prefix(shard or self.home)}{self.name}:{name}"
 
     def long_key(self):
         return self.key("x" * PADDING)
@@ -168,7 +168,7 @@ class Cell:
 
     def stored(self, key, shard=None):
         """The value that the master really has."""
-        return (shard or self.home).master.direct.must("GET", key)
+        return (shard or self.home).master.direct.must("GET", self.layout.stored_name(key))
 
     def gate(self, settings=None, purpose=None, ready=True):
         """A Mastergate that is shared with the cells that name the same settings and purpose."""

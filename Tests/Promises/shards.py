@@ -3,7 +3,7 @@
 import contextlib
 
 from processes import HOST, eventually, wait_until
-from servers import Sentinel, Server, fields
+from servers import Sentinel, Server, fields, version
 
 
 class Shard:
@@ -156,7 +156,10 @@ def form_cluster(shards):
 
     def line(node, viewer, role, master, epoch, slots=""):
         flags = f"myself,{role}" if node is viewer else role
-        return f"{name(node)} {node.address}@{node.bus} {flags} {master} 0 0 {epoch} connected {slots}".strip()
+        # Valkey crashes at SPUBLISH on a master that has neither a replica nor the ID of a shard.
+        is_alone = any(shard.servers == [node] for shard in shards)
+        details = f",,shard-id={name(node)}" if is_alone and version() >= (7, 2) else ""
+        return f"{name(node)} {node.address}@{node.bus}{details} {flags} {master} 0 0 {epoch} connected {slots}".strip()
 
     count = len(shards)
     for viewer in (node for shard in shards for node in shard.servers):

@@ -108,8 +108,9 @@ CONFIRMED = Stage("confirmed", replicas=2)
 CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
 # The cells of each replace the master in their own way.
 HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
-# Its cells empty the servers.
+# The cells of these two empty the servers.
 MARKERS = Stage("markers", replicas=2)
+JUDGED = Stage("judged")
 MOVED_RESTART = Stage("moved_restart", replicas=2)
 # The cells of these start servers of their own.
 RESCUE = Stage("rescue", replicas=0)
@@ -138,4 +139,4 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
-STAGES += [MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES += [JUDGED, MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

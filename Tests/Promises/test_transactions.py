@@ -83,19 +83,6 @@ def test_transaction_without_a_reply_runs_once(cell):
     expect_equal(client.transaction(*increments(keys)), [3, 3], "the next transaction")
 
 
-@promise(CALM, RESP)
-def test_wrong_arguments_are_refused_while_keys_are_watched(cell):
-    client = cell.connect()
-    for command in (["SET", cell.key()], ["GET", cell.key(), "more"]):
-        assert [client.must("WATCH", cell.key()), client.must("MULTI")] == ["OK", "OK"]
-        reply = client.call(*command)
-        # A newer server may take more arguments, and asking the only master would end the watching.
-        may_be_queued = command[0] == "GET" and cell.scene.topology.name in ("replica_reads", "mirror")
-        expect(is_error(reply, "ERR") or (may_be_queued and reply == "QUEUED"), f"{command[0]}: {reply}")
-        reply = client.call("EXEC")
-        expect(is_error(reply, "EXECABORT"), f"EXEC: {reply}")
-
-
 @promise(CALM, [RESP2])
 def test_exec_with_an_argument_ends_the_transaction(cell):
     client = cell.connect()

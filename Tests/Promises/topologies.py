@@ -1,6 +1,7 @@
 """What can stand behind Mastergate. A new topology is one more line in TOPOLOGIES."""
 
 from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 
 from shards import ClusterShard, SentinelShard, Shard, form_cluster
 
@@ -29,6 +30,14 @@ class Layout:
 
     def settings(self):
         return self.home.pool()
+
+    def client_prefix(self, shard):
+        """How a client's keys must begin to reach that shard."""
+        return shard.prefix
+
+    def stored_name(self, key):
+        """The server's name for a client's key."""
+        return key
 
 
 class OneServer(Layout):
@@ -98,11 +107,44 @@ class Cluster(Sharded):
         return {"cluster": [shard.master.address for shard in self.shards]}
 
 
+class Unprefixed(Routed):
+    """The home pool knows its keys without their prefix."""
+
+    def settings(self):
+        settings = super().settings()
+        settings["routes"][0]["remove_prefix"] = True
+        return settings
+
+    def stored_name(self, key):
+        return key.removeprefix(self.home.prefix)
+
+
+class Tagged(Cluster):
+    """A cluster in which `hash_tag` leads every key to `home`."""
+
+    has_shards = False
+
+    def settings(self):
+        return {"pools": {"home": super().settings()}, "routes": [{"pool": "home", "hash_tag": self.home.prefix.strip("{}")}]}
+
+    def client_prefix(self, shard):
+        return "home:"
+
+    def stored_name(self, key):
+        return self.home.prefix + key
+
+
 @dataclass(frozen=True)
 class Topology:
     name: str
     layout: type
     settings: dict = field(default_factory=dict)
+    # Patterns for "file.promise", both without "test_". A variant of another topology takes only the promises in which it may differ.
+    promises: tuple = ("*",)
+
+    def takes(self, function):
+        name = ".".join(part.removeprefix("test_") for part in (function.__module__, function.__name__))
+        return any(fnmatchcase(name, pattern) for pattern in self.promises)
 
 
 TOPOLOGIES = [
@@ -113,4 +155,7 @@ TOPOLOGIES = [
     Topology("replica_reads", Layout, {"redis.read_policy": "prefer_replica"}),
     Topology("mirror", Mirrored, {"mirror_buffer": "1mb"}),
     Topology("cache", Layout, {"cache.keys": ["home:*"]}),
+    Topology("master_reads", Layout, {"redis.read_policy": "prefer_master"}, promises=("judge.*",)),
+    Topology("removed_prefix", Unprefixed, promises=("judge.*", "patterns.*")),
+    Topology("hash_tag", Tagged, promises=("judge.*", "patterns.*")),
 ]

@@ -29,7 +29,8 @@ ROOT = Path(__file__).resolve().parents[2]
 RUNS = 3
 FAILED = "fails"
 DIRECT = Topology("direct", OneServer)
-COLUMNS = {topology.name: topology for topology in [*TOPOLOGIES, Topology("confirmed", Layout, {"writes.confirm": "replicas"})]}
+MAIN_TOPOLOGIES = [topology for topology in TOPOLOGIES if "*" in topology.promises]
+COLUMNS = {topology.name: topology for topology in [*MAIN_TOPOLOGIES, Topology("confirmed", Layout, {"writes.confirm": "replicas"})]}
 ROWS: dict[str, Workload] = {
     "one `GET`": workloads.one_read,
     "a transaction in one write": workloads.transaction,

@@ -1,0 +1,142 @@
+"""Sends a sequence through Mastergate, and yields where the outcome differs from that of the plain Redis."""
+
+import contextlib
+import itertools
+from dataclasses import dataclass
+
+from processes import eventually
+
+from judge.canonical import canonical
+from judge.court import contents
+from judge.frames import Connection, Frame
+from judge.reference import record
+
+
+@dataclass(frozen=True)
+class Difference:
+    # The step, after "in MULTI: " for its reply in a transaction, and after "in EXEC: " for its part of the result.
+    # Or one of "messages", "data" and "mirror".
+    subject: str
+    expected: str
+    actual: str
+    # The steps that had been sent, joined by "; ".
+    history: str
+    # The place of the step in its sequence.
+    index: int
+
+    def __str__(self):
+        return f"{self.subject}\n    Redis:      {self.expected[:200]}\n    Mastergate: {self.actual[:200]}"
+
+
+class Comparison:
+    def __init__(self, court, sequence, is_pipelined, patience):
+        self.court = court
+        self.sequence = sequence
+        self.is_pipelined = is_pipelined
+        self.patience = patience
+        self.records, self.data = record(court, sequence)
+        self.sent = []
+        court.empty()
+        self.client = Connection(court.gate.resp_port, patience)
+        self.peer = Connection(court.gate.resp_port, patience)
+
+    def close(self):
+        """Lets the rest of an abandoned pipeline run, so that it cannot reach the next sequence."""
+        if len(self.sent) < len(self.records):
+            self.client.send_all([["RESET"], ["QUIT"]])
+            for _ in range(1000):
+                if not self.client.read():
+                    break
+        self.client.close()
+        self.peer.close()
+
+    def difference(self, subject, expected, actual, index=None):
+        index = len(self.sequence) if index is None else index
+        return Difference(subject, self.court.abbreviate(expected), self.court.abbreviate(actual), "; ".join(self.sent), index)
+
+    def batches(self):
+        if not self.is_pipelined:
+            return [[entry] for entry in self.records]
+        groups = itertools.groupby(self.records, lambda entry: (entry.is_of_peer, entry.index < len(self.sequence)))
+        return [list(group) for _, group in groups]
+
+    def differences(self):
+        for batch in self.batches():
+            sender = self.peer if batch[0].is_of_peer else self.client
+            sender.send_all([self.court.words(entry.step) for entry in batch])
+            for entry in batch:
+                self.sent.append(entry.step)
+                yield from self.compare_replies(entry, sender.take_replies(len(entry.replies)))
+            yield from self.missing_messages(batch)
+            self.court.replicate()
+        yield from self.surplus_messages()
+        yield from self.compare_data()
+
+    def compare_replies(self, entry, replies):
+        if entry.step == "EXEC" and entry.queued and is_result(entry.replies, entry.queued) and is_result(replies, entry.queued):
+            for queued, expected, actual in zip(entry.queued, entry.replies[0].parts, replies[0].parts, strict=True):
+                yield from self.compare("in EXEC: ", queued, [expected], [actual])
+            return
+        if entry.step.startswith("SCAN 0") and replies and not self.is_pipelined:
+            replies = [self.finish_scan(entry.step, replies[0])]
+        yield from self.compare("" if entry.queued is None else "in MULTI: ", entry, entry.replies, replies)
+
+    def compare(self, context, entry, expected, actual):
+        expected = canonical(entry.step, expected)
+        actual = canonical(entry.step, actual)
+        if expected != actual and entry.step == "CLIENT INFO" and "db=" in expected and "db=" in actual:
+            for wanted in expected.split():
+                name = wanted.partition("=")[0] + "="
+                found = next((field for field in actual.split() if field.startswith(name)), "nothing")
+                if wanted not in actual.split():
+                    yield self.difference(context + entry.step, wanted, found, entry.index)
+        elif expected != actual:
+            yield self.difference(context + entry.step, expected, actual, entry.index)
+
+    def finish_scan(self, step, reply):
+        """Joins the pages of several masters."""
+        keys = ()
+        for _ in range(20):
+            if len(reply.parts) != 2:
+                break
+            cursor, page = reply.parts
+            keys += page.parts
+            if cursor.value == "0":
+                return Frame(reply.kind, (cursor, Frame(page.kind, keys)))
+            self.client.send("SCAN", cursor.value, *self.court.words(step)[2:])
+            (reply,) = self.client.take_replies(1)
+        return reply
+
+    def missing_messages(self, batch):
+        messages = [message for entry in batch for message in entry.messages]
+        for index, message in enumerate(messages):
+            # Redis joins the invalidations of one turn of its loop.
+            is_joined = message.startswith("invalidate") and message in messages[:index]
+            if not is_joined and not self.client.take_message(message):
+                yield self.difference("messages", message, "silence")
+
+    def surplus_messages(self):
+        invalidations = {message for entry in self.records for message in entry.messages if message.startswith("invalidate")}
+        for message in self.client.messages:
+            if message not in invalidations:
+                yield self.difference("messages", "nothing", message)
+
+    def compare_data(self):
+        yield from self.compare_entries("data", self.court.placed(self.data), self.court.stored())
+        if self.court.layout.has_mirror:
+            mirror = self.court.layout.mirror.master
+            if not eventually(lambda: contents(mirror) == self.data, self.patience):
+                yield from self.compare_entries("mirror", self.data, contents(mirror))
+
+    def compare_entries(self, subject, expected, actual):
+        if expected != actual:
+            yield self.difference(subject, ascii(sorted(expected - actual)), ascii(sorted(actual - expected)))
+
+
+def is_result(replies, queued):
+    return len(replies) == 1 and replies[0].kind == "*" and len(replies[0].parts) == len(queued)
+
+
+def first_difference(court, sequence, is_pipelined, patience, is_passed_over):
+    with contextlib.closing(Comparison(court, sequence, is_pipelined, patience)) as comparison:
+        return next((difference for difference in comparison.differences() if not is_passed_over(difference)), None)

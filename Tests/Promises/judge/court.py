@@ -1,0 +1,71 @@
+"""The servers on which sequences run: a plain Redis, and a topology behind Mastergate."""
+
+import functools
+import re
+import shlex
+
+from servers import Server
+
+from judge.sequences import LIMITS
+
+split = functools.cache(shlex.split)
+
+
+class Court:
+    def __init__(self, cell):
+        self.layout = cell.layout
+        self.reads_replicas = cell.scene.topology.settings.get("redis.read_policy") == "prefer_replica"
+        self.reference = Server(cell.scene.workspace)
+        self.reference.start()
+        self.shards = self.layout.shards + ([self.layout.mirror] if self.layout.has_mirror else [])
+        self.prefixes = {"h:": self.layout.client_prefix(cell.home) + "h:", "o:": "o:"}
+        if self.layout.has_shards:
+            self.prefixes["o:"] = self.layout.client_prefix(self.layout.other) + "o:"
+        for server in [self.reference, *(server for shard in self.shards for server in shard.servers)]:
+            server.direct.must("ACL", "SETUSER", "limited", "reset", "on", ">secret", *LIMITS)
+            server.direct.must("SCRIPT", "LOAD", "return 1")
+        # An idle server ends a blocking command only at a tick.
+        cell.home.master.direct.must("CONFIG", "SET", "hz", 100)
+        self.gate = cell.own_gate()
+
+    def close(self):
+        self.reference.kill()
+
+    def words(self, step):
+        return [self.prefixes.get(word[:2], word[:2]) + word[2:] for word in split(step.removeprefix("peer "))]
+
+    def abbreviate(self, text):
+        for short, prefix in self.prefixes.items():
+            text = text.replace(prefix, short)
+        return text
+
+    def empty(self):
+        for shard in self.shards:
+            shard.master.direct.must("FLUSHALL")
+        self.replicate()
+
+    def replicate(self):
+        if self.reads_replicas:
+            # WAIT needs a replicated command of its own connection.
+            self.layout.home.master.direct.pipeline(["PUBLISH", "replicated", ""], ["WAIT", 1, 10_000])
+
+    def stored(self):
+        return {(shard.prefix, *entry) for shard in self.layout.shards for entry in contents(shard.master)}
+
+    def placed(self, entries):
+        """What `stored` should return for the contents of the plain Redis."""
+        placed = set()
+        for database, key, *rest in entries:
+            shard = self.layout.other if self.layout.has_shards and key.startswith(self.prefixes["o:"]) else self.layout.home
+            placed.add((shard.prefix, database, self.layout.stored_name(key), *rest))
+        return placed
+
+
+def contents(server):
+    """For each key: its database, name and value, and whether it expires."""
+    entries = set()
+    for database in re.findall(r"db(\d+):", server.direct.must("INFO", "keyspace")):
+        _, keys = server.direct.pipeline(["SELECT", database], ["KEYS", "*"])
+        replies = server.direct.pipeline(*([command, key] for key in keys for command in ("DUMP", "TTL")), ["SELECT", 0])
+        entries |= {(database, key, replies[2 * index], replies[2 * index + 1] > 0) for index, key in enumerate(keys)}
+    return entries
