@@ -36,8 +36,9 @@
 #                   to the gateway as the JavaScript SDK of Upstash does (root, or sudo: installs it)
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
+# make release-check   the long checks that CI leaves out: conformance, fuzz, sanitize and job-queues
 
-.PHONY: install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
@@ -222,6 +223,13 @@ guides: build
 
 conformance: build
 	python3 Tests/Tools/conformance.py $(CONFORMANCE)
+
+# One after the other, also with -j: they share the build folder, and some depend on timing.
+release-check:
+	$(MAKE) conformance
+	$(MAKE) fuzz
+	$(MAKE) sanitize
+	$(MAKE) job-queues
 
 # Installs by apt what is not there; says nothing when all is.
 dependencies:

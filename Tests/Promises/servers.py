@@ -96,10 +96,10 @@ def fields(text):
 
 
 class Server(Daemon):
-    def __init__(self, workspace, password=None, append_only=False, clustered=False, renamed=()):
+    def __init__(self, workspace, password=None, append_only=False, clustered=False, renamed=(), configuration=()):
         fixed_bus = clustered and version() < (7, 0)
         super().__init__(workspace, workspace.port(also_at=10000 if fixed_bus else 0), password)
-        self.configuration += ['save ""', "repl-diskless-sync no", "repl-timeout 600"]
+        self.configuration += ['save ""', "repl-diskless-sync no", "repl-timeout 600", *configuration]
         self.configuration += [f"user {name} on >{secret} ~* &* {rights}" for (name, secret), rights in RIGHTS.items()]
         self.configuration += [f'rename-command {name} "{new}"' for name, new in renamed]
         if password:

@@ -7,11 +7,18 @@ Exits with 1 when a test fails or when fewer than that ran, with 2 when the run 
 
     python3 Tests/Tools/conformance.py                             # about three minutes
     python3 Tests/Tools/conformance.py --single unit/type/list     # one file of the suite
+    python3 Tests/Tools/conformance.py --topology master_reads     # a topology of the promise matrix; this one has read_policy: prefer_master
+
+With several masters or a mirror, the suite also meets what Tests/Promises/judge/allowed.py lists. It begins each file with FLUSHALL, which
+several pools and hash_tag refuse, so there that step goes to the masters directly.
 
 Another server with its own suite: REDIS_SERVER names the program (of Redis 8 or Valkey, say), REDIS_SUITE its source archive. The
 suite runs without Mastergate first; whatever passes there has to pass behind Mastergate, save for what is named below.
 """
-import argparse, glob, os, re, shutil, signal, socket, subprocess, sys, tarfile, tempfile, time
+import argparse, contextlib, glob, os, re, shutil, signal, socket, subprocess, sys, tarfile, tempfile, time
+
+sys.dont_write_bytecode = True
+import backends
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CACHE = os.path.join(ROOT, '.build', 'conformance')
@@ -183,19 +190,44 @@ def passes(options):
     return [(each('--single', units), flags) for units, flags in ((usual, []), (quiet, QUIET)) if units]
 
 
-def run_suite(options, other, units, flags, folder, log, started):
+def empty_directly(source, backend):
+    """Lets the suite empty the masters before each file without asking Mastergate."""
+    path = os.path.join(source, 'tests', 'support', 'server.tcl')
+    ports = [shard.master.port for shard in backend.layout.shards]
+    with open(path) as file:
+        text = file.read()
+    with open(path, 'w') as file:
+        file.write(text.replace('r flushall', '; '.join('exec redis-cli -h 127.0.0.1 -p %d flushall' % port for port in ports)))
+
+
+def run_suite(options, other, units, flags, folder, log, started, cleanup):
     """Runs one pass of the suite; what it printed, and whether it came to its end."""
     program, archive = other or (shutil.which('redis-server'), fetch_source())
     source = unpack(archive, folder, program)
-    port = free_port()
-    server = start([program, '--port', str(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder,
-                    '--enable-debug-command', 'yes', '--enable-protected-configs', 'yes', '--enable-module-command', 'yes'],
-                   open(log + '.redis', 'wb'))
-    started.append(server)
-    await_answer(port, server, 'redis-server')
+    mode = []
+    if options.direct or options.topology == 'single':
+        port = free_port()
+        server = start([program, '--port', str(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder,
+                        '--enable-debug-command', 'yes', '--enable-protected-configs', 'yes', '--enable-module-command', 'yes'],
+                       open(log + '.redis', 'wb'))
+        started.append(server)
+        await_answer(port, server, 'redis-server')
+        where = ['--upstream', '127.0.0.1:%d' % port]
+    else:
+        # The suite counts replicas, so there is one only where it is read from.
+        replicas = int(options.topology == 'replica_reads')
+        backend = backends.Backend(options.topology, folder, replicas, ('enable-protected-configs yes', 'enable-module-command yes'))
+        cleanup.callback(backend.close)
+        where = backend.flags
+        # An unexpected error ends one test, not the run.
+        mode = ['--durable']
+        if not backend.layout.has_databases:
+            mode += ['--singledb', '--cluster-mode']
+        if len(backend.layout.shards) > 1:
+            empty_directly(source, backend)
     if not options.direct:
-        redis_port, port = port, free_port()
-        proxy = start([options.binary, 'run', '--upstream', '127.0.0.1:%d' % redis_port, '--listen', '127.0.0.1:%d' % port,
+        port = free_port()
+        proxy = start([options.binary, 'run', *where, '--listen', '127.0.0.1:%d' % port,
                        '--http', 'off', '--admin', 'off', '--threads', options.threads] + flags, open(log + '.mastergate', 'wb'))
         started.append(proxy)
         await_answer(port, proxy, 'mastergate')
@@ -204,7 +236,7 @@ def run_suite(options, other, units, flags, folder, log, started):
         for name in SHARED_CONNECTIONS if other else []:
             words += ['--skiptest', name]
         words += SELECTION_BEHIND_PROXY if not other else []
-    words += units
+    words += units + mode
     with open(log, 'wb') as output:
         suite = start(words, output, cwd=source)
         started.append(suite)
@@ -213,9 +245,9 @@ def run_suite(options, other, units, flags, folder, log, started):
             time.sleep(0.5)
     with open(log, errors='replace') as output:
         printed = re.sub(r'\x1b\[[0-9;]*m', '', output.read())
-    for process, name in zip(started, ('redis-server', 'mastergate')):
+    for process in started:
         if process is not suite and process.poll() is not None:
-            printed += '[exception]: %s ended during the run\n' % name
+            printed += '[exception]: %s ended during the run\n' % os.path.basename(process.args[0])
     return printed, suite.poll() is not None
 
 
@@ -225,6 +257,7 @@ def main():
     parser.add_argument('--single', action='append', default=[], metavar='FILE', help='only this file of the suite; may be repeated')
     parser.add_argument('--binary', default=os.path.join(ROOT, '.build', 'release', 'mastergate'), metavar='PATH')
     parser.add_argument('--threads', default=os.environ.get('THREADS', '1'), metavar='N', help='threads of Mastergate')
+    parser.add_argument('--topology', choices=backends.NAMES, default='single', help='what stands behind Mastergate')
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))
 
@@ -267,13 +300,15 @@ def title(line):
 def run_once(options, other):
     """Runs the suite: the lines of what failed, how many tests passed, and whether it came to its end."""
     name = ('direct' if options.direct else 'threads-' + options.threads) + ('-' + os.path.basename(other[1]).split('.tar')[0] if other else '')
+    if not options.direct and options.topology != 'single':
+        name += '-' + options.topology
     log = os.path.join(CACHE, name + '.log')
     begun, printed, is_whole = time.monotonic(), '', True
     for units, flags in passes(options):
         started = []
-        with tempfile.TemporaryDirectory(prefix='mastergate-conformance-') as folder:
+        with tempfile.TemporaryDirectory(prefix='mastergate-conformance-') as folder, contextlib.ExitStack() as cleanup:
             try:
-                output, has_ended = run_suite(options, other, units, flags, folder, log + '.quiet' * bool(flags), started)
+                output, has_ended = run_suite(options, other, units, flags, folder, log + '.quiet' * bool(flags), started, cleanup)
             finally:
                 for process in reversed(started):
                     end(process)

@@ -4,6 +4,7 @@
     python3 Tests/Tools/isolation.py                                  # a minute, the optimised program
     python3 Tests/Tools/isolation.py --seconds 600 --losses           # longer, with connections to Redis that are killed
     python3 Tests/Tools/isolation.py --program .build/debug/mastergate --seed 7
+    python3 Tests/Tools/isolation.py --topology routes                # a topology of the promise matrix
 
 Vandals say whatever Redis's own command list holds, right and wrong, in transactions, pipelines, batches and over WebSockets, with
 bytes where no bytes belong, and leave in the middle. Meanwhile witnesses come as new clients and look at what they are given
@@ -14,6 +15,9 @@ It prints the seed; the same seed makes the same requests, though not the same o
 found, 1 something was, 2 it could not run.
 """
 import argparse, atexit, base64, json, os, random, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
+
+sys.dont_write_bytecode = True
+import backends
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROCESSES = []
@@ -141,27 +145,25 @@ class Test:
         self.options = options
         self.found = []
         self.counts = {'vandal requests': 0, 'witnesses': 0, 'texts': 0}
-        self.redis, self.resp, self.http, self.admin = (free_port() for _ in range(4))
-        start(['redis-server', '--port', str(self.redis), '--bind', '127.0.0.1', '--save', '', '--dir', FOLDER], 'redis.log')
-        wait_for(self.redis)
-        where = ['--upstream', '127.0.0.1:%d' % self.redis]
-        if options.losses:
-            # Clients outlive their links only where there are sentinels.
-            sentinel = free_port()
-            with open(os.path.join(FOLDER, 'sentinel.conf'), 'w') as file:
-                file.write('port %d\nbind 127.0.0.1\nsentinel monitor mymaster 127.0.0.1 %d 1\nsentinel down-after-milliseconds mymaster 60000\n' % (sentinel, self.redis))
-            start(['redis-server', os.path.join(FOLDER, 'sentinel.conf'), '--sentinel'], 'sentinel.log')
-            wait_for(sentinel)
-            where = ['--sentinel', '127.0.0.1:%d' % sentinel]
+        self.resp, self.http, self.admin = (free_port() for _ in range(3))
+        # Clients outlive their links only where there are sentinels.
+        topology = options.topology or ('sentinels' if options.losses else 'single')
+        self.backend = backends.Backend(topology, FOLDER, replicas=int(topology == 'replica_reads'))
+        atexit.register(self.backend.close)
+        self.databases = range(4 if self.backend.layout.has_databases else 1)
         self.process = start(
-            [options.program, 'run', *where, '--listen', '127.0.0.1:%d' % self.resp, '--http', '127.0.0.1:%d' % self.http, '--admin', '127.0.0.1:%d' % self.admin,
+            [options.program, 'run', *self.backend.flags, '--listen', '127.0.0.1:%d' % self.resp, '--http', '127.0.0.1:%d' % self.http, '--admin', '127.0.0.1:%d' % self.admin,
              '--threads', '1', '--redis-check-links', 'true', '--redis-warm-links', '4', '--redis-named-links', '2'], 'mastergate.log')
         wait_for(self.http)
-        direct = Client(self.redis)
-        for number in range(4):
-            direct.ask('SELECT', number)
-            direct.ask('SET', 'where', 'database %d' % number)
-        direct.ask('ACL', 'SETUSER', 'guest', 'on', '>pw', '+@all', '-get', '~*', '&*')
+        client = Client(self.resp)
+        for number in self.databases:
+            client.ask('SELECT', number)
+            client.ask('SET', 'where', 'database %d' % number)
+        client.close()
+        self.backend.layout.home.settle()
+        for port in self.backend.ports:
+            direct = Client(port)
+            direct.ask('ACL', 'SETUSER', 'guest', 'on', '>pw', '+@all', '-get', '~*', '&*')
         self.names = [n.decode() for n in direct.ask('COMMAND', 'LIST') if n.decode().split('|')[0] not in LEFT_OUT and n.decode() not in LEFT_OUT]
         for container in ('client', 'script', 'object', 'pubsub', 'function', 'memory', 'xinfo', 'xgroup', 'slowlog'):
             self.names += ['%s|%s' % (container, w) for w in ('nosuch', 'help', '')]
@@ -253,7 +255,7 @@ class Test:
         rnd = random.Random(self.options.seed * 2000 + number)
         while not self.is_over:
             self.counts['witnesses'] += 1
-            protocol, database = rnd.choice([2, 3]), rnd.choice([0, 0, 3])
+            protocol, database = rnd.choice([2, 3]), rnd.choice([0, 0, self.databases[-1]])
             try:
                 client = Client(self.resp)
                 try:
@@ -270,7 +272,7 @@ class Test:
 
     def look(self, client, protocol, database):
         place = b'database %d' % database
-        for words, expected in [(('GET', 'where'), place), (('EVAL', "return redis.call('get', 'where')", 0), place), (('CLIENT', 'GETNAME'), None), (('ACL', 'WHOAMI'), b'default')]:
+        for words, expected in [(('GET', 'where'), place), (('EVAL', "return redis.call('get', KEYS[1])", 1, 'where'), place), (('CLIENT', 'GETNAME'), None), (('ACL', 'WHOAMI'), b'default')]:
             answer = client.ask(*words)
             if answer != expected and not self.is_excused(answer):
                 return self.fail('a new client of database %d, protocol %d: %s is answered %r' % (database, protocol, ' '.join(map(str, words)), answer))
@@ -314,10 +316,10 @@ class Test:
 
     def killer(self):
         rnd = random.Random(self.options.seed)
-        direct = Client(self.redis)
+        servers = [Client(port) for port in self.backend.ports]
         while not self.is_over:
             time.sleep(rnd.random())
-            direct.ask('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes')
+            rnd.choice(servers).ask('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes')
 
     def run(self):
         parts = [(self.vandal, n) for n in range(6)] + [(self.witness, n) for n in range(3)] + [(self.talker, n) for n in range(3)]
@@ -347,6 +349,7 @@ def main():
     parser.add_argument('--seed', type=int, default=random.randrange(1 << 20))
     parser.add_argument('--losses', action='store_true', help='Redis kills connections all the time')
     parser.add_argument('--program', default=os.path.join(ROOT, '.build/release/mastergate'))
+    parser.add_argument('--topology', choices=backends.NAMES, help='what stands behind Mastergate: single, or sentinels with --losses')
     options = parser.parse_args()
     options.program = os.path.abspath(options.program)
     if not os.path.exists(options.program) or not shutil.which('redis-server'):
