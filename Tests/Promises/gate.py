@@ -5,6 +5,7 @@ import http.client
 import json
 import signal
 
+from clients import RESPClient
 from processes import HOST, wait_until
 
 # No timer may run out because the machine is busy.
@@ -42,9 +43,16 @@ class Gate:
     def await_ready(self):
         wait_until(lambda: self.status_of(self.admin_port, "GET", "/readyz") == 200, "Mastergate is ready")
 
-    def reload(self, changes):
-        self.settings |= changes
+    def rewrite(self, changes):
+        self.settings = {name: value for name, value in (self.settings | changes).items() if value is not None}
         self.file.write_text(json.dumps(self.settings, indent=2))
+
+    def command(self, *words):
+        with contextlib.closing(RESPClient(self.admin_port)) as console:
+            return console.call("MASTERGATE", *words)
+
+    def reload(self, changes):
+        self.rewrite(changes)
         self.process.child.send_signal(signal.SIGHUP)
 
     def status_of(self, port, method, path):

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 # Only a failing test waits this long. It is more than the 30 s for which a starved sentinel stops acting (TILT).
-PATIENCE = 45
+PATIENCE = int(os.environ.get("PROMISE_PATIENCE", "45"))
 
 NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, DUMP_REQUEST, NLMSG_DONE, TCP_ESTABLISHED = 4, 20, 0x301, 3, 1
 HOST = "127.0.0.1"

@@ -36,7 +36,7 @@ def test_blocked_pop_follows_the_setting(cell, setting):
 
 
 def expect_entry(cell, client):
-    cell.home.master.direct.must("XADD", cell.key(), "1-1", "field", "awaited")
+    cell.home.master.direct.must("XADD", cell.layout.stored_name(cell.key()), "1-1", "field", "awaited")
     reply = client.receive()
     expect(isinstance(reply, list | dict) and "awaited" in str(reply), f"XREAD: {reply}")
 

@@ -1,6 +1,6 @@
 """While a script runs too long, clients get the server's BUSY."""
 
-from clients import PROTOCOLS, RESP2, is_error
+from clients import PROTOCOLS, RESP2, NoReply, is_error
 from matrix import expect, expect_equal, promise
 from processes import eventually
 from stages import ENDLESS_SCRIPT, Moment
@@ -59,3 +59,21 @@ def test_new_command_does_not_wait_for_a_busy_master(cell):
     yield Moment.BUSY
     reply = client.call("NO.SUCH", cell.key(shard=cell.layout.other))
     expect(is_error(reply, "ERR"), f"the reply: {reply}")
+
+
+STATEFUL = {"MULTI": [], "WATCH": ["home:busy"], "BLPOP": ["home:busy", 0.01], "CLIENT": ["ID"], "SUBSCRIBE": ["home:busy"]}
+
+
+@promise(ENDLESS_SCRIPT, [RESP2], where=lambda layout: layout.has_databases, command=list(STATEFUL))
+def test_busy_closes_no_client_of_another_database(cell, command):
+    client = cell.connect(cell.gate(purpose="busy database"))
+    client.select(3)
+    client.must("GET", cell.key())
+    yield Moment.BUSY
+    client.patience = cell.patience
+    for request in ([command, *STATEFUL[command]], ["PING"]):
+        reply = client.call(*request)
+        expect(not isinstance(reply, NoReply), f"{request[0]}: {reply}")
+    yield Moment.IDLE
+    reply = client.call("PING")
+    expect(not isinstance(reply, NoReply), f"PING afterwards: {reply}")

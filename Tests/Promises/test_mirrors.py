@@ -130,3 +130,14 @@ def seen(monitor, last):
 
 def blocked_count(information):
     return int(information.partition("blocked_clients:")[2].split()[0])
+
+
+@promise(CALM, where=lambda layout: layout.has_mirror, place=["first", "last"])
+def test_mirror_gets_its_part_of_a_transaction(cell, place):
+    routes = [{"prefix": "user:", "pool": "home", "mirrors": [{"pool": "copy"}]}, {"pool": "home"}]
+    client = cell.connect(cell.gate({"routes": routes}))
+    keys = [f"user:{cell.name}", cell.key()]
+    assert client.transaction(*(["INCR", key] for key in (keys if place == "first" else reversed(keys)))) == [1, 1]
+    client.must("SET", f"user:{cell.name}:done", 1)
+    wait_until(lambda: cell.stored(f"user:{cell.name}:done", cell.layout.mirror), "the mirror has the next write")
+    expect_equal(cell.stored(keys[0], cell.layout.mirror), "1", "the mirrored key")

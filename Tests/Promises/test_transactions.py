@@ -51,7 +51,7 @@ def test_watch_is_not_forgotten(cell):
     client = cell.connect()
     client.must("WATCH", cell.key())
     yield Moment.REPLACED
-    cell.home.master.direct.must("SET", cell.key(), "changed")
+    cell.home.master.direct.must("SET", cell.layout.stored_name(cell.key()), "changed")
     expect_equal(client.transaction(["SET", cell.key(), "overwritten"]), None, "EXEC")
     expect_equal(cell.stored(cell.key()), "changed", "the value")
 

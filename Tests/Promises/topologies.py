@@ -134,6 +134,21 @@ class Tagged(Cluster):
         return self.home.prefix + key
 
 
+class Fleet(Cluster):
+    """Servers of every kind, for promises that bring their own configurations."""
+
+    def arrange(self, workspace, replicas, options):
+        self.cluster = super().arrange(workspace, replicas, options)
+        self.watched = SentinelShard(workspace, "", replicas, **options)
+        self.old = Shard(workspace, "", 0, **options)
+        self.new = Shard(workspace, "", 0, **options)
+        self.mirror = Shard(workspace, "", 0, **options)
+        return [*self.cluster, self.watched, self.old, self.new, self.mirror]
+
+    def settings(self):
+        return {}
+
+
 @dataclass(frozen=True)
 class Topology:
     name: str
@@ -147,6 +162,8 @@ class Topology:
         return any(fnmatchcase(name, pattern) for pattern in self.promises)
 
 
+TAGGED_PROMISES = ("judge.*", "patterns.*", "restoration.*", "libraries.*", "pipelines.*", "transactions.*", "blocking.*", "*.subscription_is_*")
+
 TOPOLOGIES = [
     Topology("single", OneServer),
     Topology("sentinels", Layout),
@@ -157,5 +174,6 @@ TOPOLOGIES = [
     Topology("cache", Layout, {"cache.keys": ["home:*"]}),
     Topology("master_reads", Layout, {"redis.read_policy": "prefer_master"}, promises=("judge.*",)),
     Topology("removed_prefix", Unprefixed, promises=("judge.*", "patterns.*")),
-    Topology("hash_tag", Tagged, promises=("judge.*", "patterns.*")),
+    Topology("hash_tag", Tagged, promises=TAGGED_PROMISES),
+    Topology("fleet", Fleet, promises=("reloads.*",)),
 ]

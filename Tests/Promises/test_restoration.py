@@ -1,0 +1,63 @@
+"""A client that waits or listens misses nothing unawares when its link is replaced."""
+
+from matrix import expect, promise
+from processes import wait_until
+from stages import CALM, CRASH, Moment
+from subscribers import FRONTENDS, Subscriber
+from test_blocking import block
+
+
+@promise(CRASH, stream=["filled", "missing"])
+def test_read_from_the_end_misses_no_entry(cell, stream):
+    gate = cell.gate(purpose="ends of streams")
+    client = cell.connect(gate)
+    if stream == "filled":
+        client.must("XADD", cell.key(), "1-1", "field", "old")
+    block(cell, client, "XREAD", "BLOCK", 0, "STREAMS", cell.key(), "$")
+    yield Moment.FROZEN
+    # A dying process can still accept a connection, and a read that loses two links is given up.
+    gate.process.freeze()
+    yield Moment.KILLED
+    gate.process.thaw()
+    yield Moment.DEAD
+    # The entries of all cells reach the new master before their reads do.
+    gate.process.freeze()
+    yield Moment.REPLACED
+    cell.home.master.direct.must("XADD", cell.layout.stored_name(cell.key()), "2-1", "field", "awaited")
+    yield Moment.REPLACED
+    gate.process.thaw()
+    client.patience = cell.patience
+    reply = client.receive()
+    expect("awaited" in str(reply) and "old" not in str(reply), f"XREAD: {reply}")
+
+
+@promise(CRASH, FRONTENDS)
+def test_pattern_is_restored(cell):
+    subscriber = Subscriber(cell, cell.gate(), "PSUBSCRIBE", cell.key("*"))
+    yield Moment.REPLACED
+    expect(subscriber.hears(cell.home.master.direct, cell.key(), cell.patience), f"no message after {subscriber.received[-200:]}")
+
+
+@promise(CALM, FRONTENDS)
+def test_refused_resubscription_leaves_nobody_deaf(cell):
+    """Redis disconnects a subscriber whose user loses the channel. The client must learn of that, or hear again when the right is back."""
+    servers = [server for shard in cell.layout.shards for server in shard.servers]
+
+    def change_user(*rules):
+        for server in servers:
+            server.direct.must("ACL", "SETUSER", cell.name, *rules)
+
+    def is_told():
+        return subscriber.has_received("NOPERM") or subscriber.has_ended
+
+    def is_refused():
+        return any(cell.key() in str(server.direct.must("ACL", "LOG")) for server in servers)
+
+    change_user("on", ">secret", "~*", "+@all", "allchannels")
+    if cell.layout.has_mirror:
+        cell.layout.mirror.master.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "~*", "+@all")
+    subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "SUBSCRIBE", cell.key())
+    change_user("resetchannels", "&__redis__:*")
+    wait_until(lambda: is_told() or is_refused(), "the resubscription is refused")
+    change_user("allchannels")
+    expect(is_told() or subscriber.hears(cell.home.master.direct, cell.key(), cell.patience) or is_told(), "the subscriber is deaf")
