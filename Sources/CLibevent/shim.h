@@ -49,6 +49,10 @@ static inline int mg_blocking_socket(int family) {
     return socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 }
 
+static inline int mg_message_pair(int *ends) {
+    return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
+}
+
 static inline int mg_datagram_socket(void) {
     return socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 }

@@ -9,6 +9,8 @@ public struct InheritedSockets {
     private static let firstDescriptor: Int32 = 3
     private static let countMax = 1024
     static let predecessorVariable = "MASTERGATE_PREDECESSOR"
+    /// Without the prefix of the settings, because an earlier release would take it for a misspelt one.
+    static let noteVariable = "PREDECESSOR_NOTE"
 
     private var sockets: [(descriptor: Int32, address: SocketAddress)] = []
     /// The process that this one replaces; nil if there is none.
@@ -19,14 +21,15 @@ public struct InheritedSockets {
 
     /// Takes over the sockets passed to this process, if any. Its own child processes don't inherit them.
     public init() {
-        defer { for name in ["LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES", Self.predecessorVariable] { unsetenv(name) } }
+        defer { for name in ["LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES", Self.predecessorVariable, Self.noteVariable] { unsetenv(name) } }
         let isSuccession = Self.haveBeenLeftByPredecessor
         guard isSuccession || Self.variable("LISTEN_PID") == getpid(), let count = Self.variable("LISTEN_FDS"), count >= 0, count <= Self.countMax
         else {
             predecessor = nil
             return
         }
-        predecessor = isSuccession ? Predecessor(processID: getppid(), descriptor: Self.firstDescriptor + count) : nil
+        let note = getenv(Self.noteVariable).map { String(cString: $0) }
+        predecessor = isSuccession ? Predecessor(processID: getppid(), descriptor: Self.firstDescriptor + count, note: note) : nil
         for descriptor in Self.firstDescriptor..<(Self.firstDescriptor + count) {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
             _ = fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_NONBLOCK)

@@ -4,65 +4,71 @@ import Glibc
 /// A process started to replace this one: the same program, as its file is now, with the same arguments. It receives the
 /// listening sockets, so no connection is refused and none waiting in a backlog is lost. This process keeps serving until the
 /// successor reports that it serves.
-public final class SuccessorProcess: SocketEventHandler {
+public final class SuccessorProcess {
     /// Result of the start.
-    public enum Outcome: Sendable, Equatable {
-        case serves
+    public enum Outcome {
+        /// With the channel to it, unless it is of a release without one.
+        case serves(ProcessChannel?)
         /// The successor ended or did not serve in time; with the reason.
         case failed(String)
     }
 
     private let process: ChildProcess
-    private let readyEnd: Int32
-    private var readable: SocketEvent?
+    private let loop: EventLoop
+    private var channel: ProcessChannel?
+    /// The reason that the successor has given for not serving.
+    private var refusal: String?
     private var deadline: LoopTimer?
     private var done: ((Outcome) -> Void)?
     public var processID: Int32 { process.processID }
 
     /// - Parameters:
     ///   - sockets: the listening sockets to pass on.
+    ///   - note: see ``Predecessor/note``.
     ///   - timeoutMilliseconds: how long the successor may take until it serves.
     ///   - done: called once, on the loop, never before this initialiser has returned.
     /// - Throws: ``IOError`` if the process cannot be started.
-    public init(_ loop: EventLoop, _ sockets: [ListeningSocket], timeoutMilliseconds: Int, _ done: @escaping (Outcome) -> Void) throws(IOError) {
+    public init(_ loop: EventLoop, _ sockets: [ListeningSocket], note: String, timeoutMilliseconds: Int, _ done: @escaping (Outcome) -> Void)
+        throws(IOError)
+    {
         var ends: [Int32] = [-1, -1]
-        guard mg_pipe(&ends) == 0 else { throw IOError("pipe", errno) }
+        guard mg_message_pair(&ends) == 0 else { throw IOError("socketpair", errno) }
         defer { close(ends[1]) }
         do throws(IOError) {
             process = try ChildProcess(
                 CommandLine.arguments, descriptors: sockets.map(\.descriptor) + [ends[1]],
                 variables: [
                     "LISTEN_FDS": "\(sockets.count)", "LISTEN_PID": nil, "LISTEN_FDNAMES": nil, InheritedSockets.predecessorVariable: "\(getpid())",
+                    InheritedSockets.noteVariable: note,
                 ], hasOwnGroup: false)
         } catch {
             close(ends[0])
             throw error
         }
-        readyEnd = ends[0]
+        self.loop = loop
         self.done = done
-        super.init(loop)
-        readable = SocketEvent(fd: readyEnd, reading: true, handler: self)
-        readable?.add()
+        channel = ProcessChannel(loop, descriptor: ends[0])
+        channel?.received = { [weak self] in self?.received($0) }
+        channel?.closed = { [weak self] in self?.channelClosed() }
         deadline = LoopTimer(loop, milliseconds: timeoutMilliseconds) { [unowned self] in
             process.signal(SIGTERM)
             end(.failed("it did not serve within \(timeoutMilliseconds) ms"))
         }
     }
 
-    deinit {
-        readable?.remove()
-        close(readyEnd)
+    private func received(_ message: String) {
+        switch message {
+        case ProcessChannel.serves: end(.serves(nil))
+        case ProcessChannel.servesAndStays: end(.serves(channel))
+        default: refusal = message
+        }
     }
 
-    override func becameReadable() {
-        var byte: UInt8 = 0
-        let count = read(readyEnd, &byte, 1)
-        if count < 0 { return }
-        if count == 1 { return end(.serves) }
-        // The successor has closed the pipe, usually by exiting. Its exit code is available a moment later.
-        readable?.remove()
+    private func channelClosed() {
+        // Usually the successor has exited. Its exit code is available a moment later.
         deadline = LoopTimer(loop, milliseconds: 100) { [unowned self] in
-            end(.failed(process.exitCode.map { "it ended with \($0)" } ?? "it gave up"))
+            let ending = process.exitCode.map { "it ended with \($0)" }
+            end(.failed(refusal ?? ending ?? "it gave up"))
         }
     }
 
@@ -74,7 +80,7 @@ public final class SuccessorProcess: SocketEventHandler {
     }
 
     private func end(_ outcome: Outcome) {
-        readable?.remove()
+        channel = nil
         deadline = nil
         guard let done else { return }
         self.done = nil

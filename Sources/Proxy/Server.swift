@@ -115,7 +115,11 @@ private final class ServerLife {
     private var endRound = 0
     private var isDraining = false
     /// Whether another process has taken over.
-    private var isRetired = false
+    private var isRetired: Bool { control.tenure == .retired }
+    /// Nil unless that process gives orders to this one.
+    private var orders: SuccessorOrders?
+    private var formerCheck: LoopTimer?
+    private static let formerCheckMilliseconds = 100
 
     init(_ loop: EventLoop, _ configuration: Configuration, version: String, _ log: Logger) throws {
         let settings = configuration.current.settings
@@ -135,6 +139,7 @@ private final class ServerLife {
         try startWorkers(budget)
         warnOfSettings()
         var inherited = InheritedSockets()
+        if let predecessor = inherited.predecessor { try beginTakeOver(from: predecessor) }
         fronts = try FrontListeners(settings, control.listenerNames, &inherited, log).all
         admin = try AdminEndpoint(control, admissions, settings.admin, &inherited)
         sentinelFront = try SentinelFront(control, &inherited)
@@ -150,6 +155,8 @@ private final class ServerLife {
         control.beginDrain = { [unowned self] in if !isDraining { drain() } }
         if settings.reloadsOnChange, !configuration.current.files.isEmpty {
             fileCheck = LoopTimer(loop, milliseconds: Self.fileCheckMilliseconds, repeating: true) { [unowned self] in
+                // A successor says when to reload, so that this process takes nothing that the successor refuses.
+                guard orders == nil, !control.tenure.isShared else { return }
                 if configuration.hasChangedFiles() { control.reloads.request() }
             }
         }
@@ -263,6 +270,18 @@ private final class ServerLife {
     /// Whether this process was started to replace another one.
     var isSuccessor: Bool { predecessor != nil }
 
+    /// - Throws: ``IOError`` if the clients of the two processes would write to different servers.
+    private func beginTakeOver(from predecessor: Predecessor) throws(IOError) {
+        control.tenure = .takingOver
+        guard let note = predecessor.note else {
+            return log.warning("the former process is of an earlier release: its clients keep their servers, and cannot be paused")
+        }
+        guard Destinations(text: note).conflict(with: Destinations(settings)) else { return }
+        let reason = "it would use other servers or routes than the connected clients: change those by a reload, and the rest by an upgrade"
+        predecessor.decline(reason)
+        throw IOError("upgrade", detail: reason)
+    }
+
     /// Tells the predecessor that this process serves, so that it accepts no more connections.
     private func takeOver() {
         readinessCheck = nil
@@ -271,23 +290,44 @@ private final class ServerLife {
             do { try ProcessIdentity.writeID(to: pidFile) } catch { log.error("\(error)") }
         }
         log.notice("taking over", metadata: ["from": "\(predecessor?.processID ?? 0)"])
-        predecessor?.tellReady()
-        predecessor = nil
+        control.tenure = .inCharge
+        if let predecessor = predecessor.take() { control.former.replace(predecessor) }
+    }
+
+    private var upgradeObstacle: String? {
+        if isDraining || isRetired { return "this process is ending" }
+        // The other process would not know about the pause, or about the hold for the failover.
+        if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName) is paused: resume first" }
+        return control.plannedFailovers.isEmpty ? control.tenure.obstacle : "a failover is in progress"
     }
 
     private func beginUpgrade(_ done: @escaping (Upgrade.Outcome) -> Void) {
-        guard !isDraining, !isRetired else { return done(.failed("this process is ending")) }
-        // The other process would not know about the pause.
-        if let paused = control.topologies.first(where: \.isPaused) { return done(.failed("\(paused.masterName) is paused: resume first")) }
-        upgrade.begin(loop, fronts.map(\.socket) + (admin?.sockets ?? []) + (sentinelFront?.sockets ?? [])) { [unowned self] outcome in
-            if case .serves(let processID) = outcome { retire(for: processID) }
+        if let upgradeObstacle { return done(.failed(upgradeObstacle)) }
+        // The clients that stay here get the configuration that the successor will read. If it is refused, the successor compares the two.
+        control.reloads.demand { [unowned self] _ in startSuccessor(done) }
+    }
+
+    private func startSuccessor(_ done: @escaping (Upgrade.Outcome) -> Void) {
+        if let upgradeObstacle { return done(.failed(upgradeObstacle)) }
+        control.tenure = .handingOver
+        let sockets = fronts.map(\.socket) + (admin?.sockets ?? []) + (sentinelFront?.sockets ?? [])
+        upgrade.begin(loop, sockets, Destinations(settings)) { [unowned self] outcome in
+            switch outcome {
+            case .serves(let processID, let channel):
+                orders = channel.map { SuccessorOrders(control, $0) }
+                retire(for: processID)
+            case .failed: control.tenure = .inCharge
+            }
             done(outcome)
         }
     }
 
     /// Accepts no more connections. The existing ones are served until they end, or until the upgrade's time limit.
     private func retire(for processID: Int32) {
-        isRetired = true
+        control.tenure = .retired
+        // A removed pool may still be paused, which the successor would not know if that pool returned.
+        control.pools.pauses.resumeAll()
+        control.former.give(.resume)
         ServiceNotification.followed(by: processID)
         for front in fronts { front.socket.leaveFile() }
         admin?.stopListening()
@@ -303,6 +343,7 @@ private final class ServerLife {
     private func drain() {
         isDraining = true
         upgrade.giveUp()
+        control.former.give(.leave)
         if !isRetired { ServiceNotification.stopping() }
         log.notice("draining", metadata: ["grace_ms": "\(settings.drainTimeoutMilliseconds)"])
         control.isDraining = true
@@ -319,7 +360,7 @@ private final class ServerLife {
         control.drained = { [unowned self] round in
             guard round == endRound else { return }
             left -= 1
-            if left == 0 { end() }
+            if left == 0 { endAfterFormerProcess() }
         }
         endRound += 1
         fronts = []
@@ -330,6 +371,12 @@ private final class ServerLife {
             worker.acceptor?.stop()
             for loop in loops { loop.post { ending($0) { mailbox.post { $0.drained?(endRound) } } } }
         }
+    }
+
+    /// Orders reach the former process only through this one, and the successor takes the end of this one for the end of both.
+    private func endAfterFormerProcess() {
+        guard isDraining ? control.former.takesOrders : control.former.isRunning else { return end() }
+        formerCheck = LoopTimer(loop, milliseconds: Self.formerCheckMilliseconds) { [unowned self] in endAfterFormerProcess() }
     }
 
     private func end() {

@@ -20,16 +20,21 @@ extension MasterWatch {
         failovers.noteTrouble("an operator asks for a failover", master: master.endpoint.description)
         let planned = PlannedFailover(context.loop, from: master) { [weak self] outcome in
             // After a switch the hold ends with the adoption, when the route leads to the new master.
-            if let self, case .failed = outcome { apply(policy.handoverEnded(.aborted)) }
+            if let self, case .failed = outcome { expectFailover(false) }
             done(outcome)
         }
         self.planned = planned
-        let limit = context.settings.failover.earlyHoldMilliseconds
-        guard limit > 0 else { return askSentinel(for: planned) }
-        apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
+        guard context.settings.failover.earlyHoldMilliseconds > 0 else { return askSentinel(for: planned) }
+        expectFailover(true)
         planned.catchUp = CatchUp(self) { [unowned self, unowned planned] late in
             if let late { planned.found(late: late) } else { askSentinel(for: planned) }
         }
+    }
+
+    func expectFailover(_ isExpected: Bool) {
+        let limit = context.settings.failover.earlyHoldMilliseconds
+        guard isExpected, limit > 0 else { return apply(policy.handoverEnded(.aborted)) }
+        apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
     }
 
     private func askSentinel(for planned: PlannedFailover) {

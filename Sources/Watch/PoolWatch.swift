@@ -30,6 +30,8 @@ package protocol PoolWatch: AnyObject {
     func pause(_ isPaused: Bool)
     /// Injects the configured faults, or leaves them out until the configuration changes. Returns false if there are none.
     func injectFaults(_ isOn: Bool) -> Bool
+    /// Holds all commands for a failover that another process is about to ask for, or ends that hold.
+    func expectFailover(_ isExpected: Bool)
     /// Moves the master to a replica. `done` is called once.
     func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void)
 }
@@ -51,5 +53,6 @@ extension PoolWatch {
         }
     }
     package func injectFaults(_ isOn: Bool) -> Bool { false }
+    package func expectFailover(_ isExpected: Bool) {}
     package func checkMap(_ done: @escaping () -> Void) { done() }
 }

@@ -4,12 +4,14 @@ import collections
 import contextlib
 import http.client
 import json
+import os
 import select
+import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from clients import RESP2
+from clients import RESP2, NoReply, is_error
 from gate import Gate
 from matrix import expect, expect_equal, promise
 from processes import HOST, Workspace, eventually, wait_until
@@ -33,11 +35,15 @@ class Site:
         self.cell = cell
         self.workspace = Workspace(cell.scene.workspace.subfolder(cell.name), cell.scene.workspace.ports)
         self.background = ThreadPoolExecutor(8)
+        self.successors = []
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
+        for process in self.successors:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(process, signal.SIGKILL)
         self.workspace.close()
         self.background.shutdown()
 
@@ -61,7 +67,10 @@ class Site:
         with contextlib.closing(http.client.HTTPConnection(HOST, self.gate.admin_port, timeout=60)) as connection:
             connection.request("PUT", path)
             response = connection.getresponse()
-            return response.status, response.read().decode().strip()
+            text = response.read().decode().strip()
+        if path == "/upgrade" and response.status == 200:
+            self.successors.append(int(text.split()[1]))
+        return response.status, text
 
     def order(self, path):
         status, text = self.put(path)
@@ -257,3 +266,96 @@ def test_pause_outlasts_reloads(cell):
             expect_equal(client.receive(), expected, f"the write that has waited for {source}")
         expect_equal(site.order("/resume?pool=added"), "added: resumed", "resuming a removed pool")
         expect_equal(site.put("/resume?pool=unknown")[0], 404, "resuming an unknown pool")
+
+
+@alone()
+def test_orders_reach_the_clients_of_all_former_processes(cell):
+    with Site(cell) as site:
+        old = site.servers()
+        new = site.servers()
+        site.serve(old.settings(), {"faults": [{"type": "error", "percentage": 100, "commands": ["STRLEN"]}]})
+        clients = [site.connect()]
+        # The second process has no clients, and must pass the orders on nevertheless.
+        site.order("/upgrade")
+        for _ in range(2):
+            site.order("/upgrade")
+            clients.append(site.connect())
+        assert is_error(clients[0].call("STRLEN", KEY))
+        site.order("/faults?state=off")
+        expect(eventually(lambda: all(client.call("STRLEN", KEY) == 0 for client in clients)), "faults are still injected")
+        site.order("/pause")
+        for client in clients:
+            site.held_write(client)
+        site.reload(new.settings())
+        site.order("/resume")
+        expect_equal(sorted(client.receive() for client in clients), [1, 2, 3], "the writes that have waited")
+        expect_equal([count(old), count(new)], [0, 3], "the counts")
+        os.kill(site.successors[-1], signal.SIGTERM)
+        expect(eventually(lambda: site.gate.process.child.poll() == 0), "the first process outlives the service")
+
+
+@alone()
+def test_upgrade_never_divides_the_clients_between_servers(cell):
+    with Site(cell) as site:
+        old = site.servers()
+        new = site.servers()
+        needs_restart = {"threads": 1}
+        site.serve(old.settings())
+        early = site.connect()
+
+        site.write(new.settings() | needs_restart)
+        status, text = site.put("/upgrade")
+        expect(status == 409 and "other servers" in text, f"an upgrade that the connected clients cannot follow: {text}")
+
+        site.write(new.settings())
+        site.order("/upgrade")
+        expect_equal([early.call("INCR", KEY), site.connect().call("INCR", KEY), count(new)], [1, 2, 2], "the writes after the upgrade")
+
+        site.write(new.settings() | needs_restart)
+        site.order("/upgrade")
+        site.reload(new.settings() | needs_restart)
+        expect_equal(early.call("INCR", KEY), 3, "the write after a reload without a change")
+        site.reload(old.settings() | needs_restart)
+        expect(isinstance(early.call("INCR", KEY), NoReply), "a client that cannot follow is still served")
+        expect_equal([site.connect().call("INCR", KEY), count(new)], [1, 3], "the counts")
+
+
+@alone()
+def test_failover_holds_the_clients_of_the_former_process(cell):
+    with Site(cell) as site:
+        watched = site.servers("watched")
+        # Without CLIENT PAUSE at the master, only the hold protects the writes.
+        watched.home.master.direct.must("ACL", "SETUSER", "watch", "on", ">secret", "~*", "&*", "+@all", "-client")
+        watched.home.replicas[0].direct.must("ACL", "SETUSER", "watch", "on", ">secret", "~*", "&*", "+@all")
+        site.serve(watched.settings(), {"redis.watch_user": "watch", "redis.watch_password": "secret", "failover.early_hold": "30s"})
+        with site.load() as replies:
+            site.order("/upgrade")
+            wait_until(lambda: site.put("/failover")[0] == 200, "the master has moved")
+            await_more(replies)
+        expect_equal(int(site.connect().call("GET", KEY)), len(replies), "the writes that the new master has")
+
+
+@alone()
+def test_pause_fails_if_a_former_process_does_not_answer(cell):
+    with Site(cell) as site:
+        site.serve(site.servers().settings())
+        site.connect()
+        site.order("/upgrade")
+        site.gate.process.freeze()
+        status, text = site.put("/pause")
+        expect(status == 409 and f"process {site.gate.process.child.pid}" in text, f"the pause says {text}")
+        expect_equal(site.connect().call("INCR", KEY), 1, "a write after the refused pause")
+
+
+@alone()
+def test_pause_fails_beside_a_process_of_an_earlier_release(cell):
+    with Site(cell) as site:
+        # This test stands for that process: it leaves its successor a descriptor that is no socket.
+        starter = site.workspace.folder / "successor"
+        starter.write_text(f'#!/bin/sh\nMASTERGATE_PREDECESSOR=$PPID LISTEN_FDS=0 exec "{cell.scene.program}" "$@" 3>/dev/null\n')
+        starter.chmod(0o700)
+        site.gate = Gate(site.workspace, starter, site.servers().settings())
+        wait_until(lambda: "taking over" in site.gate.log(), "the successor serves")
+        status, text = site.put("/pause")
+        expect(status == 409 and "takes no orders" in text, f"the pause says {text}")
+        expect_equal(site.connect().call("INCR", KEY), 1, "a write after the refused pause")

@@ -190,6 +190,9 @@ final class AdminEndpoint {
     ///   - query: may contain `master=NAME` or `pool=NAME`, which a failover needs if there are several pools.
     ///   - peer: the client's address.
     func command(_ path: String, query: String, from peer: SocketAddress? = nil, _ done: @escaping (AdminPage) -> Void) {
+        if let obstacle = control.tenure.obstacle, ["/failover", "/pause", "/resume", "/reload", "/faults"].contains(path) {
+            return done(AdminPage(conflict: obstacle))
+        }
         let poolName = Self.value("master", in: query) ?? Self.value("pool", in: query)
         switch path {
         case "/try": tryCommand(query, peer, done)
@@ -199,7 +202,7 @@ final class AdminEndpoint {
         case "/upgrade":
             control.beginUpgrade { outcome in
                 switch outcome {
-                case .serves(let id): done(AdminPage(status: 200, text: "process \(id) serves; this one stays until its clients have left\n"))
+                case .serves(let id, _): done(AdminPage(status: 200, text: "process \(id) serves; this one stays until its clients have left\n"))
                 case .failed(let reason): done(AdminPage(status: 409, text: "\(reason); this process goes on\n"))
                 }
             }
@@ -211,9 +214,10 @@ final class AdminEndpoint {
         case "/faults":
             let state = Self.value("state", in: query)
             guard state == "on" || state == "off" else { return done(AdminPage(status: 400, text: "state= must be on or off\n")) }
-            let pools = control.injectFaults(state == "on")
-            let text = pools.isEmpty ? "no service has faults" : "\(state ?? ""), until the configuration changes: \(pools.joined(separator: ", "))"
-            done(AdminPage(status: pools.isEmpty ? 404 : 200, text: text + "\n"))
+            control.injectFaults(state == "on") { pools, answer in
+                guard !pools.isEmpty else { return done(AdminPage(status: 404, text: "no service has faults\n")) }
+                done(AdminPage(answer, success: "\(state ?? ""), until the configuration changes: \(pools.joined(separator: ", "))"))
+            }
         case "/reload":
             control.reloads.demand { outcome in
                 let lines = outcome.problems.isEmpty ? ["reloaded"] : outcome.problems
@@ -244,9 +248,13 @@ final class AdminEndpoint {
     private func pause(_ name: String?, _ done: @escaping (AdminPage) -> Void) {
         guard name == nil || control.pools.current.contains(where: { $0.name == name }) else { return done(noSuchPool("no such master")) }
         let subject = name ?? control.masterNames
-        control.pause(name) { inFlight in
-            let rest = inFlight == 0 ? "nothing is in flight" : "still in flight: \(inFlight)"
-            done(AdminPage(status: 200, text: "\(subject): paused; \(rest)\n"))
+        // A pause that cannot hold for all clients holds for none.
+        control.former.give(.check) { [control] check in
+            if let problem = check.problem ?? control.tenure.obstacle { return done(AdminPage(conflict: problem)) }
+            control.pauseAllProcesses(name) { answer in
+                let rest = answer.inFlight == 0 ? "nothing is in flight" : "still in flight: \(answer.inFlight)"
+                done(AdminPage(answer, success: "\(subject): paused; \(rest)"))
+            }
         }
     }
 
@@ -254,8 +262,8 @@ final class AdminEndpoint {
         // A reload may have removed the pool since it was paused.
         let isKnown = name == nil || control.pools.all.contains { $0.name == name && $0.cluster == nil }
         guard isKnown else { return done(noSuchPool("no such master")) }
-        control.resume(name)
-        done(AdminPage(status: 200, text: "\(name ?? control.masterNames): resumed\n"))
+        let subject = name ?? control.masterNames
+        control.resume(name) { done(AdminPage($0, success: "\(subject): resumed")) }
     }
 }
 
@@ -266,4 +274,17 @@ struct AdminPage {
     var text: String
     /// The Content-Security-Policy of a page for browsers.
     var policy: String?
+}
+
+extension AdminPage {
+    fileprivate init(conflict: String) { self.init(status: 409, text: conflict + "\n") }
+
+    /// The response to a command that this process has carried out, and has passed on to the former ones.
+    fileprivate init(_ answer: ProcessOrder.Answer, success: String) {
+        if let problem = answer.problem {
+            self.init(conflict: "not done for all clients: \(problem)")
+        } else {
+            self.init(status: 200, text: success + "\n")
+        }
+    }
 }

@@ -3,20 +3,53 @@ import Observability
 import Sentinel
 import Watch
 
-/// The operator's commands from the admin port.
+/// The operator's commands from the admin port. Each holds for the clients of former processes too.
 extension ControlPlane {
     /// How long a pause or a reload waits for the commands in flight to be answered.
     static let quietLimitMilliseconds = 10_000
+    /// The same for a former process before a planned failover.
+    private static let handoverLimitMilliseconds = 500
 
     /// Moves the master of `pool` to a replica.
     func planFailover(_ pool: WatchedPool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         pool.context.log.notice("an operator asks for a failover", metadata: ["master": "\(pool.name)"])
-        pool.watch.failOver(done)
+        // The refusal of a second request must not end the hold for the first.
+        guard plannedFailovers.insert(pool.name).inserted else { return done(.failed("a failover is already in progress")) }
+        let end = { [self] (outcome: PlannedFailover.Outcome) in
+            plannedFailovers.remove(pool.name)
+            if case .failed = outcome { former.give(.release, pool: pool.name) }
+            done(outcome)
+        }
+        former.give(.hold, pool: pool.name) { answer in
+            if let problem = answer.problem { end(.failed(problem)) } else { pool.watch.failOver(end) }
+        }
+    }
+
+    /// Holds the pool `name` while the successor moves its master, or ends that hold.
+    func holdForFailover(_ name: String?, isHeld: Bool, _ done: @escaping FormerProcess.Done) {
+        let named = pools.current.filter { $0.name == name }
+        for pool in named { pool.watch.expectFailover(isHeld) }
+        guard isHeld else { return former.give(.release, pool: name, done) }
+        let deadline = loop.nowMilliseconds + Self.handoverLimitMilliseconds
+        former.give(.hold, pool: name) { [self] answer in
+            awaitReplies(from: named, until: deadline) { _ in done(answer) }
+        }
+    }
+
+    /// Pauses the pool `name`, or all pools, here and in the former processes at the same time.
+    func pauseAllProcesses(_ name: String?, _ done: @escaping FormerProcess.Done) {
+        var first: ProcessOrder.Answer?
+        let collect: FormerProcess.Done = { answer in
+            guard let other = exchange(&first, with: answer) else { return }
+            done(ProcessOrder.Answer(inFlight: other.inFlight + answer.inFlight, problem: other.problem ?? answer.problem))
+        }
+        former.give(.pause, pool: name, collect)
+        pause(name) { collect(ProcessOrder.Answer(inFlight: $0)) }
     }
 
     /// Holds back all commands for the pool `name`, or for all pools. Once those in flight are answered, or after a timeout, `done`
     /// receives the number still in flight.
-    func pause(_ name: String?, _ done: @escaping (Int) -> Void) {
+    private func pause(_ name: String?, _ done: @escaping (Int) -> Void) {
         log.notice("paused", metadata: ["master": "\(name ?? masterNames)"])
         let deadline = loop.nowMilliseconds + Self.quietLimitMilliseconds
         guard let name else { return pauseAll(until: deadline, done) }
@@ -40,19 +73,20 @@ extension ControlPlane {
     }
 
     /// Lets the commands for the pool `name` go on, or all commands.
-    func resume(_ name: String?) {
+    func resume(_ name: String?, _ done: @escaping FormerProcess.Done) {
         log.notice("resumed", metadata: ["master": "\(name ?? masterNames)"])
         if let name { pools.pauses.resume(name, among: settings.pools) } else { pools.pauses.resumeAll() }
+        former.give(.resume, pool: name, done)
     }
 
     /// The names of all pools that have servers, for a message.
     var masterNames: String { settings.pools.filter(\.routes.isEmpty).map(\.name).joined(separator: ", ") }
 
-    /// Injects the faults of all services, or leaves them out. Returns the names of those that have any.
-    func injectFaults(_ isOn: Bool) -> [String] {
+    /// Injects the faults of all services, or leaves them out. `done` receives the names of those that have any.
+    func injectFaults(_ isOn: Bool, _ done: @escaping ([String], ProcessOrder.Answer) -> Void) {
         let pools = pools.current.filter { $0.watch.injectFaults(isOn) }.map(\.name)
         log.notice("faults", metadata: ["injected": "\(isOn)", "pools": "\(pools.joined(separator: ","))"])
-        return pools
+        former.give(isOn ? .faultsOn : .faultsOff) { done(pools, $0) }
     }
 
     /// Waits until the masters of the `held` pools have answered what was sent to them. `done` receives how many replies are missing.

@@ -57,6 +57,10 @@ final class ControlPlane {
     var lastQuestion = 0
     private(set) lazy var polls = Polls(loop)
     private(set) lazy var reloads = Reloads(self)
+    private(set) lazy var former = FormerProcess(loop)
+    var tenure = Tenure.inCharge
+    /// The names of the pools for which an operator awaits a failover.
+    var plannedFailovers: Set<String> = []
     /// Called for each worker loop whose connections have all ended, with the number of the request to end them.
     var drained: ((Int) -> Void)?
 

@@ -6,14 +6,14 @@ import Watch
 
 /// One change of the configuration. It is applied as a whole or not at all.
 ///
-///     read ──▶ pools that lose their links are held ──▶ their servers have answered ──▶ applied ──▶ every loop has it
+///     read ──▶ pools that lose their links are held ──▶ their servers have answered ──▶ former processes have it ──▶ applied ──▶ every loop has it
 ///       └──▶ refused
 ///
 /// The former settings and watches stay in force during the wait, because confirmed writes need their watch to be answered.
 final class Reload {
     struct Outcome {
         let isRefused: Bool
-        /// The reasons for a refusal, and the TLS files that cannot be used.
+        /// The reasons for a refusal, the TLS files that cannot be used, and what a former process could not do.
         let problems: [String]
     }
 
@@ -43,9 +43,21 @@ final class Reload {
             guard !tls.lacksTLS(of: candidate.loaded.settings) else { return refuse(problems) }
             // The files that were read before need not fit other servers.
             guard problems.isEmpty || control.pools.losingLinks(by: candidate.loaded.settings).isEmpty else { return refuse(problems) }
-            holdPools(for: candidate)
+            checkOtherProcesses(for: candidate)
         } catch {
             refuse(error.reasons)
+        }
+    }
+
+    /// Refuses other servers unless the clients of every process will follow.
+    private func checkOtherProcesses(for candidate: Configuration.Candidate) {
+        let hasOthers = control.tenure.isShared || control.former.isRunning
+        guard hasOthers, Destinations(control.settings).conflict(with: Destinations(candidate.loaded.settings)) else {
+            return holdPools(for: candidate)
+        }
+        guard !control.tenure.isShared else { return refuse(["servers and routes cannot change during an upgrade"]) }
+        control.former.give(.check) { [self] answer in
+            if let problem = answer.problem { refuse([problem]) } else { holdPools(for: candidate) }
         }
     }
 
@@ -57,7 +69,13 @@ final class Reload {
         let limit = min(ControlPlane.quietLimitMilliseconds, control.settings.failover.holdMilliseconds / 2)
         control.awaitReplies(from: held, until: control.loop.nowMilliseconds + limit) { [self] owed in
             if owed > 0 { log.warning("the reload cuts off commands that the former servers have not answered", metadata: ["commands": "\(owed)"]) }
-            apply(candidate)
+            control.former.give(candidate.changedKeys.isEmpty ? .reread : .reload) { [self] answer in
+                if let problem = answer.problem, !problems.contains(problem) {
+                    log.error("the reload may not hold for all clients", metadata: ["error": "\(problem)"])
+                    problems.append(problem)
+                }
+                apply(candidate)
+            }
         }
     }
 

@@ -8,8 +8,8 @@ import Logging
 ///        └────────── it ends or times out ──────────┘
 final class Upgrade {
     enum Outcome {
-        /// The process with this ID serves.
-        case serves(Int32)
+        /// The process with this ID serves. It gives its orders over the channel, unless it is of an earlier release.
+        case serves(Int32, ProcessChannel?)
         case failed(String)
     }
 
@@ -23,16 +23,17 @@ final class Upgrade {
     init(_ log: Logger) { self.log = log }
 
     /// Starts the other process. `done` is called once it serves or has failed.
-    func begin(_ loop: EventLoop, _ sockets: [ListeningSocket], _ done: @escaping (Outcome) -> Void) {
+    func begin(_ loop: EventLoop, _ sockets: [ListeningSocket], _ destinations: Destinations, _ done: @escaping (Outcome) -> Void) {
         guard !isAwaiting else { return done(.failed("an upgrade is already in progress")) }
         do throws(IOError) {
-            successor = try SuccessorProcess(loop, sockets, timeoutMilliseconds: Self.timeoutMilliseconds) { [unowned self] outcome in
+            successor = try SuccessorProcess(loop, sockets, note: destinations.text, timeoutMilliseconds: Self.timeoutMilliseconds) {
+                [unowned self] outcome in
                 isAwaiting = false
                 switch outcome {
-                case .serves:
+                case .serves(let channel):
                     let id = successor?.processID ?? 0
                     log.notice("another process serves from now on", metadata: ["pid": "\(id)"])
-                    done(.serves(id))
+                    done(.serves(id, channel))
                 case .failed(let reason): fail("the new process does not serve: \(reason)", done)
                 }
             }

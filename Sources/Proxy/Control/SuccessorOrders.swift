@@ -1,0 +1,47 @@
+import EventLoop
+
+/// Carries out the orders of the process that has replaced this one.
+final class SuccessorOrders {
+    private unowned let control: ControlPlane
+    private let channel: ProcessChannel
+
+    init(_ control: ControlPlane, _ channel: ProcessChannel) {
+        self.control = control
+        self.channel = channel
+        channel.received = { [unowned self] in received($0) }
+        channel.closed = { [unowned self] in leave("the successor has ended, so no operator's command would reach this process") }
+    }
+
+    private func received(_ text: String) {
+        guard let message = ProcessOrder.Message(text) else { return }
+        let answer: FormerProcess.Done = { [channel] in
+            channel.send(ProcessOrder.Message(number: message.number, word: "\($0.inFlight)", rest: $0.problem).text)
+        }
+        guard let order = ProcessOrder(rawValue: message.word) else {
+            return answer(ProcessOrder.Answer(problem: "a former process still has clients, and does not know the order \(message.word)"))
+        }
+        switch order {
+        case .check: control.former.give(.check, answer)
+        case .pause: control.pauseAllProcesses(message.rest, answer)
+        case .resume: control.resume(message.rest, answer)
+        case .faultsOn, .faultsOff: control.injectFaults(order == .faultsOn) { _, outcome in answer(outcome) }
+        case .reread: control.reloads.demand { _ in answer(ProcessOrder.Answer()) }
+        case .reload: reload(answer)
+        case .hold, .release: control.holdForFailover(message.rest, isHeld: order == .hold, answer)
+        case .leave: control.beginDrain()
+        }
+    }
+
+    private func reload(_ answer: @escaping FormerProcess.Done) {
+        control.reloads.demand { [self] outcome in
+            // The end of this process is the answer, so the successor changes servers only when no client is left here.
+            guard !outcome.isRefused else { return leave("this process cannot take the configuration of its successor") }
+            answer(ProcessOrder.Answer(problem: outcome.problems.first))
+        }
+    }
+
+    private func leave(_ reason: String) {
+        control.log.notice("the remaining clients are disconnected", metadata: ["reason": "\(reason)"])
+        control.beginDrain()
+    }
+}
