@@ -253,9 +253,9 @@ private struct LostLink {
         guard var request = sent.request else { return ran ? .unknown : .notExecuted }
         if index == 0, case .subscribe(_, let left)? = box.session.awaited.first { request = Self.withLast(left, of: request) }
         let age = now - sent.entry.sentAt
-        let verdict = ReturnedRequest(request, wasHandedOver: ran, kinds: rules.kinds, age: age, ageMax: rules.rerunAgeMax)
-        // A command that has blocked for a while since it lost a link did not cause that loss.
-        return sent.entry.isRerun && (age <= rules.rerunAgeMax || !sent.entry.kind.blocks(request.span)) ? verdict.afterRerun : verdict
+        let verdict = RecoveryPolicy.verdict(on: request, wasHandedOver: ran, kinds: rules.kinds, age: age, ageMax: rules.rerunAgeMax)
+        let blocked = sent.entry.kind.blocks(request.span) ? age : 0
+        return RecoveryPolicy.isSecondLoss(isRerun: sent.entry.isRerun, blockedMilliseconds: blocked) ? verdict.afterRerun : verdict
     }
 
     /// Returns the request with its last `count` arguments only, because the others are already confirmed.

@@ -20,6 +20,7 @@ extension ClientSession {
             guard kind.translation(of: request) == nil, kind != .waitsForReplicas, !isHandledHere(kind, box), !box.session.mustWait(kind) else {
                 break
             }
+            if kind == .readBlocksWhenTold, kind.blocks(request) { break }
             if kind.isReadWhole {
                 guard let whole = ClientRequest(frame, rest, kinds: kinds) else { break }
                 note(whole, request, box)
@@ -76,6 +77,9 @@ extension ClientSession {
             if request.kind == .waitsForReplicas, let step = waitForReplicas(request, rest.extracting(0..<frame.byteCount), end: end, box) {
                 return step
             }
+            if request.kind == .readBlocksWhenTold, let step = readNewEntries(request, rest.extracting(0..<frame.byteCount), end: end, box) {
+                return step
+            }
             let sent = request.redirected(rules.knownLinkIDs)
             note(sent, rest.extracting(0..<frame.byteCount), box)
             return sent.encoded.map { .forwardRewritten($0, end: end) } ?? .forward(end: end)
@@ -109,6 +113,19 @@ extension ClientSession {
         let isQueued = box.session.isInTransaction
         note(request, bytes, box)
         return .waitForReplicas(request.encoded ?? [UInt8](bytes), isQueued: isQueued, end: end)
+    }
+
+    /// Returns the step for an XREAD; nil unless it will wait for the entries after `$`.
+    private mutating func readNewEntries(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ box: PinnedBox) -> Step? {
+        let read = request.encoded ?? [UInt8](bytes)
+        guard rules.keepsClients, !box.session.isEndless, box.session.silence == .none, StreamEnds(read.span, kind: request.kind) != nil else {
+            return nil
+        }
+        // Only the replies tell whether a transaction is open, or the client subscribed.
+        guard box.session.awaited.isEmpty, !isMessageBegun else { return .wait }
+        if box.session.isInTransaction || box.session.isSubscribed && state.protocolVersion == 2 { return nil }
+        note(request, bytes, box)
+        return .readNewEntries(read, end: end)
     }
 
     /// Returns whether the proxy checks or answers the command itself, even for a pinned client.

@@ -40,6 +40,8 @@ extension ClientSession {
         /// Send this WAIT or WAITAOF over the client's own link as a ``ReplicaWait``; nothing else is in flight. `isQueued` means that
         /// a transaction is open.
         case waitForReplicas([UInt8], isQueued: Bool, end: Int)
+        /// Send this XREAD over the client's own link behind the questions about its ``StreamEnds``; nothing else is in flight.
+        case readNewEntries([UInt8], end: Int)
         /// The client chose this database. Once Redis has accepted it, call ``selected(_:)``. A router may have requests in flight.
         case select(Int, end: Int)
         /// The client chose this protocol version, and perhaps a name. Once Redis has accepted it, call ``greeted(_:name:)``.

@@ -345,7 +345,7 @@ public struct RequestLedger: ~Copyable {
             let returned =
                 replyCount > 0 && wasHandedOver
                 ? ReturnedRequest.transaction(commandCount: replyCount, endingIn: .unknown)
-                : [ReturnedRequest(request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)]
+                : [RecoveryPolicy.verdict(on: request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)]
             judged(owner, request, returned[returned.count - 1])
             if let place = places[owner] {
                 all[place].requests += returned

@@ -26,16 +26,11 @@ final class ReturnedCommands: RetryingClient {
         let (awaited, answeredCount) = (client.inFlight.takeAll(), work.replies?.answeredCount ?? 0)
         for shown in awaited.prefix(answeredCount) { client.inFlight.append(shown) }
         var lost = Array(zip(awaited.dropFirst(answeredCount), verdicts))
-        // Either all of a transaction has run or nothing. The verdict on EXEC, its last command, decides.
         if let shown = awaited.last, shown.batch?.isTransaction == true, let verdict = verdicts.last {
             // On a dedicated link its replies are read one by one, so it can begin again only before the first.
             let whole = work.transaction?.transaction
             let isUntouched = answeredCount == 0 && verdicts.count == whole?.count && whole?.requests.count ?? 0 <= ReturnedRequest.largeBytes
-            switch verdict {
-            case .resend: lost = [(shown, client.sending.isSharedTransaction || isUntouched ? verdict : .notExecuted)]
-            case .notExecuted: lost = [(shown, verdict)]
-            case .rerun, .reply, .unknown: lost = [(shown, .unknown)]
-            }
+            lost = [(shown, RecoveryPolicy.verdict(onTransactionEndingIn: verdict, canBeginAgain: client.sending.isSharedTransaction || isUntouched))]
         }
         let returned = work.returned ?? ReturnedCommands(client)
         work.returned = returned

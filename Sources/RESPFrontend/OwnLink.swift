@@ -187,6 +187,13 @@ final class OwnLink: UpstreamLinkOwner {
         return .done
     }
 
+    /// Sends an XREAD with `$`.
+    func readNewEntries(_ request: [UInt8]) -> RESPConnection.StepResult {
+        if let ends = StreamEnds(request.span, kind: .readBlocksWhenTold) { link?.ask(for: ends) }
+        link?.send(request)
+        return .done
+    }
+
     func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
     var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
 
@@ -367,6 +374,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.
     private func repliesWereRead() {
+        if !client.session.isBlocking { link?.forgetStreamEnds() }
         if !touched.isEmpty, client.session.hasAllRun { touched = TouchedKeys() }
         if client.session.isPinOver {
             noteTraces()
@@ -497,16 +505,16 @@ final class OwnLink: UpstreamLinkOwner {
     ///
     /// - Parameter firstRanNot: whether the server said that it did not run the first request in flight.
     private func lost(unsentBytes: Int, firstRanNot: Bool = false, closedBy generation: UInt64? = nil) {
-        guard pool.settings.keepsClients else { return client.leave() }
         client.session.timePassed(now: context.loop.nowMilliseconds)
         let (awaited, wasBlocked) = (client.session.awaitedCount, client.session.isBlocking)
         let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
-        forget()
+        let lostLink = forget()
         var sent: [[UInt8]] = []
         client.session.withOwnRequests { sent = KeptRequest.all(in: $0) }
         let verdicts = client.session.ownLinkLost(unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot)
         for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
-        guard let requests = verdicts, !(wasBlocked && requests.contains(.unknown) && pool.settings.closesBlocked) else {
+        guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }), !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked)
+        else {
             pool.counters.unknownOutcomes += awaited
             return client.leave()
         }

@@ -276,6 +276,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case .forward(let end): return (end, own?.forward(upTo(end), atOnce: true) ?? .done)
         case .forwardRewritten(let request, let end): return (end, request.withUnsafeBytes { own?.forward($0, atOnce: false) } ?? .done)
         case .waitForReplicas(let request, let isQueued, let end): return (end, own?.waitForReplicas(request, isQueued: isQueued) ?? .done)
+        case .readNewEntries(let request, let end): return (end, own?.readNewEntries(request) ?? .done)
         case .select(let database, let end): return (end, commands.select(database))
         case .greet(let version, let name, let end): return (end, commands.greet(version, name))
         case .logIn(let user, let password, let version, let name, let end):
@@ -402,7 +403,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
-        guard !pool.settings.keepsClients || replyHasBegun else { return readsHandedOver(requests, from: link) }
+        guard replyHasBegun || pool.recovery.disconnects(after: requests, wasBlocked: false) else { return readsHandedOver(requests, from: link) }
         session.sharedLinkLost(requests.count)
         pool.counters.unknownOutcomes += requests.count
         leave()

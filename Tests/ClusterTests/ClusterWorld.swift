@@ -39,7 +39,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     let seed: UInt64
     var random: SeededGenerator
     let cluster: ModelCluster
-    private(set) lazy var session = ClusterSession(self, self, map, holdMilliseconds: Self.holdMilliseconds)
+    private(set) lazy var session = ClusterSession(self, self, map)
     private var links: [ModelLink] = []
     private var usesOwnLinks = false
     private var lastNumber = 0
@@ -101,6 +101,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         return !seed.isMultiple(of: 3)
     }
 
+    func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: Self.holdMilliseconds) }
     func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
 

@@ -8,7 +8,7 @@ import Testing
     @Test("a large one is sent twice at most, a small one until it runs", arguments: [(2 << 20, 2), (100, 4)])
     func attempts(size: Int, count: Int) throws {
         let links = RecordedLinks()
-        let session = ClusterSession(links, links, ClusterMap(owners: Array(repeating: 0, count: HashSlot.count)), holdMilliseconds: 1000)
+        let session = ClusterSession(links, links, ClusterMap(owners: Array(repeating: 0, count: HashSlot.count)))
         let request = CommandWriter.encode("SET", "k", String(repeating: "x", count: size))
         session.submit(request, now: 1)
         session.flush()

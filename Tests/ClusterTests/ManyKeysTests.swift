@@ -10,7 +10,7 @@ import Testing
         let owner = { (slot: Int) in slot % 200 * 64 }
         let keys = (0..<keyCount).map { Array("{\($0 % tagCount)}".utf8) + Array(repeating: UInt8(ascii: "k"), count: $0 * 20) }
         let links = RecordedLinks()
-        let session = ClusterSession(links, links, ClusterMap(owners: (0..<HashSlot.count).map(owner)), holdMilliseconds: 1000)
+        let session = ClusterSession(links, links, ClusterMap(owners: (0..<HashSlot.count).map(owner)))
         let request = encoded([Array("MGET".utf8)] + keys)
         session.submit(request, now: 1)
         session.flush()

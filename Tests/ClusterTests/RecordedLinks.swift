@@ -28,6 +28,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     var closed: Set<Int> = []
 
     func canSend(to node: Int) -> Bool { !closed.contains(node) }
+    func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: 1000) }
     func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { true }
     func linkNumber(of node: Int) -> Int { 1 }

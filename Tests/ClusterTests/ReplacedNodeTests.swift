@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test("a redirected one goes to the owner of its slot", arguments: ["MOVED", "ASK"]) func redirected(word: String) {
-        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("INCR", "a"))
+        let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("INCR", "a"))
         let error = Array("-\(word) 15495 h:0\r\n".utf8)
         session.submit(request, now: 1)
         session.flush()
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test("a redirection to a former master is not followed, and the owner is not asked again at once") func formerMaster() {
-        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("INCR", "a"))
+        let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("INCR", "a"))
         let error = Array("-MOVED 15495 h:2\r\n".utf8)
         session.submit(request, now: 1)
         session.flush()
@@ -36,7 +36,7 @@ import Testing
     }
 
     @Test("nodes that name each other are asked with pauses") func circle() {
-        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("INCR", "a"))
+        let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("INCR", "a"))
         session.submit(request, now: 1)
         session.flush()
         var hops = 0
@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test("one that only prepares a link is done") func preparation() {
-        let session = ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000)
+        let session = ClusterSession(links, links, map(0, 1))
         links.closed = [1]
         session.submit([(node: 1, request: CommandWriter.encode("CLIENT", "TRACKING", "ON"))], now: 1)
         session.mapChanged(map(0, 2), now: 2)
@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test("the part of a lost master finds its successor although its first slot has moved elsewhere") func firstSlotMoved() {
-        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("DBSIZE"))
+        let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("DBSIZE"))
         session.submit(request, now: 1)
         session.flush()
         (links.sent, links.closed) = ([:], [1])
@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test("the part of a lost master goes to its successor, unless that has a part of its own", arguments: [2, 0]) func part(successor: Int) {
-        let (session, request) = (ClusterSession(links, links, map(0, 1), holdMilliseconds: 1000), CommandWriter.encode("DBSIZE"))
+        let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("DBSIZE"))
         session.submit(request, now: 1)
         session.flush()
         (links.sent, links.closed) = ([:], [1])

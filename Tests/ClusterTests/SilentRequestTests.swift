@@ -13,7 +13,7 @@ private struct Unreadable: Error {}
 
     init() {
         let owners = (0..<HashSlot.count).map { $0 < HashSlot.count / 2 ? 0 : 1 }
-        session = ClusterSession(links, links, ClusterMap(owners: owners), holdMilliseconds: 1000)
+        session = ClusterSession(links, links, ClusterMap(owners: owners))
     }
 
     private func submit(_ words: String..., now: Int) {

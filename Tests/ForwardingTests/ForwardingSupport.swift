@@ -42,7 +42,9 @@ extension ClientSession {
             }
             pinned()
         }
-        let expected: Step = line.hasPrefix("WAIT") ? .waitForReplicas(input, isQueued: false, end: input.count) : .forward(end: input.count)
+        let readsNewEntries = line.hasPrefix("XREAD BLOCK") && line.hasSuffix("$")
+        let forward: Step = readsNewEntries ? .readNewEntries(input, end: input.count) : .forward(end: input.count)
+        let expected: Step = line.hasPrefix("WAIT") ? .waitForReplicas(input, isQueued: false, end: input.count) : forward
         #expect(next(input) == expected, "\(line)", sourceLocation: sourceLocation)
     }
 
@@ -135,7 +137,8 @@ struct ClientRun: Equatable {
                     upstream += rest[..<stepEnd]
                     own += rest[..<stepEnd]
                     start += stepEnd
-                case .forwardRewritten(let request, let stepEnd), .waitForReplicas(let request, _, let stepEnd):
+                case .forwardRewritten(let request, let stepEnd), .waitForReplicas(let request, _, let stepEnd),
+                    .readNewEntries(let request, let stepEnd):
                     upstream += request
                     own += request
                     start += stepEnd

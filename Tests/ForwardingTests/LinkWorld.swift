@@ -77,7 +77,7 @@ struct LinkWorld: ~Copyable {
         case .forward(let end):
             runOwn(Array(bytes[..<end]))
             return end
-        case .forwardRewritten(let request, let end), .waitForReplicas(let request, _, let end):
+        case .forwardRewritten(let request, let end), .waitForReplicas(let request, _, let end), .readNewEntries(let request, let end):
             runOwn(request)
             return end
         case .select(let database, let end):

@@ -300,7 +300,7 @@ final class SimulatedProxy {
             case .forward(let end):
                 forward(client, Array(bytes[offset..<end]))
                 offset = end
-            case .forwardRewritten(let request, let end), .waitForReplicas(let request, _, let end):
+            case .forwardRewritten(let request, let end), .waitForReplicas(let request, _, let end), .readNewEntries(let request, let end):
                 forward(client, request)
                 offset = end
             case .answer(let reply, let end), .name(let reply, let end), .reset(let reply, let end):

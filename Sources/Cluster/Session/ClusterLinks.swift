@@ -10,6 +10,8 @@ public protocol ClusterLinks: AnyObject {
     func refusal(by node: ClusterMap.Node) -> [UInt8]?
     /// Returns whether `node` is there, as far as is known.
     func isServing(_ node: ClusterMap.Node) -> Bool
+    /// Returns the policy for requests to `pool`, or to any for nil.
+    func recovery(ofPool pool: Int?) -> RecoveryPolicy
     /// Returns whether the master of the pool `node` is loading its data.
     func isLoading(_ node: ClusterMap.Node) -> Bool
     /// Returns a number that changes when the link to `node` is another one.

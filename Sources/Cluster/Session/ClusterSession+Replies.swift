@@ -55,6 +55,7 @@ extension ClusterSession {
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
         if !isEnd, next.place == head, !gathered.isEmpty { stopGatheringIfLarge(lane) }
         if next.place < head {
+            if next.asksStreamEnd { noteStreamEnd(bytes.bindMemory(to: UInt8.self).span, isEnd: isEnd, lane) }
             if next.isSelect, bytes.first == UInt8(ascii: "-") { links.databaseWasRefused() }
             if isEnd { lane.awaited.dropFirst() }
         } else if let answer = gathered[next.place] {
@@ -83,6 +84,11 @@ extension ClusterSession {
                 lane.awaited.first = next
             }
         }
+    }
+
+    private func noteStreamEnd(_ reply: Span<UInt8>, isEnd: Bool, _ lane: ReplyLane) {
+        guard let place = lane.nextPlace else { return }
+        gathered[place]?.streamEnds?.received(reply, isEnd: isEnd)
     }
 
     /// Lets the reply whose turn it is pass in parts if it is large, reaches the client unchanged, and nothing else needs the whole of it.
@@ -174,6 +180,7 @@ extension ClusterSession {
         let lane = lane(of: node)
         guard let next = lane.awaited.first else { return }
         lane.awaited.dropFirst()
+        if next.asksStreamEnd { return noteStreamEnd(error, isEnd: true, lane) }
         guard next.place >= head else { return noteRefusalInTransaction(error, lane) }
         guard next.slot != ReplyLane.bound else { return endBound(next) }
         // No other master knows the writes that it is about.
@@ -182,6 +189,9 @@ extension ClusterSession {
         unsettledUntil = nextPlace
         if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
         if units[next.place] != nil { return transactionRefused(next.place, error, by: node) }
+        guard case .resend(let request) = RecoveryPolicy.verdict(.resend(request), from: gathered[next.place]?.streamEnds) else {
+            return failed(next.place, Int(next.part), .unknown)
+        }
         var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
         let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
         gathered[next.place] = answer
@@ -286,7 +296,10 @@ extension ClusterSession {
             return cutShort.dropLast().contains { $0 == (next.place, next.part) }
         }
         if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
-        switch Recovery(verdict, mayRerun: !next.isRerun && unit == nil) {
+        let answer = gathered[next.place]
+        let blocked = answer.flatMap { $0.isBlockingRead ? now - $0.sentAt : nil } ?? 0
+        let mayRerun = unit == nil && !RecoveryPolicy.isSecondLoss(isRerun: next.isRerun, blockedMilliseconds: blocked)
+        switch RecoveryPolicy.action(on: RecoveryPolicy.verdict(verdict, from: answer?.streamEnds), mayRerun: mayRerun) {
         case .send where unit != nil: repeatTransaction(next.place)
         case .send(let bytes, let isRerun):
             var again = WaitingRequest(

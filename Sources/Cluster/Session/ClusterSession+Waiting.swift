@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
@@ -97,6 +98,7 @@ extension ClusterSession {
     func wait(_ request: WaitingRequest) {
         var request = request
         request.companion = companion
+        if isBlockingRead { gathered[request.place]?.isBlockingRead = true }
         if isRerun { request.isRerun = true }
         request.mayAskReplica = mayAskReplica
         request.followsReads = request.slot < 0 && awaitsReplicaRead(of: -1)
@@ -222,7 +224,7 @@ extension ClusterSession {
             probe.target = .owner
             return start(probe)
         }
-        if request.since > 0, now - request.since > max(slowServerMilliseconds, map.holdMilliseconds ?? holdMilliseconds) {
+        if request.since > 0, links.recovery(ofPool: map.isAcrossPools ? request.slot : nil).isOverdue(afterMilliseconds: now - request.since) {
             if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
             let isLoading = node(for: request).map { map.states[$0]?.isLoading ?? links.isLoading($0) } ?? false
             failed(request.place, request.part, isLoading ? .masterLoading : noMaster)
@@ -277,6 +279,7 @@ extension ClusterSession {
         awaited.isRerun = request.isRerun
         awaited.isWatch = request.isWatch
         awaited.isRead = request.mayAskReplica
+        askStreamEnds(of: request, at: lane)
         if case .ask = request.target {
             awaited.isAsking = true
             let asking = ClusterReply.asking
@@ -287,9 +290,18 @@ extension ClusterSession {
         }
         let answer = gathered[request.place]
         answer?.sentAt = now
-        let bytes = answer?.streamEnds?.inserted(into: request.request) ?? request.request
+        let bytes = request.request
         if request.isWatch { watchBegins(request, at: lane.node) }
         if let unit = units[request.place] { send(unit, awaited, lane) } else { lane.append(bytes.span, awaited) }
+    }
+
+    private func askStreamEnds(of request: WaitingRequest, at lane: ReplyLane) {
+        guard let answer = gathered[request.place], answer.isBlockingRead else { return }
+        answer.streamEnds = StreamEnds(request.request.span, kind: .readBlocksWhenTold)
+        for question in answer.streamEnds?.questions ?? [] {
+            if case .ask = request.target { prepare(lane.node, by: ClusterReply.asking) }
+            lane.append(question.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1, asksStreamEnd: true))
+        }
     }
 
     /// Sends a request whose pool is gone to the one that has its key now.

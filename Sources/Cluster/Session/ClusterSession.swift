@@ -18,10 +18,6 @@ public final class ClusterSession {
     /// The routes of all commands, once the client has used one that a server has described.
     public var learned: CommandRoutes?
     public var commands: CommandRoutes { learned ?? map.commands }
-    /// How long a command waits for a master, in milliseconds.
-    public var holdMilliseconds: Int
-    /// How long it waits at least, while a master is there and slow to set up a link; in milliseconds.
-    public var slowServerMilliseconds = 0
     /// What any reply may take, in milliseconds. Every impatience with a node begins after that.
     public var usualReplyMilliseconds = 0
     /// The most that nodes may send for one ``CrossSlotRead``, in bytes.
@@ -85,6 +81,8 @@ public final class ClusterSession {
     var watch: WatchedSlot?
     /// Whether a replica may answer the request that is being submitted.
     var mayAskReplica = false
+    /// Whether the request that is being submitted is an XREAD with BLOCK.
+    var isBlockingRead = false
     /// What the client has read and written, on whatever links.
     public var reads = ReadHistory()
     /// Transactions in flight, by the place of their EXEC.
@@ -106,11 +104,10 @@ public final class ClusterSession {
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
 
-    public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ClusterMap, holdMilliseconds: Int, crossSlotBytesMax: Int = .max) {
+    public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ClusterMap, crossSlotBytesMax: Int = .max) {
         self.crossSlotBytesMax = crossSlotBytesMax
         (self.links, self.answers) = (links, answers)
         self.map = map
-        self.holdMilliseconds = holdMilliseconds
     }
 
     /// The place of the next request.
@@ -154,6 +151,7 @@ public final class ClusterSession {
             if !companion.isEmpty, transaction == nil { companion = [] }
             if delayMilliseconds > 0 { delayReplies(from: first) }
             mayAskReplica = false
+            isBlockingRead = false
         }
         let name = request.extracting(frame.name)
         let second = request.extracting(frame.second)
@@ -172,6 +170,7 @@ public final class ClusterSession {
             return wait(waiting)
         default: break
         }
+        isBlockingRead = kind == .readBlocksWhenTold && kind.blocks(request)
         if map.hasReplicas { considerReplicas(at: tablePlace) }
         if let tablePlace, map.dividesPlainly || map.dividesReadsPlainly && commands.isForReplicas(at: tablePlace),
             commands.hasOneKey(at: tablePlace, argumentCount: frame.argumentCount)
@@ -189,12 +188,7 @@ public final class ClusterSession {
         case .keys:
             guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
             guard slot >= 0 else { return sendToOneMaster(request) }
-            guard kind == .readBlocksWhenTold, kind.blocks(request), let ends = StreamEnds(request, slot: slot, self) else {
-                return send(request, slot: slot)
-            }
-            let place = expectGathered(changesData: false)
-            gathered[place]?.streamEnds = ends
-            wait(WaitingRequest(place: place, slot: slot, request: [UInt8](request), target: .owner))
+            send(request, slot: slot)
         case .split(let merge): _ = split(request, name, traits, .by(merge))
         case .everyMaster, .everyNode, .everyPresent, .everyServing:
             let place = expectGathered(changesData: kind != .read && !traits.isReadOnly)
@@ -249,7 +243,7 @@ public final class ClusterSession {
 
     /// Sends a request of one slot, or lets it wait.
     func send(_ request: Span<UInt8>, slot: Int) {
-        if companion.isEmpty, !isRerun, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
+        if companion.isEmpty, !isRerun, !isBlockingRead, let node = server(of: slot), !mustWait(slot, for: node), links.canSend(to: node) {
             let index = laneIndex(of: node)
             let awaited = ReplyLane.Awaited(place: nextPlace, part: -1, slot: Int32(slot), isRead: mayAskReplica)
             lanes[index].append(request, awaited)

@@ -20,6 +20,8 @@ final class GatheredAnswer {
     var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
     var unblocking: [UInt8]?
+    /// Whether the request is an XREAD with BLOCK.
+    var isBlockingRead = false
     /// Where the streams of an XREAD ended when it began to wait.
     var streamEnds: StreamEnds?
     /// Whether the parts are the same request to several masters, of which the first reply counts.

@@ -17,6 +17,8 @@ final class ReplyLane {
         var isAsking = false
         /// Whether it is a SELECT of the proxy, on which the requests behind it rely.
         var isSelect = false
+        /// Whether it asks for the end of a stream, ahead of the next request that has a place.
+        var asksStreamEnd = false
         /// Whether it is a read that a replica may answer.
         var isRead = false
         /// Bytes of its reply in ``held``.
@@ -49,6 +51,9 @@ final class ReplyLane {
     private static let avoidanceMin = 50
 
     init(node: Int) { self.node = node }
+
+    /// The place of the next request whose reply somebody gets.
+    var nextPlace: Int? { awaited.all.first { $0.place != Self.discarded }?.place }
 
     /// Notes a request at `place` that may write.
     func noteWrite(_ place: Int) {

@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 import Routing
 
@@ -45,13 +46,14 @@ package final class LearnedCommands {
     /// - Parameters:
     ///   - since: when the command came, in monotonic milliseconds.
     ///   - identity: of the client in a pool.
-    func verdict(on name: String, at pools: [UpstreamPool], since: Int, holdMilliseconds: Int, identity: (UpstreamPool) -> Int) -> Verdict {
+    func verdict(on name: String, at pools: [UpstreamPool], since: Int, _ recovery: RecoveryPolicy, identity: (UpstreamPool) -> Int) -> Verdict {
         for pool in pools { inquiry(at: pool).identity = pool.access.isKnownToWantPassword() ? identity(pool) : 0 }
         let verdicts = pools.map { inquiry(at: $0).verdict(on: name, since: since) }
         guard verdicts.contains(.awaited), let waited = pools.first.map({ $0.loop.nowMilliseconds - since }) else {
             return verdicts.contains(.untold) ? .untold : .absent
         }
-        return waited < (verdicts.allSatisfy { $0 == .awaited } ? holdMilliseconds : Self.patienceMilliseconds) ? .awaited : .untold
+        let isPatient = verdicts.allSatisfy { $0 == .awaited } ? !recovery.isOverdue(afterMilliseconds: waited) : waited < Self.patienceMilliseconds
+        return isPatient ? .awaited : .untold
     }
 
     /// Notes that modules may have been loaded or unloaded.

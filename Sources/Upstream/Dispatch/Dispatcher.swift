@@ -270,7 +270,7 @@ public struct Dispatcher {
 
     /// Returns whether the client has waited so long for a link that its requests are refused.
     public func isOverdue(at pool: UpstreamPool, now: Int) -> Bool {
-        wait == .link && waitingSince.milliseconds(until: now) >= pool.pace.waitLimit(hold: pool.holdMilliseconds)
+        wait == .link && pool.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
     }
 
     // MARK: Replies, and requests without one

@@ -47,7 +47,7 @@ public final class RetryQueue {
     public func run(for client: some RetryingClient, _ owner: RequestLedger.Owner? = nil, at pool: UpstreamPool, isOverdue: Bool) -> Bool {
         while let verdict = verdicts.first {
             if case .resend = verdict {} else if client.awaitsReplies { return false }
-            switch Recovery(verdict, mayRerun: !isOverdue && pool.dedicatedLinks.mayRerun) {
+            switch RecoveryPolicy.action(on: verdict, mayRerun: !isOverdue && pool.dedicatedLinks.mayRerun) {
             case .send(let requests, let isRerun):
                 let taken = client.sendAgain(requests, isRerun: isRerun)
                 guard taken >= requests.count else {

@@ -175,7 +175,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     public func giveUpWaiting(now: Int) {
-        guard let waitingSince, now - waitingSince >= pool.pace.waitLimit(hold: pool.holdMilliseconds) else { return }
+        guard let waitingSince, pool.recovery.isOverdue(afterMilliseconds: now - waitingSince) else { return }
         stop()
         gaveUp()
     }

@@ -267,6 +267,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         link?.sendWait(request, about: client)
     }
 
+    /// See ``UpstreamLink/ask(for:)``. The link must be dedicated.
+    public func ask(for ends: StreamEnds) { link?.ask(for: ends) }
+
     /// Returns whether the server's own answer to a WAIT of `client` within a transaction is true.
     public func mayQueueWait(of client: RequestLedger.Owner) -> Bool { link?.mayQueueWait(of: client) ?? false }
 
@@ -419,6 +422,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
         if large != nil { endLarge() }
+        if isDedicated { link?.forgetStreamEnds() }
         if translations != nil {
             translations?.answered(count)
             if translations?.isEmpty == true { translations = nil }
@@ -468,7 +472,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             if session.ledger.count > NewcomerWindow.usualMax { newcomers.lostBusyLink(now: loop.nowMilliseconds) }
             if session.isBetweenReplies { pool.idle.serverClosedLink(after: loop.nowMilliseconds - waitingSince) }
         }
-        returnRequests(unsentBytes: unsentBytes(of: link))
+        returnRequests(from: link, unsentBytes: unsentBytes(of: link))
         // It may have awaited nothing but messages.
         listener.flatMap { clients[$0] }?.requestsReturned([], replyHasBegun: false, from: self)
         pool.sharedLinks.retired(self)
@@ -503,15 +507,16 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard !session.expectsReply(unsentBytes: unsentBytes + savedBytes) else { return }
         self.link = nil
         link.discard()
-        returnRequests(unsentBytes: unsentBytes)
+        returnRequests(from: link, unsentBytes: unsentBytes)
         pool.sharedLinks.retired(self)
     }
 
-    private func returnRequests(unsentBytes: Int) {
+    private func returnRequests(from link: UpstreamLink, unsentBytes: Int) {
         let mayBeBlocked = session.nextKind == .readBlocksWhenTold
         endedBlocked = session.mayBeBlocked
+        let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: isForRerun, blockedMilliseconds: endedBlocked ? loop.nowMilliseconds - busySince : 0)
         let all = session.ended(
-            unsentBytes: unsentBytes, isRerun: isForRerun, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
+            unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
             busyMilliseconds: loop.nowMilliseconds - busySince)
         if let closedByServer {
             pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer)
@@ -521,7 +526,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if !writes.isEmpty { writes.lost(.shared) }
         (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)
         if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted() } }
-        for lost in all { clients[lost.owner]?.requestsReturned(lost.requests, replyHasBegun: lost.replyHasBegun, from: self) }
+        for lost in all { clients[lost.owner]?.requestsReturned(link.resuming(lost.requests), replyHasBegun: lost.replyHasBegun, from: self) }
     }
 
     // MARK: Large requests, which would hold up the loop if copied at once

@@ -78,6 +78,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var binding = (before: 0, count: 0)
     /// The WAIT in flight; nil for none.
     private var wait: WaitInFlight?
+    /// Where the streams ended when the last blocking read began; nil unless that read has a `$`.
+    private var streamEnds: StreamEndsReader?
     /// Nil until the link has settled, and unless writes are confirmed.
     private(set) var confirmed: ConfirmedLink?
     public var confirmsWrites: Bool { confirmed != nil }
@@ -226,8 +228,25 @@ public final class UpstreamLink: StreamSocketDelegate {
         ReplicaWait.followsAnyCommand(session.serverVersion) && pool.context.writes.waited(client)
     }
 
+    /// Asks for `ends` ahead of their read, which the owner sends next. Nothing of the owner may be in flight.
+    public func ask(for ends: StreamEnds) {
+        streamEnds = StreamEndsReader(ends)
+        send(Array(ends.questions.joined()))
+    }
+
+    /// Notes that the read has its reply.
+    public func forgetStreamEnds() { streamEnds = nil }
+
+    /// Returns the verdicts on the owner's requests. A read with `$` is the only one in flight.
+    public func resuming(_ verdicts: [ReturnedRequest]) -> [ReturnedRequest] { verdicts.map { RecoveryPolicy.verdict($0, from: streamEnds?.ends) } }
+
+    @inline(never) private func deliver(_ bytes: UnsafeRawBufferPointer, after reader: StreamEndsReader) {
+        if !reader.received(bytes, pass: { owner?.link(self, received: $0) }) { abandon("unreadable reply to XREVRANGE") }
+    }
+
     /// Passes replies to the owner.
     @inline(__always) private func deliver(_ bytes: UnsafeRawBufferPointer) {
+        if let streamEnds { return deliver(bytes, after: streamEnds) }
         guard let wait else { return owner?.link(self, received: bytes) ?? () }
         wait.received(bytes, on: self) { output, isOver in
             if isOver { self.wait = nil }
@@ -383,7 +402,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? {
-        isReady && repliesToDiscard == 0 && wait == nil && confirmed?.isBypassed != false ? owner?.spliceTarget(of: self) : nil
+        isReady && repliesToDiscard == 0 && wait == nil && streamEnds?.ends.awaitsAnswer != true && confirmed?.isBypassed != false
+            ? owner?.spliceTarget(of: self) : nil
     }
 
     public func stream(_ socket: StreamSocket, spliced count: Int) { owner?.link(self, spliced: count) }

@@ -22,10 +22,9 @@ final class ServerPace {
 
     var usualReplyMilliseconds: Int { usualReplyMicroseconds / 1000 }
 
-    /// Returns how long a command waits for a link. A slow handshake is a slow reply, unless the operator has chosen `failover.hold`.
-    func waitLimit(hold: Int) -> Int {
-        guard isAwaited, pool.context.settings.failover.isHoldDefault else { return hold }
-        return max(hold, pool.settings.replyTimeoutMilliseconds ?? .max)
+    /// How long a command waits at least for a link. A slow handshake is a slow reply, unless the operator has chosen `failover.hold`.
+    var slowServerMilliseconds: Int {
+        isAwaited && pool.context.settings.failover.isHoldDefault ? pool.settings.replyTimeoutMilliseconds ?? .max : 0
     }
 
     func sweep(now: Int) {

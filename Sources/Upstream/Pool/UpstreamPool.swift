@@ -106,6 +106,14 @@ public final class UpstreamPool {
         return topology.isPaused ? failover.pauseHoldMilliseconds : topology.holdMilliseconds ?? failover.holdMilliseconds
     }
 
+    /// What becomes of requests that have lost their link, or find none.
+    public var recovery: RecoveryPolicy {
+        RecoveryPolicy(
+            keepsClients: settings.keepsClients, closesBlocked: settings.closesBlocked,
+            holdMilliseconds: (topology.isPaused ? nil : cluster?.map.holdMilliseconds) ?? holdMilliseconds,
+            slowServerMilliseconds: pace.slowServerMilliseconds)
+    }
+
     /// Returns the cache for clients of the loop's service with this index; nil if it has none, or leads to another pool by now.
     @inline(__always) public func hotKeys(of service: Int) -> HotKeys? {
         !caches.all.isEmpty && context.services[service].pool === self ? context.services[service].hotKeys : nil

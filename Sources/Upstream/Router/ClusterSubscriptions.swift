@@ -75,7 +75,7 @@ final class ClusterSubscriptions {
     func delays(isPing: Bool) -> Bool {
         guard let doubtedSince else { return false }
         let (waited, missing) = (context.loop.nowMilliseconds - doubtedSince, missingNodes)
-        guard waited < holdMilliseconds else { return false }
+        guard !router.pool.recovery.isOverdue(afterMilliseconds: waited) else { return false }
         guard !missing.isEmpty else {
             self.doubtedSince = nil
             return false
@@ -92,7 +92,6 @@ final class ClusterSubscriptions {
     }
 
     private func isPresent(_ node: ClusterMap.Node) -> Bool { router.links.isServing(node) && context.pools[node].isAnswering }
-    private var holdMilliseconds: Int { router.group.waitLimitMilliseconds }
 
     /// Adds what the client listens to.
     func describe(_ client: inout ListedClient) {
@@ -368,7 +367,7 @@ final class ClusterSubscriptions {
         answerConfirmed()
         if doubtedSince != nil, missingNodes.isEmpty { doubtedSince = nil }
         guard let request = requests.first, request.isNew,
-            context.loop.nowMilliseconds - request.since > holdMilliseconds
+            router.pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - request.since)
         else { return }
         requests.removeFirst()
         abandon(request.added)

@@ -62,7 +62,7 @@ struct CommandLookup {
             return serving.isEmpty ? cluster.spokesman : serving[turn % serving.count]
         }
         let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(node) ?? $0 } : node(of: group).map { [$0] } ?? []
-        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, holdMilliseconds: group.waitLimitMilliseconds) {
+        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, group.pool.recovery) {
             group.state(state, at: $0)?.identity ?? 0
         }
         since = verdict == .awaited ? began : nil

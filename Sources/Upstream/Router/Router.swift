@@ -71,7 +71,7 @@ public final class Router: MasterWaiter {
         links = RouterLinks(group.pool)
         output = RouterOutput(group.pool, receiver, client: client)
         session = ClusterSession(
-            links, output, group.map, holdMilliseconds: group.pool.holdMilliseconds, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
+            links, output, group.map, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
         let holder = isOfFrontend ? client ?? links.owner : links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
@@ -332,8 +332,6 @@ public final class Router: MasterWaiter {
         {
             return output.disconnect()
         }
-        session.holdMilliseconds = pool.holdMilliseconds
-        session.slowServerMilliseconds = pool.pace.waitLimit(hold: 0)
         session.usualReplyMilliseconds = pool.pace.usualReplyMilliseconds
         connection?.proceed()
         session.pump(now: now)

@@ -258,6 +258,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return server.acceptance(of: there, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
     }
 
+    func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }
     func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
     func isLoading(_ node: ClusterMap.Node) -> Bool { server(node)?.topology.masterState == .loading }
     func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
@@ -392,9 +393,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
-        let settings = session.map.isAcrossPools ? link.pool.settings : pool.settings
+        let recovery = (session.map.isAcrossPools ? link.pool : pool).recovery
         let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
-        let isClosing = isOfMaster && !settings.keepsClients || link.endedBlocked && requests.first == .unknown && settings.closesBlocked
+        let isClosing = isOfMaster && recovery.disconnects(after: requests, wasBlocked: link.endedBlocked)
         // Those settings are about Redis clients.
         guard uses(link), isClosing, router.client.flatMap({ context.clients[$0] })?.front == .resp else {
             return takeBack(requests, replyHasBegun: replyHasBegun, from: link)

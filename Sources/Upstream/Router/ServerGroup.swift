@@ -90,8 +90,11 @@ public final class ServerGroup: MasterWaiter {
         return (servers + replicas).first { $0 !== late && $0.isAnswering && !$0.pace.isLate }
     }
 
-    /// How long a request waits for a link, in milliseconds.
-    var waitLimitMilliseconds: Int { pool.pace.waitLimit(hold: map.holdMilliseconds ?? pool.holdMilliseconds) }
+    /// Returns the policy for requests to one of its pools, or to any for nil.
+    func recovery(ofPool index: Int?) -> RecoveryPolicy {
+        guard pool.hasRoute, let index, context.pools.indices.contains(index) else { return pool.recovery }
+        return context.pools[index].recovery
+    }
 
     /// Returns whether Redis accepts links with `state`. If the spokesman is late, another node answers; another pool can only accept.
     func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {

@@ -126,7 +126,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         let (context, (group, master)) = (router.context, home)
         let since = waitingSince ?? context.loop.nowMilliseconds
         waitingSince = since
-        guard context.loop.nowMilliseconds - since <= group.waitLimitMilliseconds else {
+        guard !group.pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
             return end(.failed(router.session.noMaster))
         }
         if let named = redirection?.node, !group.map.masters.contains(named) { redirection = nil }

@@ -21,21 +21,6 @@ public enum ReturnedRequest: Sendable, Equatable {
     /// Its reply, which must wait for the replies before it.
     case reply([UInt8])
 
-    /// Judges a complete `request`, which is empty if it was not kept. One that blocks goes on with the rest of its timeout, at any age.
-    ///
-    /// - Parameter age: how long it was in flight, in milliseconds.
-    public init(_ request: [UInt8], wasHandedOver: Bool, kinds: CommandKinds, age: Int = 0, ageMax: Int = .max) {
-        let blocks = kinds.blocks(request.span)
-        let request = blocks ? BlockingRequest.resumed(request, elapsedMilliseconds: age) : request
-        if request.isEmpty {
-            self = wasHandedOver ? .unknown : .notExecuted
-        } else if !wasHandedOver {
-            self = .resend(request)
-        } else {
-            self = (blocks || age <= ageMax) && kinds.isRepeatable(request.span) ? .rerun(request) : .unknown
-        }
-    }
-
     /// The verdict if the request had already lost a link before: it is not tried a third time.
     public var afterRerun: ReturnedRequest {
         switch self {
