@@ -133,7 +133,7 @@ let package = Package(
         tests("RenderingTests", ["Rendering", "RESP", "Bytes", "TestSupport"]),
         tests("AccessTests", ["Access", "Bytes"]),
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
-        tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes"]),
+        tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("DurabilityTests", ["Durability", "Sentinel", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),

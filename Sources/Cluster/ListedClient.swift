@@ -1,3 +1,5 @@
+import Forwarding
+
 /// A client of the proxy, as CLIENT LIST shows it where no single server knows it.
 ///
 /// Source: https://redis.io/docs/latest/commands/client-list/
@@ -6,7 +8,7 @@ public struct ListedClient: Sendable {
     public var id: Int
     public var (address, localAddress, name, user) = ("", "", "", "default")
     public var (ageSeconds, idleSeconds, database, protocolVersion) = (0, 0, 0, 2)
-    public var (channels, patterns, shardChannels) = (0, 0, 0)
+    public var subscriptions = SubscriptionCounts()
     /// Number of commands in its open transaction; nil outside of one.
     public var queuedCount: Int?
     public var (isMonitor, isBlocked, isTracking) = (false, false, false)
@@ -18,14 +20,15 @@ public struct ListedClient: Sendable {
 
     public init(id: Int) { self.id = id }
 
-    var isSubscribed: Bool { channels + patterns + shardChannels > 0 }
+    var isSubscribed: Bool { !subscriptions.isEmpty }
 
     /// Its line, with all fields of Redis 7.0, because libraries expect them. Those about the server's own buffers are 0.
     public var line: String {
         let flags = [(isMonitor, "O"), (isSubscribed, "P"), (queuedCount != nil, "x"), (isBlocked, "b"), (isTracking, "t")].filter(\.0).map(\.1)
         return """
             id=\(id) addr=\(address) laddr=\(localAddress) fd=-1 name=\(name) age=\(ageSeconds) idle=\(idleSeconds) \
-            flags=\(flags.isEmpty ? "N" : flags.joined()) db=\(database) sub=\(channels) psub=\(patterns) ssub=\(shardChannels) \
+            flags=\(flags.isEmpty ? "N" : flags.joined()) db=\(database) \
+            sub=\(subscriptions.channels) psub=\(subscriptions.patterns) ssub=\(subscriptions.shards) \
             multi=\(queuedCount ?? -1) qbuf=\(inputBytes) qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=\(outputBytes) \
             tot-mem=\(heldBytes) events=r cmd=\(command ?? "NULL") user=\(user) redir=\(isTracking ? redirection ?? 0 : -1) resp=\(protocolVersion)
 

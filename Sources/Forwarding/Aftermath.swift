@@ -3,7 +3,9 @@
 final class Aftermath {
     var transaction = LostTransaction.none
     /// What must be restored on a new link before the client's next command.
-    var restoration: LinkRestoration?
+    var restoration: LinkState?
+    /// The tracking among that, whose listener may get another link meanwhile.
+    var tracking: TrackingRequest?
     /// Whether the client is still sending a request that can no longer run. The rest of it is skipped.
     var isSkipping = false
     /// The reply to that request, sent once all of it has arrived.

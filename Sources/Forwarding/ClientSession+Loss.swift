@@ -29,7 +29,7 @@ extension ClientSession {
         let isStreaming = box.session.isStreaming
         let keeps =
             !replyHasBegun && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
-            && !box.subscriptions.isIncomplete && box.failure == nil && box.sent.count == box.session.awaited.count
+            && !box.lacksTopics && box.failure == nil && box.sent.count == box.session.awaited.count
         var sent = box.sent.all(unsentBytes: unsentBytes)
         _ = takePin()
         forgetLinkID()
@@ -50,11 +50,11 @@ extension ClientSession {
                 aftermath.replyToSkipped = RequestFailure.cutShort.reply
             }
         }
-        let restoration = LinkRestoration(
-            subscriptions: box.subscriptions, tracking: box.session.options.contains(.tracking) ? box.tracking : nil,
-            isNotEvicted: box.session.options.contains(.noEvict), isNotTouching: box.session.options.contains(.noTouch),
-            isMonitoring: box.session.isMonitoring)
-        if restoration.isNeeded { aftermath.restoration = restoration }
+        let wanted = box.wantedState
+        if !wanted.isEmpty {
+            aftermath.restoration = wanted
+            aftermath.tracking = wanted.options.tracking.isEmpty ? nil : box.tracking
+        }
         self.aftermath = aftermath.isOver ? nil : aftermath
         return returned
     }
@@ -153,7 +153,7 @@ extension ClientSession {
     public var needsRestoration: Bool { aftermath?.restoration != nil }
 
     /// Whether the client gets the invalidations of others, which must find it on its next link.
-    public var listensToInvalidations: Bool { pinBox?.subscriptions.includesInvalidations == true }
+    public var listensToInvalidations: Bool { pinBox?.link.isSubscribed(to: ChannelTopic(kind: .channel, name: TrackingRequest.channel)) == true }
 
     /// The client that gets this one's invalidations; nil for none.
     public var listener: ClientNumber? { pinBox?.session.options.contains(.tracking) == true ? pinBox?.tracking?.listener : nil }
@@ -161,28 +161,24 @@ extension ClientSession {
     /// Whether that one has got another link, so that they go nowhere.
     public var hasListenerMoved: Bool { listener != nil && pinBox?.tracking?.isOutdated(rules.knownLinkIDs) == true }
 
-    /// Lets the restoration name the current link of that one. Returns false while it has none.
-    public func followListener() -> Bool { aftermath?.restoration?.tracking?.followListener(rules.knownLinkIDs) ?? true }
-
-    /// The requests that restore the state on the client's new link.
-    public var restorationRequests: [UInt8] { aftermath?.restoration?.requests ?? [] }
-
-    /// Returns the reader of the replies to ``restorationRequests``.
-    public func restorationReplies(nestingDepthMax: Int) -> RestorationReplies? {
-        aftermath?.restoration.map { RestorationReplies($0, nestingDepthMax: nestingDepthMax) }
+    /// Returns what restores the state on the client's new link; nil while the client that gets its invalidations has no link.
+    public func beginRestoration() -> RestoringLink? {
+        guard let aftermath, var wanted = aftermath.restoration, aftermath.tracking?.followListener(rules.knownLinkIDs) != false else { return nil }
+        wanted.options.tracking = aftermath.tracking?.requests ?? []
+        return RestoringLink(wanted)
     }
 
     /// Notes that the state was restored. Returns what to send to the client.
-    public mutating func restored() -> [UInt8] {
-        guard let restoration = aftermath?.restoration, let box = pinBox else { return [] }
+    public mutating func restored(by restoration: RestoringLink) -> [UInt8] {
+        guard let box = pinBox else { return [] }
+        box.link = restoration.state
+        box.tracking = aftermath?.tracking.take()
+        box.session.restored(restoration.state)
         aftermath?.restoration = nil
         if aftermath?.isOver == true { aftermath = nil }
-        box.subscriptions = restoration.subscriptions
-        box.tracking = restoration.tracking
-        box.session.restored(restoration)
         if listensToInvalidations { noteLinkIDKnown() }
         // The client's cached keys may have changed unnoticed. A null tells it to drop all of them.
-        return restoration.tracking == nil || listener != nil ? [] : TrackingRequest.message(TrackingRequest.allKeys, protocolVersion: 3)
+        return box.tracking == nil || listener != nil ? [] : TrackingRequest.message(TrackingRequest.allKeys, protocolVersion: 3)
     }
 }
 

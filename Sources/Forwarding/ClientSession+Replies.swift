@@ -66,7 +66,8 @@ extension ClientSession {
             return .none
         }
         if case .tracking(isOn: true)? = box.session.awaited.first, marker != UInt8(ascii: "-") {
-            box.tracking = box.sent.firstRequest.map { TrackingRequest(RequestArguments.all(of: $0.span), rules.knownLinkIDs) }
+            let former = box.session.options.contains(.tracking) ? box.tracking : nil
+            box.tracking = box.sent.firstRequest.map { TrackingRequest(RequestArguments.all(of: $0.span), rules.knownLinkIDs, after: former) }
         }
         let awaitedBefore = box.session.awaited.count
         defer { if rules.keepsClients { box.replyTaken(awaitedBefore: awaitedBefore) } }

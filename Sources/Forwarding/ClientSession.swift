@@ -94,7 +94,7 @@ public struct ClientSession: ~Copyable {
     }
 
     /// Memory held for unanswered requests and subscriptions on the own link, in bytes.
-    public var keptBytes: Int { pinBox.map { $0.sent.keptBytes + $0.subscriptions.keptBytes } ?? 0 }
+    public var keptBytes: Int { pinBox.map { $0.sent.keptBytes + $0.link.keptBytes } ?? 0 }
 
     /// The smallest input buffer that every request can be processed with, in bytes.
     public var inputBytesMin: Int {

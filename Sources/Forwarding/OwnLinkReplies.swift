@@ -152,10 +152,3 @@ public final class OwnLinkRepliesReserve {
 
     public func recycle(_ replies: OwnLinkReplies) { if replies.isClean, reserve.count < Self.countMax { reserve.append(replies) } }
 }
-
-/// The replies to the commands that restore a client's state on a link.
-public final class RestoringLink {
-    public var replies: RestorationReplies
-
-    public init(_ replies: consuming RestorationReplies) { self.replies = replies }
-}

@@ -20,7 +20,11 @@ final class PinnedBox {
     var countsPieces = false
     /// The requests whose replies ``PinnedSession/awaited`` counts.
     var sent: SentRequests
-    var subscriptions: Subscriptions { didSet { heldNames.change(to: subscriptions.keptBytes) } }
+    /// The subscriptions that the server has confirmed.
+    var link = LinkState() { didSet { heldNames.change(to: link.keptBytes) } }
+    /// Whether some of their names are missing, so that they cannot be restored.
+    var lacksTopics = false
+    private let bytesMax: Int
     private var heldNames = HeldBytes()
     /// The arguments of the (un)subscription that is being confirmed.
     var confirmed: [[UInt8]] = []
@@ -35,7 +39,7 @@ final class PinnedBox {
 
     init(bytesMax: Int) {
         sent = SentRequests(bytesMax: bytesMax)
-        subscriptions = Subscriptions(bytesMax: bytesMax)
+        self.bytesMax = bytesMax
     }
 
     /// Resets everything for the next client, except for the memory of its queues.
@@ -44,7 +48,8 @@ final class PinnedBox {
         nowMilliseconds = 0
         countsPieces = false
         sent.removeAll()
-        subscriptions.removeAll()
+        if !link.isEmpty { link = LinkState() }
+        lacksTopics = false
         if !confirmed.isEmpty { confirmed = [] }
         if !scripts.isEmpty { scripts = [] }
         tracking = nil
@@ -71,7 +76,7 @@ final class PinnedBoxReserve {
 extension PinnedBox {
     /// Notes a reply, and the subscription that it confirmed, if any. `awaitedBefore` replies were awaited before it.
     func replyTaken(awaitedBefore: Int) {
-        if let confirmation = session.confirmation { confirmed(confirmation) }
+        if let confirmation = session.confirmation, !keep(confirmation) { lacksTopics = true }
         if session.awaited.count < awaitedBefore { firstAnswered() }
     }
 
@@ -81,14 +86,31 @@ extension PinnedBox {
         if !confirmed.isEmpty { confirmed = [] }
     }
 
-    private func confirmed(_ confirmation: PinnedSession.Confirmation) {
-        guard let left = confirmation.left else { return subscriptions.lostTrack() }
+    /// Returns false if the name of the subscription cannot be kept.
+    private func keep(_ confirmation: PinnedSession.Confirmation) -> Bool {
+        guard let left = confirmation.left else { return false }
         if confirmed.isEmpty { confirmed = sent.firstRequest.map { RequestArguments.all(of: $0.span) } ?? [] }
         // An UNSUBSCRIBE without names ends all subscriptions, with a confirmation for each.
-        if confirmed.count == 1, !confirmation.isNew { return subscriptions.removeAll(confirmation.kind) }
+        if confirmed.count == 1, !confirmation.isNew {
+            guard left == 0 else { return true }
+            for topic in link.topics where topic.kind == confirmation.kind { link.clientChanged(topic, isSubscribed: false) }
+            return true
+        }
         // A server may confirm more than was asked for.
-        guard left > 0, confirmed.count > left else { return subscriptions.lostTrack() }
-        let name = confirmed[confirmed.count - left]
-        if confirmation.isNew { subscriptions.insert(confirmation.kind, name) } else { subscriptions.remove(confirmation.kind, name) }
+        guard left > 0, confirmed.count > left else { return false }
+        let topic = ChannelTopic(kind: confirmation.kind, name: confirmed[confirmed.count - left])
+        guard !confirmation.isNew || link.keptBytes + TopicMemory.bytes(of: topic) <= bytesMax else { return false }
+        link.clientChanged(topic, isSubscribed: confirmation.isNew)
+        return true
+    }
+
+    /// All that another link must have in place of this one.
+    var wantedState: LinkState {
+        var wanted = link
+        wanted.options.isNotEvicted = session.options.contains(.noEvict)
+        wanted.options.isNotTouching = session.options.contains(.noTouch)
+        wanted.options.tracking = session.options.contains(.tracking) ? tracking?.requests ?? [] : []
+        wanted.options.isMonitoring = session.isMonitoring
+        return wanted
     }
 }

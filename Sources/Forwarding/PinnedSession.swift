@@ -133,11 +133,14 @@ struct PinnedSession: ~Copyable {
     }
 
     /// Notes that the state of a lost link was restored on this one.
-    mutating func restored(_ restoration: LinkRestoration) {
-        subscriptions = restoration.subscriptions.counts
-        options = restoration.options
+    mutating func restored(_ state: LinkState) {
+        subscriptions = SubscriptionCounts()
+        for topic in state.topics { subscriptions[topic.kind] += 1 }
+        set(.tracking, !state.options.tracking.isEmpty)
+        set(.noEvict, state.options.isNotEvicted)
+        set(.noTouch, state.options.isNotTouching)
         isSpent = true
-        if restoration.isMonitoring { following = .monitoring(isEnding: false) }
+        if state.options.isMonitoring { following = .monitoring(isEnding: false) }
     }
 
     // MARK: Requests

@@ -131,15 +131,14 @@ final class OwnLink: UpstreamLinkOwner {
             return false
         }
         guard let own = client.own, own.takesRequests else { return false }
-        guard let replies = client.session.restorationReplies(nestingDepthMax: client.pool.settings.nestingDepthMax) else { return true }
-        guard client.session.followListener() else {
+        guard let restoration = client.session.beginRestoration() else {
             own.listenerAwaitedSince = own.listenerAwaitedSince ?? client.context.loop.nowMilliseconds
             client.waitForLink()
             return false
         }
         own.listenerAwaitedSince = nil
-        own.replies.restoration = RestoringLink(replies)
-        own.link?.send(client.session.restorationRequests)
+        own.replies.restoration = restoration
+        own.link?.send(restoration.requests)
         return false
     }
 
@@ -401,16 +400,16 @@ final class OwnLink: UpstreamLinkOwner {
     /// Reads a new link until the client's state is restored.
     private func read(_ bytes: UnsafeRawBufferPointer, _ restoring: RestoringLink, on link: UpstreamLink) {
         var messages: [UInt8] = []
-        let outcome = restoring.replies.received(bytes, messages: &messages)
+        let outcome = restoring.received(bytes, messages: &messages)
         if !messages.isEmpty { client.answer(messages) }
         switch outcome {
-        case .restoring: if restoring.replies.partialBytes > pool.settings.client.largeReplyBytes { client.leave() }
+        case .restoring: if restoring.partialBytes > pool.settings.client.largeReplyBytes { client.leave() }
         case .refused:
-            context.log.warning("a client is closed: what it had subscribed to, or settled, the new master would not have")
+            context.restorationWasRefused(by: link.pool)
             client.leave()
         case .restored(let rest):
             replies.restoration = nil
-            client.answer(client.session.restored())
+            client.answer(client.session.restored(by: restoring))
             if client.session.listensToInvalidations, let id = link.serverID { link.isKnown(by: id, as: client.number) }
             if let listener = client.session.listener { context.tell(listener, pool: pool.index) { ($0 as? RESPConnection).map(Self.reportGap) } }
             if client.session.isEndless { replies.monitors(context.ownTraffic, Monitor(pool.census)) }

@@ -46,6 +46,7 @@ extension ClusterLinks {
     var splitsTransactions: Bool { false }
     var writesShortScores: Bool? { nil }
     func useOwnLinks() {}
+    func setupWasRefused(by node: ClusterMap.Node) {}
     func prepareRerun(of request: [UInt8], at node: ClusterMap.Node?) -> Bool { true }
     func trialPassed(at node: ClusterMap.Node) {}
     func sharesTrials(at node: ClusterMap.Node) -> Bool { false }

@@ -7,15 +7,10 @@ import Testing
 private func topic(_ name: String, isPattern: Bool = false) -> ChannelTopic { ChannelTopic(isPattern: isPattern, name: Array(name.utf8)) }
 
 @Suite("Channel table") struct ChannelTableTests {
-    @Test("a topic is subscribed once, confirmed to all who wait for it, and unsubscribed with its last listener")
+    @Test("a topic ends with its last listener")
     func life() {
         var table = ChannelTable()
-        #expect(table.add(1, topic("a")) == .ask)
-        #expect(table.add(2, topic("a")) == .wait)
-        #expect(table.add(1, topic("a")) == .wait)
-        #expect(table.confirmed(topic("a")) == [1, 2])
-        #expect(table.confirmed(topic("a")) == [])
-        #expect(table.add(3, topic("a")) == .confirmed)
+        for listener in [1, 2, 1, 3] as [UInt64] { table.add(listener, topic("a")) }
         #expect(table.listeners(to: topic("a")) == [1, 2, 3])
         let removals = [1, 1, 2, 3].map { table.remove($0, topic("a")) }
         #expect(removals == [false, false, false, true])
@@ -25,10 +20,12 @@ private func topic(_ name: String, isPattern: Bool = false) -> ChannelTopic { Ch
     @Test("nobody listens to a topic that the server refuses")
     func refused() {
         var table = ChannelTable()
-        _ = (table.add(1, topic("a")), table.add(2, topic("a")), table.add(1, topic("b")))
+        table.add(1, topic("a"))
+        table.add(2, topic("a"))
+        table.add(1, topic("b"))
         let refused = [table.refused(topic("a")), table.refused(topic("a"))]
         #expect(refused == [[1, 2], []])
-        #expect(!table.wants(topic("a")) && table.wants(topic("b")))
+        #expect(table.listeners(to: topic("b")) == [1])
     }
 
     @Test("listeners are added and removed in order, each once, however many there are", arguments: [3, 8, 9, 40, 1000] as [UInt64])
@@ -54,30 +51,12 @@ private func topic(_ name: String, isPattern: Bool = false) -> ChannelTopic { Ch
         let count: UInt64 = 100_000
         let clock = ContinuousClock()
         let time = clock.measure {
-            for listener in 0..<count { _ = table.add(listener, topic("a")) }
+            for listener in 0..<count { table.add(listener, topic("a")) }
             for listener in 0..<count { _ = table.remove(listener, topic("a")) }
         }
         #expect(table.isEmpty)
         // Quadratic time would be many minutes.
         #expect(time < .seconds(20))
-    }
-
-    @Test("the server confirms topics one by one, but refuses a request as a whole")
-    func requests() {
-        var requests = ChannelRequests()
-        #expect(
-            String(decoding: requests.ask([topic("a"), topic("b")], isSubscribe: true), as: UTF8.self)
-                == "*3\r\n$9\r\nSUBSCRIBE\r\n$1\r\na\r\n$1\r\nb\r\n")
-        #expect(
-            String(decoding: requests.ask([topic("c*", isPattern: true)], isSubscribe: true), as: UTF8.self)
-                == "*2\r\n$10\r\nPSUBSCRIBE\r\n$2\r\nc*\r\n")
-        #expect(String(decoding: requests.ask([topic("d")], isSubscribe: false), as: UTF8.self) == "*2\r\n$11\r\nUNSUBSCRIBE\r\n$1\r\nd\r\n")
-        _ = requests.ask([topic("e"), topic("f")], isSubscribe: true)
-        requests.confirmedNext()
-        requests.confirmedNext()
-        let refused = (0..<4).map { _ in requests.refusedNext() }
-        #expect(refused == [[topic("c*", isPattern: true)], [], [topic("e"), topic("f")], []])
-        #expect(requests.ask([], isSubscribe: true).isEmpty)
     }
 
     @Test("a topic takes little more memory than its name")

@@ -269,7 +269,7 @@ extension ClientSession {
     private func restoration(_ lines: [(String, String)], protocolVersion: Int = 2) -> String? {
         let lost = lost(before: lines, protocolVersion: protocolVersion)
         guard lost.returned == [] else { return nil }
-        return lost.session.needsRestoration ? text(lost.session.restorationRequests) : ""
+        return lost.session.needsRestoration ? text(lost.session.beginRestoration()?.requests ?? []) : ""
     }
 
     @Test("subscriptions are restored on the next link by name")
@@ -286,9 +286,9 @@ extension ClientSession {
         // One name of the last request is confirmed, so only the other one is requested again.
         #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [.rerun(request("SUBSCRIBE e"))])
         expect(session.needsRestoration)
-        #expect(text(session.restorationRequests) == text(requests("SUBSCRIBE a c d", "PSUBSCRIBE p*")))
+        #expect(text(session.beginRestoration()?.requests ?? []) == text(requests("SUBSCRIBE a c d", "PSUBSCRIBE p*")))
         session.pinned()
-        guard var replies = session.restorationReplies(nestingDepthMax: 8) else {
+        guard let replies = session.beginRestoration() else {
             Issue.record("nothing is restored")
             return
         }
@@ -305,13 +305,13 @@ extension ClientSession {
             if index == input.count - 5 { #expect(outcome == .restored(rest: [])) }
         }
         #expect(text(messages) == message)
-        #expect(session.restored() == [])
+        #expect(session.restored(by: replies) == [])
         expect(!session.needsRestoration)
         // Everything is restored. If the link is lost again, the same is restored again.
         #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [])
-        #expect(text(session.restorationRequests) == text(requests("SUBSCRIBE a c d", "PSUBSCRIBE p*")))
+        #expect(text(session.beginRestoration()?.requests ?? []) == text(requests("SUBSCRIBE a c d", "PSUBSCRIBE p*")))
         session.pinned()
-        #expect(session.restored() == [])
+        #expect(session.restored(by: replies) == [])
         session.sends("UNSUBSCRIBE")
         for (name, left) in [("a", 3), ("c", 2), ("d", 1)] { session.answered("*3\r\n$11\r\nunsubscribe\r\n$1\r\n\(name)\r\n:\(left)\r\n") }
         session.sends("PUNSUBSCRIBE p*")
@@ -325,7 +325,7 @@ extension ClientSession {
     func refusedRestoration() {
         let lost = lost(before: [("SUBSCRIBE a", subscribed)])
         #expect(lost.returned == [])
-        guard var replies = lost.session.restorationReplies(nestingDepthMax: 8) else {
+        guard let replies = lost.session.beginRestoration() else {
             Issue.record("nothing is restored")
             return
         }
@@ -351,10 +351,12 @@ extension ClientSession {
     }
 
     @Test("a client with tracking is told to clear its cache, because it has missed changes")
-    func tracking() {
+    func tracking() throws {
         var lost = lost(before: [("CLIENT TRACKING on", ok)], protocolVersion: 3)
         lost.session.pinned()
-        #expect(text(lost.session.restored()) == ">2\r\n$10\r\ninvalidate\r\n_\r\n")
+        let restoration = lost.session.beginRestoration()
+        let replies = try #require(restoration)
+        #expect(text(lost.session.restored(by: replies)) == ">2\r\n$10\r\ninvalidate\r\n_\r\n")
         expect(!lost.session.isPinOver)
     }
 

@@ -36,8 +36,8 @@ public protocol ClusterLinks: AnyObject {
     func count(_ verdict: ReturnedRequest)
     /// A request, or a part of one, is given up because its master is gone.
     func foundNoMaster(for request: [UInt8], isPart: Bool)
-    /// A node has refused a SELECT that the client was told has succeeded.
-    func databaseWasRefused()
+    /// `node` has refused a database or an option that the client was told it has.
+    func setupWasRefused(by node: ClusterMap.Node)
     /// `node` has answered an EXEC with a result.
     func transactionRan(at node: ClusterMap.Node)
     /// The next requests, and all until the session is idle, need links that nobody else uses.
@@ -68,10 +68,6 @@ public protocol ClusterLinks: AnyObject {
     func readServers(of master: ClusterMap.Node) -> ReadServers?
     /// Returns the next number each time, so that clients spread over the replicas of `master`.
     func nextTurn(at master: ClusterMap.Node) -> Int
-}
-
-extension ClusterLinks {
-    public func databaseWasRefused() {}
 }
 
 /// Gets the answers of a ``ClusterSession``: one for each request, in the order sent. Nothing here may call the session back at once.

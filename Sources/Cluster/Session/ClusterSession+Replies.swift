@@ -56,7 +56,7 @@ extension ClusterSession {
         if !isEnd, next.place == head, !gathered.isEmpty { stopGatheringIfLarge(lane) }
         if next.place < head {
             if next.asksStreamEnd { noteStreamEnd(bytes.bindMemory(to: UInt8.self).span, isEnd: isEnd, lane) }
-            if next.isSelect, bytes.first == UInt8(ascii: "-") { links.databaseWasRefused() }
+            if next.isSetup, bytes.first == UInt8(ascii: "-") { links.setupWasRefused(by: lane.node) }
             if isEnd { lane.awaited.dropFirst() }
         } else if let answer = gathered[next.place] {
             answer.append(bytes, to: max(0, Int(next.part)))

@@ -334,10 +334,9 @@ public final class ClusterSession {
         lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1))
     }
 
-    /// Does the same with a SELECT. If the node refuses it, ``ClusterLinks/databaseWasRefused()`` is called.
-    public func prepare(_ node: ClusterMap.Node, database: Int) {
-        let request = OwnCommand.encode("SELECT", String(database))
-        lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1, isSelect: true))
+    /// Does the same with a request on which the next ones rely. If the node refuses it, ``ClusterLinks/setupWasRefused(by:)`` is called.
+    public func setUp(_ node: ClusterMap.Node, by request: [UInt8]) {
+        lane(of: node).append(request.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1, isSetup: true))
     }
 
     /// Answers a SELECT behind requests that may be unanswered.
@@ -363,9 +362,6 @@ public final class ClusterSession {
 
     /// The master through which all channels go.
     public var channelMaster: ClusterMap.Node? { map.channelMaster ?? oneMaster }
-
-    /// Returns the owner of the slot of `key`.
-    public func owner(ofKey key: Span<UInt8>) -> ClusterMap.Node? { map.owner(of: map.slot(of: key)) }
 
     /// Takes a place for an answer that is given by ``complete(_:_:)``.
     public func expect() -> Int { expectGathered() }

@@ -15,8 +15,8 @@ final class ReplyLane {
         var isWatch = false
         /// Whether it follows an ASKING.
         var isAsking = false
-        /// Whether it is a SELECT of the proxy, on which the requests behind it rely.
-        var isSelect = false
+        /// Whether it sets a database or an option, on which the requests behind it rely.
+        var isSetup = false
         /// Whether it asks for the end of a stream, ahead of the next request that has a place.
         var asksStreamEnd = false
         /// Whether it is a read that a replica may answer.

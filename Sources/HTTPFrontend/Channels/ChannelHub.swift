@@ -30,9 +30,8 @@ final class ChannelHub {
     private typealias ListenerID = ChannelTable.Listener
 
     private unowned let loop: EventLoop
-    private let link: PersistentLink
+    private let subscriber: SubscriberLink
     private var table = ChannelTable()
-    private var requests = ChannelRequests()
     private var listeners: [ListenerID: any ChannelListener] = [:]
     /// Each listener has a number, because an object's address can be reused.
     private var ids: [ObjectIdentifier: ListenerID] = [:]
@@ -61,15 +60,10 @@ final class ChannelHub {
 
     init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int) {
         loop = context.loop
-        link = PersistentLink(pool, context, state: SessionState(identity: identity))
-        link.greeting = { [unowned self] in greeting() }
-        link.received = { [unowned self] in take($0) }
-        link.readingEnded = { [unowned self] in handOut() }
-        link.lost = { [unowned self] in
-            table.connectionLost()
-            requests.connectionLost()
-        }
-        link.gaveUp = { [unowned self] in forgetAll() }
+        subscriber = SubscriberLink(pool, as: SessionState(identity: identity))
+        subscriber.received = { [unowned self] in take($0, $1) }
+        subscriber.link.readingEnded = { [unowned self] in handOut() }
+        subscriber.link.gaveUp = { [unowned self] in forgetAll() }
     }
 
     var listenerCount: Int { listeners.count }
@@ -133,64 +127,41 @@ final class ChannelHub {
     }
 
     private func add(_ topics: [ChannelTopic], for listener: ListenerID) {
-        var asked: [ChannelTopic] = []
-        var confirmed: [ChannelTopic] = []
         for topic in topics {
-            switch table.add(listener, topic) {
-            case .ask: asked.append(topic)
-            case .wait: break
-            case .confirmed: confirmed.append(topic)
-            }
+            table.add(listener, topic)
+            subscriber.state.set(topic, isWanted: true)
         }
-        request(asked, isSubscribe: true)
-        if !asked.isEmpty { link.start() }
-        for topic in confirmed { listeners[listener]?.subscribed(to: topic) }
+        subscriber.flush()
+        for topic in topics where subscriber.state.isSubscribed(to: topic) { listeners[listener]?.subscribed(to: topic) }
     }
 
     private func remove(_ topics: [ChannelTopic], for listener: ListenerID) {
-        let unwanted = topics.filter { table.remove(listener, $0) }
-        guard !table.isEmpty else {
-            requests.connectionLost()
-            return link.stop()
-        }
-        request(unwanted, isSubscribe: false)
-    }
-
-    /// If the link is not settled yet, the greeting will contain the request.
-    private func request(_ topics: [ChannelTopic], isSubscribe: Bool) {
-        guard link.isReady else { return }
-        for isPattern in [false, true] {
-            let part = topics.filter { $0.isPattern == isPattern }
-            if !part.isEmpty { link.send(requests.ask(part, isSubscribe: isSubscribe)) }
-        }
-    }
-
-    private func greeting() -> [UInt8] {
-        requests.connectionLost()
-        let (channels, patterns) = table.topics
-        return requests.ask(channels, isSubscribe: true) + requests.ask(patterns, isSubscribe: true)
+        for topic in topics where table.remove(listener, topic) { subscriber.state.set(topic, isWanted: false) }
+        if table.isEmpty { subscriber.stop() } else { subscriber.flush() }
     }
 
     // MARK: Messages from the server
 
-    private func take(_ message: Span<UInt8>) {
-        let event = ChannelMessage(message)
-        if case .published(let topic, _)? = event {
-            if run?.topic != topic { handOut() }
-            run = run ?? MessageRun(on: topic)
-            run?.append(message)
-            if let run, run.bytes.count >= MessageRun.bytesMax { handOut() }
-            return
-        }
+    private func take(_ event: LinkState.Event, _ reply: Span<UInt8>) {
+        if event == .message { return collect(reply) }
         handOut()
-        if message.count > 0, message[0] == UInt8(ascii: "-") { return refuse(message) }
         switch event {
-        case .subscribed(let topic)?:
-            requests.confirmedNext()
-            for id in table.confirmed(topic) { listeners[id]?.subscribed(to: topic) }
-        case .unsubscribed?: requests.confirmedNext()
-        case .published?, nil: break
+        case .subscribed(let topic): for id in table.listeners(to: topic) { listeners[id]?.subscribed(to: topic) }
+        case .refused(let topic):
+            let error = [UInt8](reply)
+            for id in table.refused(topic) { listeners[id]?.refusedSubscription(to: topic, error) }
+            if table.isEmpty { subscriber.stop() }
+        case .dropped: forgetAll()
+        case .message, .progress, .optionRefused: break
         }
+    }
+
+    private func collect(_ message: Span<UInt8>) {
+        guard case .published(let topic, _)? = ChannelMessage(message) else { return }
+        if run?.topic != topic { handOut() }
+        run = run ?? MessageRun(on: topic)
+        run?.append(message)
+        if let run, run.bytes.count >= MessageRun.bytesMax { handOut() }
     }
 
     /// Sends the messages taken so far to the listeners of their topic.
@@ -201,25 +172,13 @@ final class ChannelHub {
         renderings.removeAll(keepingCapacity: true)
     }
 
-    /// Redis refuses a whole request because of one topic, so each topic is then requested separately.
-    private func refuse(_ message: Span<UInt8>) {
-        let topics = requests.refusedNext()
-        guard topics.count == 1 else {
-            for topic in topics where table.wants(topic) { request([topic], isSubscribe: true) }
-            return
-        }
-        let error = [UInt8](message)
-        for id in table.refused(topics[0]) { listeners[id]?.refusedSubscription(to: topics[0], error) }
-        if table.isEmpty { link.stop() }
-    }
-
     private func forgetAll() {
         let lost = Array(listeners.values)
         listeners = [:]
         ids = [:]
         backlog = []
         table = ChannelTable()
-        requests.connectionLost()
+        subscriber.stop()
         for listener in lost { listener.subscriptionsLost() }
     }
 }

@@ -64,7 +64,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// When the link was last used. Set by the pool.
     var idleSince = 0
     private var owner: (any UpstreamLinkOwner)?
-    let pool: UpstreamPool
+    public let pool: UpstreamPool
     private var session = UpstreamSession()
     private let handshake: UpstreamHandshake
     var socket: StreamSocket?

@@ -24,6 +24,13 @@ extension LoopContext {
         commands.askAgain()
     }
 
+    /// Logs why a client is disconnected that would otherwise wait for messages in vain.
+    public func restorationWasRefused(by server: UpstreamPool) {
+        notice(
+            "a client is closed: Redis refuses to restore its subscriptions or options; check its user's ACL",
+            ["master": "\(server.topology.masterName)"])
+    }
+
     /// Notes on all loops that a link from this address is set up with `count` commands; nil if it will serve no clients.
     func linkSettles(from address: [UInt8], count: Int?) {
         settles(from: address, count: count)

@@ -11,33 +11,49 @@ final class ConnectionState {
     enum Silence { case none, next, all }
 
     private unowned let router: Router
-    private let subscriptions: ClusterSubscriptions
+    private let subscriptions: RoutedSubscriptions
+    private let monitor: RoutedMonitor
     private let tracking: RoutedTracking
     private(set) var silence = Silence.none
-    /// Whether the client has sent CLIENT NO-TOUCH ON, which every link must know.
-    private(set) var isNotTouching = false
+    /// CLIENT NO-EVICT and NO-TOUCH.
+    private var flags = LinkOptions()
     /// Whether CLIENT ID has told the client its number, so that others may redirect their invalidations to it.
     private(set) var isNumberKnown = false
     /// Finishes a request that waits for the masters. Returns whether it has.
     private var unfinished: (() -> Bool)?
+    private var unfinishedSince = 0
     private(set) var clientCommand: ClientCommand?
 
-    init(_ router: Router) { (self.router, subscriptions, tracking) = (router, ClusterSubscriptions(router), RoutedTracking(router)) }
+    init(_ router: Router) {
+        self.router = router
+        subscriptions = RoutedSubscriptions(router)
+        monitor = RoutedMonitor(router)
+        tracking = RoutedTracking(router)
+    }
+
+    /// Returns what the link for the client's commands to `node` must have; nil while that cannot be told.
+    func options(at node: ClusterMap.Node) -> LinkOptions? {
+        guard let requests = tracking.requests(for: node) else { return nil }
+        var options = flags
+        options.tracking = requests
+        return options
+    }
 
     /// Nil unless the client tracks keys.
     var activeTracking: RoutedTracking? { tracking.isOn ? tracking : nil }
-    var isListening: Bool { subscriptions.isActive || silence != .none }
+    var isListening: Bool { subscriptions.isActive || monitor.isOn || silence != .none }
     var holdsUpRequests: Bool { unfinished != nil || subscriptions.awaitsConfirmation }
     var needsRetry: Bool { unfinished != nil || tracking.needsRetry }
-    private var isOnlyListening: Bool { subscriptions.count > 0 && router.session.protocolVersion == 2 }
+    private var isOnlyListening: Bool { !subscriptions.counts.isEmpty && router.session.protocolVersion == 2 }
 
     var state: RoutedState {
-        let isOther = subscriptions.isActive || tracking.isOn || isNotTouching || unfinished != nil
+        let isOther = subscriptions.isActive || monitor.isOn || tracking.isOn || !flags.isEmpty || unfinished != nil
         return (isOnlyListening ? RoutedState.onlyListening : []).union(silence != .none ? .silent : []).union(isOther ? .other : [])
     }
 
     func describe(_ client: inout ListedClient) {
-        subscriptions.describe(&client)
+        client.subscriptions = subscriptions.counts
+        client.isMonitor = monitor.isOn
         (client.isTracking, client.redirection) = (tracking.isOn, tracking.target)
     }
 
@@ -75,7 +91,7 @@ final class ConnectionState {
     /// Handles a request outside of a transaction. Returns false if it is for the servers.
     func take(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
         let session = router.session
-        if let reply = subscriptions.count > 0 ? replyWhileSubscribed(bytes, request) : nil {
+        if let reply = !subscriptions.counts.isEmpty ? replyWhileSubscribed(bytes, request) : nil {
             session.answer(reply)
             return true
         }
@@ -87,15 +103,16 @@ final class ConnectionState {
             return true
         }
         switch request.kind {
-        case .monitor: subscriptions.monitor(place: session.expect())
+        // A server ignores a second one, without a reply.
+        case .monitor: if monitor.isOn { session.answer([]) } else { monitor.start(answering: session.expect()) }
         case .clientID:
             if !exchange(&isNumberKnown, with: true) { router.context.noteLinkID(router.number.value, as: router.number, pool: router.pool.index) }
             session.answer(Array(":\(router.number.value)\r\n".utf8))
         case .clientReply where says("ON") || says("OFF") || says("SKIP"):
             silence = says("ON") ? .none : says("OFF") || silence == .all ? .all : .next
             session.answer(says("ON") ? LocalReply.ok : [])
-        case .clientNoEvict where says("ON") || says("OFF"): session.answer(LocalReply.ok)
-        case .clientNoTouch where says("ON") || says("OFF"): finish { [unowned self] in touch(says("OFF")) }
+        case .clientNoEvict where says("ON") || says("OFF"): setFlag(\.isNotEvicted, to: says("ON"), arguments)
+        case .clientNoTouch where says("ON") || says("OFF"): setFlag(\.isNotTouching, to: says("ON"), arguments)
         case .clientTracking: finish { [unowned self] in tracking.change(arguments) }
         case .namesClient, .spending:
             clientCommand = ClientCommand(arguments, router)
@@ -106,15 +123,30 @@ final class ConnectionState {
         return true
     }
 
-    private func finish(_ request: @escaping () -> Bool) { if !request() { unfinished = request } }
+    /// Tries `request` until it has given its answer, or has waited too long for a master.
+    private func finish(_ request: @escaping () -> Bool) {
+        guard !request() else { return }
+        unfinished = request
+        unfinishedSince = router.context.loop.nowMilliseconds
+    }
 
-    /// Returns false while earlier requests are not on their way.
-    private func touch(_ isTouching: Bool) -> Bool {
-        guard !router.session.isWaiting else { return false }
-        isNotTouching = !isTouching
-        if isNotTouching { router.links.useOwn(leavingTraces: true) }
-        router.session.answer(LocalReply.ok)
-        return true
+    /// Sets a flag if a master allows that. The master is asked to turn it off, which leaves nothing on its link.
+    private func setFlag(_ flag: WritableKeyPath<LinkOptions, Bool>, to isOn: Bool, _ arguments: [[UInt8]]) {
+        let question = MasterQuestion(arguments.dropLast() + [Array("OFF".utf8)], to: router.group, as: router.links.state) { [unowned router] in
+            router.proceed()
+        }
+        finish { [unowned self] in
+            guard router.session.unansweredCount == 0, let verdict = question.poll() else { return false }
+            if case .error(let text) = verdict {
+                router.session.answer(Array("-\(text)\r\n".utf8))
+                return true
+            }
+            flags[keyPath: flag] = isOn
+            if isOn { router.links.useOwn(leavingTraces: true) }
+            router.links.optionsChanged()
+            router.session.answer(LocalReply.ok)
+            return true
+        }
     }
 
     /// Returns the reply to PING, or Redis's error for a command that a subscribed client may not call with version 2 of the protocol. Nil if
@@ -139,24 +171,40 @@ final class ConnectionState {
     /// Tells the client which keys have changed: an array of them, or null for all.
     func invalidate(_ keys: [UInt8]) {
         let version = router.session.protocolVersion
-        if version == 3 || subscriptions.count > 0 { router.session.push(TrackingRequest.message(keys, protocolVersion: version).span) }
+        if version == 3 || !subscriptions.counts.isEmpty { router.session.push(TrackingRequest.message(keys, protocolVersion: version).span) }
     }
 
     func proceed() {
-        if unfinished?() == true { (unfinished, clientCommand) = (nil, nil) }
+        if let request = unfinished, request() || failIfOverdue() {
+            unfinished = nil
+            clientCommand = nil
+        }
         tracking.proceed()
+    }
+
+    private func failIfOverdue() -> Bool {
+        let now = router.context.loop.nowMilliseconds
+        if router.session.unansweredCount > 0 || router.pool.hasRoute && router.group.servers.allSatisfy(\.isServing) {
+            unfinishedSince = now
+            return false
+        }
+        guard router.pool.recovery.isOverdue(afterMilliseconds: now - unfinishedSince) else { return false }
+        router.session.fail(router.session.expect(), router.session.noMaster)
+        return true
     }
 
     func mapChanged(from former: ClusterMap) {
         tracking.mapChanged(from: former)
         subscriptions.mapChanged()
+        monitor.mapChanged()
     }
 
-    func sweep() { subscriptions.follow() }
+    func sweep() { subscriptions.sweep() }
 
     func stop() {
         (unfinished, clientCommand) = (nil, nil)
         subscriptions.stop()
+        monitor.stop()
         tracking.stopRelay()
         if isNumberKnown { router.context.forgetLinkID(router.number.value, as: router.number, pool: router.pool.index) }
     }

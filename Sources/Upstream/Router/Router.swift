@@ -128,6 +128,15 @@ public final class Router: MasterWaiter {
         connection?.invalidate(keys)
     }
 
+    /// Returns a link on which the client listens to `node`, however long that has no master.
+    func makeListener(at node: ClusterMap.Node) -> SubscriberLink {
+        var state = group.state(links.state, at: context.pools[node]) ?? SessionState()
+        state.database = 0
+        let listener = SubscriberLink(context.pools[node], as: state)
+        listener.link.gaveUp = { [weak listener] in listener?.flush() }
+        return listener
+    }
+
     /// Adds the state that the client has here.
     func describe(_ client: inout ListedClient) {
         connection?.describe(&client)

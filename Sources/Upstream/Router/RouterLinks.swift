@@ -17,9 +17,11 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         var database: Int
         /// Whether it has another user, database or protocol than the client has now.
         var isOutdated = false
-        /// Whether it has the client's CLIENT TRACKING, and its CLIENT NO-TOUCH ON.
-        var isTracking = false
-        var isNotTouching = false
+        var options = LinkOptions()
+        /// Whether those are known to be the client's.
+        var hasClientOptions = false
+
+        var isTracking: Bool { !options.tracking.isEmpty }
     }
 
     let pool: UpstreamPool
@@ -137,14 +139,20 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard entries[index].database != database else { return }
         entries[index].database = database
         leavesTraces = true
-        session.prepare(entries[index].node, database: database)
+        session.setUp(entries[index].node, by: OwnCommand.encode("SELECT", String(database)))
     }
 
-    func databaseWasRefused() { router.disconnect() }
+    func setupWasRefused(by node: ClusterMap.Node) {
+        context.restorationWasRefused(by: context.pools[node])
+        router.disconnect()
+    }
 
-    /// Notes whether the links to `node`, or to all for nil, have the client's CLIENT TRACKING.
-    func setTracking(_ isTracking: Bool, at node: ClusterMap.Node? = nil) {
-        for index in entries.indices where node ?? entries[index].node == entries[index].node { entries[index].isTracking = isTracking }
+    /// Lets each link compare its options with the client's before its next request.
+    func optionsChanged() { for index in entries.indices { entries[index].hasClientOptions = false } }
+
+    /// Notes what the client's own CLIENT TRACKING has left on the link to `node`.
+    func noteTracking(_ requests: [[[UInt8]]], at node: ClusterMap.Node) {
+        if let index = index(of: node) { entries[index].options.tracking = requests }
     }
 
     /// Whether an own link has still to settle.
@@ -189,7 +197,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard entries[index].isOwn ? !link.isGone : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
         if link.isReady, link.hasRoom {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
-            return router.connection == nil || prepare(index)
+            return router.connection == nil || giveOptions(toEntry: index)
         }
         if link.isReady { server(node)?.waiters.add(router) }
         return false
@@ -229,15 +237,11 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     /// Gives a link the state of the client's connection. Returns false while that is not possible.
-    private func prepare(_ index: Int) -> Bool {
-        let (node, isNotTouching) = (entries[index].node, router.connection?.isNotTouching == true)
-        if exchange(&entries[index].isNotTouching, with: isNotTouching) != isNotTouching {
-            session.prepare(node, by: OwnCommand.encode("CLIENT", ["NO-TOUCH", isNotTouching ? "ON" : "OFF"].map { Array($0.utf8) }))
-        }
-        guard let tracking, !entries[index].isTracking else { return true }
-        guard let requests = tracking.requests(for: node) else { return false }
-        entries[index].isTracking = true
-        for request in requests { session.prepare(node, by: request) }
+    private func giveOptions(toEntry index: Int) -> Bool {
+        guard let connection = router.connection, !entries[index].hasClientOptions else { return true }
+        guard let wanted = connection.options(at: entries[index].node) else { return false }
+        entries[index].hasClientOptions = true
+        for request in wanted.requests(from: exchange(&entries[index].options, with: wanted)) { session.setUp(entries[index].node, by: request) }
         return true
     }
 

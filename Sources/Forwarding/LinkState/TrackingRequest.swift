@@ -7,12 +7,25 @@ public struct TrackingRequest: Equatable {
     /// Stands for all keys in a message.
     public static let allKeys = Array("_\r\n".utf8)
 
-    private(set) var arguments: [[UInt8]]
+    private var arguments: [[UInt8]]
+    /// The earlier requests whose prefixes are tracked as well.
+    private var earlier: [[[UInt8]]]
     /// Nil if the client gets its invalidations itself.
     let listener: ClientNumber?
 
-    init(_ arguments: [[UInt8]], _ known: KnownLinkIDs) {
-        (self.arguments, listener) = (arguments, Self.target(of: arguments).flatMap(known.client))
+    /// - Parameter former: the tracking that was on before.
+    init(_ arguments: [[UInt8]], _ known: KnownLinkIDs, after former: TrackingRequest?) {
+        self.arguments = arguments
+        listener = Self.target(of: arguments).flatMap(known.client)
+        earlier = former?.requests.filter { $0 != arguments && $0.contains { CommandWord.equals($0, "PREFIX") } }.map(Self.withoutRedirection) ?? []
+    }
+
+    /// The requests that turn the same tracking on. The last one says where the invalidations go.
+    var requests: [[[UInt8]]] { earlier + [arguments] }
+
+    public static func withoutRedirection(_ arguments: [[UInt8]]) -> [[UInt8]] {
+        guard target(of: arguments) != nil, let place = place(in: arguments) else { return arguments }
+        return Array(arguments[..<(place - 1)] + arguments[(place + 1)...])
     }
 
     /// Returns whether the listener has another link than the one that is named.

@@ -12,7 +12,7 @@ final class RoutedTracking {
     /// Each CLIENT TRACKING ON of the client, which every link must know.
     private var accepted: [[[UInt8]]] = []
     /// What holds again if the masters refuse the request that they were sent.
-    private var former: [[[UInt8]]]?
+    private var former: (accepted: [[[UInt8]]], asked: [ClusterMap.Node])?
     /// Passes the invalidations on if they are for another client.
     private var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
     /// Whether a master may not track for the client.
@@ -39,37 +39,46 @@ final class RoutedTracking {
     func change(_ arguments: [[UInt8]]) -> Bool {
         let (links, session, masters) = (router.links, router.session, router.session.presentMasters)
         guard session.unansweredCount == 0 else { return false }
-        if let former = former.take() {
+        if let (former, asked) = former.take() {
             guard router.lastAnswerWasError else { return true }
             accepted = former
             redirect(to: former.last.flatMap(TrackingRequest.target))
-            if !isOn { links.setTracking(false) }
+            noteTracking(at: asked)
             return true
         }
         let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
         redirect(to: isOn ? TrackingRequest.target(of: arguments) : nil)
         links.useOwn(leavingTraces: true)
         guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady(at: masters) != false else { return false }
-        session.submit(masters.map { ($0, request(arguments, for: $0) ?? []) }, now: router.context.loop.nowMilliseconds)
-        former = exchange(&accepted, with: isOn ? accepted.filter { $0 != arguments } + [arguments] : [])
-        links.setTracking(false)
-        for node in masters where isOn { links.setTracking(true, at: node) }
+        session.submit(masters.map { ($0, CommandWriter.encode(request(arguments, for: $0) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
+        former = (accepted, masters)
+        accepted = isOn ? accepted.filter { $0 != arguments } + [arguments] : []
+        noteTracking(at: masters)
         needsRetry = isOn && masters.count < router.group.map.masters.count
         return false
     }
 
     private func redirect(to target: Int?) { if relay?.target != target { relay = target.map { InvalidationRelay(self, target: $0) } } }
 
-    private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [UInt8]? {
+    private func noteTracking(at masters: [ClusterMap.Node]) {
+        for node in masters { router.links.noteTracking(requests(for: node) ?? accepted, at: node) }
+        router.links.optionsChanged()
+    }
+
+    private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [[UInt8]]? {
         let arguments = names?.sent(arguments) ?? arguments
-        guard let sent = relay.map({ $0.redirected(arguments, at: node) }) ?? arguments else { return nil }
-        return CommandWriter.encode(sent)
+        guard let relay else { return TrackingRequest.withoutRedirection(arguments) }
+        return relay.redirected(arguments, at: node)
     }
 
     /// Returns what makes `node` track for the client; nil while it cannot be told where to send the messages.
-    func requests(for node: ClusterMap.Node) -> [[UInt8]]? {
-        let requests = accepted.compactMap { request($0, for: node) }
-        return requests.count == accepted.count ? requests : nil
+    func requests(for node: ClusterMap.Node) -> [[[UInt8]]]? {
+        var requests: [[[UInt8]]] = []
+        for arguments in accepted {
+            guard let request = request(arguments, for: node) else { return nil }
+            if !requests.contains(request) { requests.append(request) }
+        }
+        return requests
     }
 
     /// Handles CLIENT GETREDIR, and CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request,
@@ -122,9 +131,9 @@ final class RoutedTracking {
 
     // MARK: Gaps
 
-    /// Notes that `node` has another link for the messages.
-    func trackAnew(at node: ClusterMap.Node) {
-        router.links.setTracking(false, at: node)
+    /// Notes that a master has another link for the messages.
+    func trackAnew() {
+        router.links.optionsChanged()
         needsRetry = isOn
     }
 
@@ -134,7 +143,7 @@ final class RoutedTracking {
         guard isOn else { return }
         let map = router.session.map
         let hasOtherRoutes = map.routes != former.routes
-        if hasOtherRoutes { router.links.setTracking(false) }
+        if hasOtherRoutes { router.links.optionsChanged() }
         if hasOtherRoutes || readSlots.haveMoved(from: former, to: map) { invalidate(TrackingRequest.allKeys) }
     }
 

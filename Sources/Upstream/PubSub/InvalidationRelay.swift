@@ -52,7 +52,7 @@ final class InvalidationRelay {
         listener.greeting = { [unowned self] in
             hasListened = true
             // Its id is another one.
-            tracking.trackAnew(at: node)
+            tracking.trackAnew()
             context.loop.atTurnEnd { [weak router] in router?.proceed() }
             return []
         }

@@ -1,0 +1,45 @@
+import RESP
+
+/// Gives a client's new own link the ``LinkState`` of the lost one. The replies are not for the client; the messages between them are.
+public final class RestoringLink {
+    public enum Outcome: Equatable {
+        case restoring
+        /// `rest` are the bytes after the last reply.
+        case restored(rest: [UInt8])
+        /// The server refused a request, or sent something unreadable.
+        case refused
+    }
+
+    public let requests: [UInt8]
+    private(set) var state: LinkState
+    private var framer = ReplyFramer()
+    private var partial: [UInt8] = []
+
+    public init(_ lost: LinkState) {
+        state = lost
+        state.linkWasLost()
+        requests = state.takeRequests()
+    }
+
+    /// Bytes of an incomplete reply.
+    public var partialBytes: Int { partial.count }
+
+    /// Reads bytes from the link, and appends the messages among them to `messages`.
+    public func received(_ bytes: UnsafeRawBufferPointer, messages: inout [UInt8]) -> Outcome {
+        var start = 0
+        while !state.isSettled {
+            guard start < bytes.count else { return .restoring }
+            switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: start) {
+            case .malformed, .reply(UInt8(ascii: "-"), _): return .refused
+            case .incomplete:
+                partial += bytes[start...]
+                return .restoring
+            case .reply(_, let end):
+                let reply = exchange(&partial, with: []) + bytes[start..<end]
+                if state.received(reply.span) == .message { messages += reply }
+                start = end
+            }
+        }
+        return .restored(rest: Array(bytes[start...]))
+    }
+}

@@ -1,0 +1,39 @@
+import Forwarding
+
+/// Keeps a ``LinkState`` standing at the master of a pool, through any number of lost links.
+public final class SubscriberLink {
+    public let link: PersistentLink
+    /// Call ``flush()`` after a change.
+    public var state = LinkState()
+    /// Receives each whole reply with its meaning. The bytes are valid during the call only.
+    public var received: (LinkState.Event, Span<UInt8>) -> Void = { _, _ in }
+    var lost: () -> Void = {}
+
+    public init(_ pool: UpstreamPool, as session: SessionState) {
+        link = PersistentLink(pool, pool.context, state: session)
+        link.greeting = { [unowned self] in state.takeRequests() }
+        link.received = { [weak self] reply in
+            guard let self else { return }
+            let event = state.received(reply)
+            if event != .message { flush() }
+            received(event, reply)
+        }
+        link.lost = { [weak self] in
+            self?.state.linkWasLost()
+            self?.lost()
+        }
+    }
+
+    /// Sends what has changed, on a new link if there is none.
+    public func flush() {
+        guard link.isReady else { return link.start() }
+        let requests = state.takeRequests()
+        if !requests.isEmpty { link.send(requests) }
+    }
+
+    /// Closes the link, and forgets what was wanted.
+    public func stop() {
+        link.stop()
+        state = LinkState()
+    }
+}
