@@ -33,7 +33,7 @@ struct RequestSender {
     }
 
     /// Sends whole requests that leave no state behind.
-    func share(_ requests: UnsafeRawBufferPointer, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
+    func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
         let (count, pool) = (unit.count, pool)
         if client.isAccessOverdue { return refuseIfOverdue(count) }
         if client.session.expectsLargeReplies, pool.cluster != nil { return route(requests, by: router(), count: count, hasMore: hasMore) }

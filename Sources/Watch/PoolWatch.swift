@@ -1,4 +1,5 @@
 import Observability
+import Routing
 import Sentinel
 
 /// Finds the master of one pool and opens the route to it: ``MasterWatch`` with sentinels, ``FixedUpstream`` without.
@@ -10,6 +11,8 @@ package protocol PoolWatch: AnyObject {
     var recorder: FailoverRecorder? { get }
     /// The masters of a Redis Cluster; nil for a single master.
     var cluster: ClusterState? { get }
+    /// The routes and faults in force; nil for a pool with servers of its own.
+    var routing: RoutingRules? { get }
     /// The masters whose replicas may answer reads.
     var replicaGroups: [ReplicaGroup] { get }
     /// The servers that could take over; nil if the watch cannot know them.
@@ -43,6 +46,7 @@ extension PoolWatch {
         return (state == .unknown ? nil : state.problem) ?? (isAnswering ? nil : ServerState.unreachable.problem)
     }
     package var cluster: ClusterState? { nil }
+    package var routing: RoutingRules? { nil }
     package var replicaGroups: [ReplicaGroup] { [] }
     package var knownReplicas: [StatusFacts.Replica]? {
         guard recorder != nil else { return nil }

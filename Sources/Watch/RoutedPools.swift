@@ -8,9 +8,8 @@ import Settings
 /// of the other pools has a watch of its own.
 final class RoutedPools: PoolWatch {
     private let context: WatchContext
-    private var map: ClusterMap
-    /// The map with all faults, while none is injected.
-    private var mapWithFaults: ClusterMap?
+    private let configured: RoutingRules
+    private(set) var routing: RoutingRules?
     private(set) var topology: Topology
     var isAnswering: Bool { true }
     var recorder: FailoverRecorder? { nil }
@@ -19,12 +18,11 @@ final class RoutedPools: PoolWatch {
     init(_ context: WatchContext, _ routes: [Settings.Route], _ faults: [Settings.Fault], name: String, pools: [String: Int]) {
         self.context = context
         topology = Topology(masterName: name)
-        map = ClusterMap(routes, faults, pools: pools)
+        configured = RoutingRules(routes, faults, pools: pools)
+        routing = configured
     }
 
     func start() {
-        // On a reload, the loops get the new pools at the end of this turn.
-        context.loop.atTurnEnd { [map, context] in context.events.clusterChanged(map, ofPool: context.pool) }
         // Stands for all of them. No link leads there.
         guard let ip = IPAddress("127.0.0.1") else { return }
         let address = SocketAddress(ip, port: 0)
@@ -38,13 +36,9 @@ final class RoutedPools: PoolWatch {
     func stop() {}
 
     func injectFaults(_ isOn: Bool) -> Bool {
-        guard map.faults != nil || mapWithFaults != nil else { return false }
-        if isOn, let mapWithFaults {
-            (map, self.mapWithFaults) = (mapWithFaults, nil)
-        } else if !isOn, mapWithFaults == nil {
-            (map, mapWithFaults) = (map.withoutFaults, map)
-        }
-        context.events.clusterChanged(map, ofPool: context.pool)
+        guard configured.faults != nil else { return false }
+        routing = isOn ? configured : configured.withoutFaults
+        context.events.routingChanged()
         return true
     }
     func confirmAfterSleep() {}

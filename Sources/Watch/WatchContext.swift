@@ -21,6 +21,8 @@ package protocol WatchEvents: AnyObject {
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int)
     /// The masters or slots of the cluster `pool` have changed.
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int)
+    /// A pool has other ``PoolWatch/routing`` without a reload.
+    func routingChanged()
     /// Passes `answer` to one loop, or to all for nil.
     func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int)
     /// Passes the sum of all loops' counters for a pool to `done`, on the control loop.

@@ -3,7 +3,7 @@ import Routing
 import Settings
 import Watch
 
-/// Puts the ``Plan`` for one key into words, one line for each rule.
+/// Puts the ``RunPlan`` for one key into words, one line for each rule.
 struct RuleExplanation {
     private let settings: Settings
     private let commands = CommandRoutes.acrossPools
@@ -28,7 +28,7 @@ struct RuleExplanation {
         guard case .routes(let routes, let faults) = pool.source else { return [first] + serverLines(pool) }
         let doubt = command != nil && row == nil ? ["command: not built in; the rest holds if the servers know it, and name this key"] : []
         let pools = Dictionary(settings.pools.enumerated().map { ($1.name, $0) }) { first, _ in first }
-        let map = ClusterMap(routes, faults, pools: pools)
+        let map = ShardMap(RoutingRules(routes, faults, pools: pools))
         let bytes = Array(key.utf8)
         let met = (map.faults?.faults ?? []).filter { mayHit($0, bytes, map) }.map(\.index).sorted()
         return [first] + doubt + met.map { "fault: \(faults[$0].yaml)" } + routeLines(bytes, routes, map)
@@ -42,15 +42,15 @@ struct RuleExplanation {
         }
     }
 
-    private func mayHit(_ fault: FaultPlan.Fault, _ key: [UInt8], _ map: ClusterMap) -> Bool {
+    private func mayHit(_ fault: FaultPlan.Fault, _ key: [UInt8], _ map: ShardMap) -> Bool {
         guard command.map(fault.isFor) ?? true else { return false }
         guard let scope = fault.scope, scope.isAboutKeys else { return true }
         return hasKeys && scope.includes(key.span, map)
     }
 
-    private func routeLines(_ key: [UInt8], _ routes: [Settings.Route], _ map: ClusterMap) -> [String] {
+    private func routeLines(_ key: [UInt8], _ routes: [Settings.Route], _ map: ShardMap) -> [String] {
         guard hasKeys else { return ["route: none; the command has no key"] }
-        guard let plan = Plan(key: key.span, row: row, map), let planned = plan.route(in: map),
+        guard let plan = RunPlan(key: key.span, row: row, map), let planned = plan.route(in: map),
             let route = routes.first(where: { $0.prefix.utf8.elementsEqual(planned.name) })
         else { return ["route: none; the command gets an error"] }
         let short = String(decoding: planned.serverName(of: key.span), as: UTF8.self)

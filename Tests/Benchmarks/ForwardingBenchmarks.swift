@@ -140,11 +140,11 @@ enum ForwardingBenchmarks {
 
     private static var plan: Benchmark {
         let request = Input(CommandWriter.encode("GET", "p20:000000000001"))
-        let map = ClusterMap(KeyRoutes((0..<40).map { KeyRoutes.Route(prefix: Array("p\($0):".utf8), pool: $0, removesPrefix: false) }))
+        let map = ShardMap(RoutingRules(KeyRoutes((0..<40).map { KeyRoutes.Route(prefix: Array("p\($0):".utf8), pool: $0, removesPrefix: false) })))
         return Benchmark("routes/GET among 40 prefixes", isAllocationFree: true) { stopwatch in
             let run = RequestRun()
             run.read(request.hidden.span, .standard)
-            stopwatch.measure { keep(Plan(request.hidden.span, run, .commands(1), map)?.master ?? 0) }
+            stopwatch.measure { keep(RunPlan(request.hidden.span, run, .commands(1), map)?.master ?? 0) }
         }
     }
 

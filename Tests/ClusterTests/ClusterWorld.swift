@@ -59,7 +59,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     /// Called for each request that a node answers, for each link that is lost, and with the former map.
     var served: ([String], _ reply: String, ModelLink) -> Void = { _, _, _ in }
     var lost: (ModelLink) -> Void = { _ in }
-    var mapChanged: (ClusterMap) -> Void = { _ in }
+    var mapChanged: (ShardMap) -> Void = { _ in }
 
     init(seed: UInt64) {
         self.seed = seed
@@ -94,7 +94,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
 
     // MARK: ClusterLinks
 
-    var splitsTransactions: Bool { true }
+    func splitsTransactions(inPool pool: Int) -> Bool { true }
     func useOwnLinks() { usesOwnLinks = true }
     func sharesTrials(at node: Int) -> Bool {
         defer { count("trials that may share") }
@@ -138,7 +138,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
 
     func mapIsDoubted() { if mapIsDue == 0 { mapIsDue = now + random.number(1...60) } }
 
-    func checkMap(_ done: @escaping () -> Void) { mapChecks.append(done) }
+    func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) { mapChecks.append(done) }
 
     // MARK: The client
 

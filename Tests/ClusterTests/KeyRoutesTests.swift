@@ -63,7 +63,9 @@ private func request(_ line: String) -> [UInt8] {
     @Test("the reply to EXEC names keys as the client did, in each command's own reply")
     func lengthenedTransaction() {
         let names = [1: RoutedKeys.names(in: request("LMPOP 1 user:1 LEFT").span, Self.routes)]
-        let exec = { (reply: String) in String(decoding: RoutedKeys.forClients(Array(reply.utf8), inElements: names), as: UTF8.self) }
+        let exec = { (reply: String) in
+            String(decoding: ReplyRewrite.results(names.mapValues(ReplyRewrite.names)).applied(to: Array(reply.utf8)), as: UTF8.self)
+        }
         let popped = { (key: String) in "*2\r\n$\(key.utf8.count)\r\n\(key)\r\n*1\r\n$1\r\n1\r\n" }
         #expect(exec("*3\r\n\(popped("1"))\(popped("1"))$1\r\n1\r\n") == "*3\r\n\(popped("1"))\(popped("user:1"))$1\r\n1\r\n")
         for reply in ["*-1\r\n", "_\r\n", "*0\r\n"] { #expect(exec(reply) == reply) }

@@ -47,7 +47,7 @@ import Testing
         cluster.world.checksMap = checksMap
         let keys = Set(ModelKeys.tags.flatMap { [$0 + "s", $0 + "t"] })
         for key in keys { cluster.store(of: key).values[key] = ["1"] }
-        var mark: ScanCursor.Mark { checksCursors ? ScanCursor.mark(of: cluster.world.session.map.layout.utf8) : 1 }
+        var mark: ScanCursor.Mark { checksCursors ? ScanCursor.mark(of: (cluster.world.session.map.cluster(ofPool: 0)?.layout ?? "").utf8) : 1 }
         var (cursor, seen) = ("0", Set<String>())
         for _ in 0..<60 {
             var request = CommandWriter.encode("SCAN", cursor)

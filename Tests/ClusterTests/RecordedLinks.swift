@@ -7,6 +7,7 @@ protocol AnswersAsBytes: ClusterAnswers {}
 
 extension AnswersAsBytes {
     func answerEnded(_ failure: RequestFailure?) { failure?.reply.withUnsafeBytes { answer($0) } }
+    func lastRequestRuns(inPool pool: Int) {}
     func push(_ message: UnsafeRawBufferPointer) { answer(message) }
 
     func answer(_ bytes: UnsafeRawBufferPointer, from start: Int, ends: ArraySlice<Int>) {
@@ -15,6 +16,9 @@ extension AnswersAsBytes {
 }
 
 extension ClusterSession {
+    convenience init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ cluster: ClusterMap) { self.init(links, answers, ShardMap(cluster)) }
+    func mapChanged(_ cluster: ClusterMap, now: Int) { mapChanged(ShardMap(cluster), now: now) }
+
     func submit(_ request: [UInt8], now: Int) {
         if let known = Request(in: request.span, .standard) { submit(request.span, known, now: now) }
     }
@@ -36,14 +40,14 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
     func retractAnswer() -> Bool { true }
     func mapIsDoubted() {}
-    func checkMap(_ done: @escaping () -> Void) {}
+    func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {}
 }
 
 /// What most tests do not need.
 extension ClusterLinks {
     var isMonitored: Bool { false }
     var restartsScans: Bool { false }
-    var splitsTransactions: Bool { false }
+    func splitsTransactions(inPool pool: Int) -> Bool { false }
     var writesShortScores: Bool? { nil }
     func useOwnLinks() {}
     func setupWasRefused(by node: ClusterMap.Node) {}

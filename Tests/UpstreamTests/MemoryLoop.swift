@@ -31,7 +31,7 @@ final class MemoryLoop {
         servers = context.pools.prefix(3).map(MemoryServer.init)
         routed.leadToCluster()
         let routes = KeyRoutes([.init(prefix: Array("b:".utf8), pool: 1, removesPrefix: false), .init(prefix: [], pool: 0, removesPrefix: false)])
-        routed.cluster?.mapChanged(ClusterMap(routes, hasReplicas: hasReplica))
+        routed.cluster?.rulesChanged(RoutingRules(routes, hasReplicas: hasReplica))
         if hasReplica {
             let replica = ReadServers.Replica(node: 2, isConnected: true, coveredUntil: 1)
             context.pools[0].readServersChanged(ReadServers(.preferReplica, isConsistent: true, replicas: [replica]))
@@ -84,7 +84,7 @@ final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
     }
 
     /// Returns the name of the pool whose link has taken the requests, `router`, or the dispatcher's answer.
-    @discardableResult func send(_ lines: String..., as unit: Plan.Unit? = nil, dedicated use: DedicatedUse? = nil) -> String {
+    @discardableResult func send(_ lines: String..., as unit: RunPlan.Unit? = nil, dedicated use: DedicatedUse? = nil) -> String {
         let requests = Self.encoded(lines)
         let client = Dispatcher.Client(owner, identity: 0, database: database, inFlight: inFlight, isProven: true)
         let reads = lines.count { $0.hasPrefix("GET") }

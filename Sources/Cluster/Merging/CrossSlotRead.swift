@@ -18,6 +18,7 @@ struct CrossSlotRead {
         var isKeyByKey = false
         /// See ``ClusterLinks/writesShortScores``.
         var writesShortScores: Bool?
+        var slot: (Span<UInt8>) -> Int = HashSlot.of
     }
 
     let parts: [Part]
@@ -31,7 +32,7 @@ struct CrossSlotRead {
         let name = String(decoding: arguments[0], as: UTF8.self).uppercased()
         guard let read = CrossSlotRead(name, keys, arguments, manner) else {
             guard Self.hasOptions.contains(name), !Self.blocks(arguments) else { return nil }
-            self.init(refusing: arguments, keys)
+            self.init(refusing: arguments, keys, manner)
             return
         }
         self = read
@@ -40,11 +41,11 @@ struct CrossSlotRead {
     private static let hasOptions: Set = ["SINTERCARD", "ZINTERCARD", "ZUNION", "ZINTER", "ZDIFF", "LCS", "XREAD"]
 
     /// Lets a node say what is wrong with options that are not understood here. It gets the first key in place of all.
-    private init(refusing arguments: [[UInt8]], _ keys: [[UInt8]]) {
+    private init(refusing arguments: [[UInt8]], _ keys: [[UInt8]], _ manner: Manner) {
         let first = keys.first ?? []
         let known = Set(keys)
         let request = arguments.enumerated().map { $0.offset > 0 && known.contains($0.element) ? first : $0.element }
-        self.init([Part(slot: HashSlot.of(first.span), request: CommandWriter.encode(request))], .refusal)
+        self.init([Part(slot: manner.slot(first.span), request: CommandWriter.encode(request))], .refusal)
     }
 
     private static func blocks(_ arguments: [[UInt8]]) -> Bool { arguments.contains { CommandWord.equals($0, "BLOCK") } }
@@ -73,24 +74,24 @@ struct CrossSlotRead {
         case "ZUNION", "ZINTER":
             guard var combination = ScoreCombination(isUnion: name == "ZUNION", keyCount: keys.count, options) else { return nil }
             let parts = keys.enumerated().map { place, key in
-                Part(slot: HashSlot.of(key.span), request: CommandWriter.encode(combination.command(key, at: place)))
+                Part(slot: manner.slot(key.span), request: CommandWriter.encode(combination.command(key, at: place)))
             }
             combination.isShort = manner.writesShortScores
             self.init(parts, .scores(combination))
-        case "PFCOUNT": self.init(Self.values(keys), .hyperLogLogs)
+        case "PFCOUNT": self.init(Self.values(keys, manner), .hyperLogLogs)
         case "LCS":
             guard
                 let operation = LongestSubsequence(Array(arguments.dropFirst(3)), protocolVersion: manner.protocolVersion, bytesMax: manner.bytesMax)
             else {
                 return nil
             }
-            self.init(Self.values(keys), .subsequence(operation))
+            self.init(Self.values(keys, manner), .subsequence(operation))
         case "XREAD":
             let head = arguments.dropLast(2 * keys.count)
             guard !Self.blocks(Array(head)) else { return nil }
             let ids = Array(arguments.suffix(keys.count))
             // One for each, because a stream may be asked for twice.
-            let parts = zip(keys, ids).map { key, id in Part(slot: HashSlot.of(key.span), request: CommandWriter.encode(head + [key, id])) }
+            let parts = zip(keys, ids).map { key, id in Part(slot: manner.slot(key.span), request: CommandWriter.encode(head + [key, id])) }
             self.init(parts, .streams)
         default: return nil
         }
@@ -100,7 +101,7 @@ struct CrossSlotRead {
 
     /// - Parameter command: returns the command for some of the keys, of which the first has the given place among all.
     private init(_ keys: [[UInt8]], _ manner: Manner, _ merge: ReplyMerge, _ command: (Int, [[UInt8]]) -> [[UInt8]]) {
-        let groups = manner.isKeyByKey ? keys.enumerated().map { (HashSlot.of($1.span), [$0]) } : Self.bySlot(keys)
+        let groups = manner.isKeyByKey ? keys.enumerated().map { (manner.slot($1.span), [$0]) } : Self.bySlot(keys, manner)
         let parts = groups.map { slot, places in
             Part(slot: slot, request: CommandWriter.encode(command(places[0], places.map { keys[$0] })))
         }
@@ -108,11 +109,11 @@ struct CrossSlotRead {
     }
 
     /// Returns the places of each slot's keys, in the order of the first ones.
-    private static func bySlot(_ keys: [[UInt8]]) -> [(slot: Int, places: [Int])] {
+    private static func bySlot(_ keys: [[UInt8]], _ manner: Manner) -> [(slot: Int, places: [Int])] {
         var slots: [(slot: Int, places: [Int])] = []
         var indices: [Int: Int] = [:]
         for (place, key) in keys.enumerated() {
-            let slot = HashSlot.of(key.span)
+            let slot = manner.slot(key.span)
             if let index = indices[slot] {
                 slots[index].places.append(place)
             } else {
@@ -126,8 +127,8 @@ struct CrossSlotRead {
     private static func isNumbered(_ name: String) -> Bool { name == "SINTERCARD" || name.hasPrefix("Z") }
 
     /// Returns the requests for the values of `keys`.
-    private static func values(_ keys: [[UInt8]]) -> [Part] {
-        keys.map { Part(slot: HashSlot.of($0.span), request: CommandWriter.encode([Array("GET".utf8), $0])) }
+    private static func values(_ keys: [[UInt8]], _ manner: Manner) -> [Part] {
+        keys.map { Part(slot: manner.slot($0.span), request: CommandWriter.encode([Array("GET".utf8), $0])) }
     }
 
     private static func numbered(_ name: String, _ keys: [[UInt8]]) -> [[UInt8]] { [Array(name.utf8), Array("\(keys.count)".utf8)] + keys }

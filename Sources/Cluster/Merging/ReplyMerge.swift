@@ -12,18 +12,10 @@ public enum ReplyMerge: Sendable, Equatable {
     indirect case subsequence(LongestSubsequence)
     /// The error, which is all that is wanted.
     case refusal
-    /// One master's reply to SCAN, with a cursor for all masters.
-    case cursor(master: Int, of: Int)
-    /// The reply of one pool, with the clients' names for its keys.
-    case named([[UInt8]: [UInt8]])
-    /// The reply to EXEC, with such names for some of its elements.
-    case transaction([Int: [[UInt8]: [UInt8]]])
+    /// One master's reply to SCAN, with a cursor for all masters of all pools.
+    indirect case cursor(master: Int, of: Int, pool: Int = 0, poolCount: Int = 1)
     /// The reply to EXEC, made of the replies to its commands.
     case results
-    /// Keys of all pools, of one after another, or of any.
-    indirect case keyList(KeyListing)
-    indirect case keyPage(KeyListing, master: Int, of: Int)
-    indirect case anyKey(KeyListing)
 
     /// Returns the merged reply.
     ///
@@ -50,12 +42,8 @@ public enum ReplyMerge: Sendable, Equatable {
         case .by(.any): return replies.filter { !Self.isNull($0) }.randomElement() ?? first
         case .by(.role): return Self.list(Self.elements(first).prefix(2) + [Array("*0\r\n".utf8)[...]])
         case .by(.information): return InformationMerge.merged(replies)
-        case .cursor(let master, let count): return ClusterScan.marked(first, master: master, of: count)
-        case .named(let names): return RoutedKeys.forClients(first, names)
-        case .transaction(let names): return RoutedKeys.forClients(first, inElements: names)
-        case .keyList(let listing): return listing.list(replies)
-        case .keyPage(let listing, let master, let count): return listing.page(ClusterScan.marked(first, master: master, of: count))
-        case .anyKey(let listing): return listing.any(replies)
+        case .cursor(let master, let count, let pool, let poolCount):
+            return ClusterScan.marked(ClusterScan.marked(first, master: master, of: count), master: pool, of: poolCount)
         case .by(.slowLog): return Self.list(Array(StatisticsMerge.slowLog(replies).prefix(Self.limit(request))))
         case .by(.slowLogLength): return Self.number(Int64(StatisticsMerge.slowLog(replies).count))
         case .set(let operation): return operation.result(of: replies)

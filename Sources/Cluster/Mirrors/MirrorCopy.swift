@@ -1,9 +1,9 @@
-import Bytes
 import Forwarding
 import RESP
 import Routing
 
-/// What the mirrors of a route get of one request. It waits for the pool's answer, because a mirror gets only what has run.
+/// What the mirrors get of one request or transaction. It waits for the pool's answer, because a mirror gets only what has run. Each
+/// command goes to the mirrors of its own keys, by the routes under which it was sent.
 public struct MirrorCopy {
     /// The client, as it was when it sent the request.
     public struct Sender {
@@ -14,45 +14,67 @@ public struct MirrorCopy {
         public init() {}
     }
 
-    enum Content {
-        case command([UInt8])
-        /// The call of a script, which may write and then fail.
-        case script([UInt8])
-        case blocking(BlockingEffect)
-        /// From MULTI to EXEC.
-        case transaction([UInt8])
+    /// Whole requests for one mirror, with the servers' names for keys.
+    struct Delivery: Equatable {
+        let mirror: KeyRoutes.Mirror
+        var requests: [[UInt8]]
     }
 
-    /// The place of the request.
-    let place: Int
-    let content: Content
     let sender: Sender
-    let mirrors: [KeyRoutes.Mirror]
     /// The name of the command if the replies can be compared; otherwise empty.
-    var comparedName: [UInt8] = []
+    private(set) var comparedName: [UInt8] = []
     /// Whether the request may be woken by another client's write.
-    var mayBlock = false
+    let mayBlock: Bool
+    private let commands: [MirroredCommand]
+    private let isTransaction: Bool
+    private let routes: KeyRoutes
+    /// One throw of the dice for the whole, so that no mirror gets half a transaction.
+    private let draw: Int
+
+    /// Returns nil if no mirror gets anything of `requests`.
+    ///
+    /// - Parameter requests: one command, or those between MULTI and EXEC.
+    init?(
+        _ requests: Span<UInt8>, isTransaction: Bool, _ routes: KeyRoutes, _ table: CommandRoutes, _ sender: Sender, protocolVersion: Int, draw: Int
+    ) {
+        commands = KeptRequest.all(in: requests).compactMap { MirroredCommand($0, table) }
+        mayBlock = !isTransaction && commands.contains(where: \.mayBlock)
+        self.isTransaction = isTransaction
+        self.routes = routes
+        self.sender = sender
+        self.draw = draw
+        let mirrors = commands.flatMap { $0.mirrors(routes) }.filter(isChosen)
+        guard let first = commands.first, !mirrors.isEmpty else { return nil }
+        if !isTransaction, mirrors.contains(where: \.comparesReplies), first.isComparable(protocolVersion: protocolVersion) {
+            comparedName = first.name
+        }
+    }
+
+    private func isChosen(_ mirror: KeyRoutes.Mirror) -> Bool {
+        draw < mirror.frequency && (!mirror.excludesReads || commands.contains { !$0.isRead })
+    }
 
     /// Whether a ``ReplyOutline`` does not tell enough.
-    var needsWholeReply: Bool { mayBlock || !comparedName.isEmpty && mirrors.contains(where: \.comparesReplies) }
+    var needsWholeReply: Bool { !comparedName.isEmpty || commands.contains(where: \.dependsOnReply) }
 
-    /// Returns what has run according to `answer`; nil if nothing has, or nobody can tell.
-    func requests(after answer: GatheredAnswer) -> (bytes: [UInt8], count: Int)? {
-        switch content {
-        case .command(let request): answer.isSuccess ? (request, 1) : nil
-        case .script(let request): answer.isSuccess || ErrorOrigin.isOfScript(answer.reply) ? (request, 1) : nil
-        case .blocking(let effect): effect.request(for: answer.reply).map { ($0, 1) }
-        case .transaction(let requests): Self.commandsThatRan(in: requests, reply: answer.reply)
+    /// Returns what has run according to the client's `reply`.
+    func deliveries(after reply: [UInt8]) -> [Delivery] {
+        let results = isTransaction ? ReplyMerge.elements(reply).map { Array($0) } : [reply]
+        var deliveries: [Delivery] = []
+        for (command, result) in zip(commands, results) {
+            for piece in command.effect(after: result)?.pieces(routes) ?? [] {
+                for mirror in piece.mirrors(routes) where isChosen(mirror) {
+                    if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
+                        deliveries[index].requests.append(piece.forServers(routes))
+                    } else {
+                        deliveries.append(Delivery(mirror: mirror, requests: [piece.forServers(routes)]))
+                    }
+                }
+            }
         }
-    }
-
-    /// Returns the transaction without the commands that have failed; nil if it was not executed.
-    private static func commandsThatRan(in transaction: [UInt8], reply: [UInt8]) -> (bytes: [UInt8], count: Int)? {
-        guard reply.first == UInt8(ascii: "*"), !reply.starts(with: ClusterReply.nullArray) else { return nil }
-        let (requests, results) = (KeptRequest.all(in: transaction.span), ReplyMerge.elements(reply))
-        let ran = zip(requests.dropFirst(), results).filter { request, result in
-            result.first != UInt8(ascii: "-") || KeptRequest.kind(of: request.span, .standard).callsScript && ErrorOrigin.isOfScript(Array(result))
+        guard isTransaction else { return deliveries }
+        return deliveries.map {
+            Delivery(mirror: $0.mirror, requests: [CommandWriter.encode("MULTI")] + $0.requests + [CommandWriter.encode("EXEC")])
         }
-        return (Array((requests.prefix(1) + ran.map(\.0) + requests.suffix(1)).joined()), ran.count + 2)
     }
 }

@@ -21,6 +21,15 @@ public enum Redirection: Equatable, Sendable {
         }
     }
 
+    /// Returns the master to try next, and whether it must be sent ASKING first. Nil if only time or a newer map can help.
+    public func next(after asked: ClusterMap.Node, in cluster: ClusterMap?) -> (node: ClusterMap.Node, isAsking: Bool)? {
+        switch self {
+        case .moved(_, let host, let port): cluster?.node(host: host, port: port, asked: asked).flatMap { $0 == asked ? nil : ($0, false) }
+        case .ask(_, let host, let port): cluster?.node(host: host, port: port, asked: asked).map { ($0, true) }
+        case .tryAgain, .unavailable: nil
+        }
+    }
+
     /// Returns nil for any other reply.
     public init?(_ reply: Span<UInt8>) {
         guard reply.count > 4, reply[0] == UInt8(ascii: "-") else { return nil }

@@ -34,15 +34,16 @@ public struct TopicPlaces {
 
     /// Takes over the masters that the session has now.
     public mutating func follow(_ session: ClusterSession) {
-        let map = session.map
-        pools = (map.isAcrossPools ? map.masters : [-1]).map { index in
-            let next = map.isAcrossPools ? index : session.channelMaster
-            return Pool(index: index, cluster: map.isAcrossPools ? nil : map, home: pools.first { $0.index == index }?.home ?? next, nextHome: next)
+        pools = session.map.pools.map { pool in
+            let next = session.masters.channelMaster(in: pool)
+            return Pool(index: pool.index, cluster: pool.cluster, home: pools.first { $0.index == pool.index }?.home ?? next, nextHome: next)
         }
     }
 
     /// Returns whether messages are published through other masters by now.
-    public func isOutdated(for session: ClusterSession) -> Bool { pools.contains { $0.cluster != nil && $0.nextHome != session.channelMaster } }
+    public func isOutdated(for session: ClusterSession) -> Bool {
+        zip(pools, session.map.pools).contains { $0.nextHome != session.masters.channelMaster(in: $1) }
+    }
 
     /// Lets the next homes take over if `mayLeave` says so. Returns whether any has.
     public mutating func moveHomes(where mayLeave: (_ home: Node, _ next: Node) -> Bool) -> Bool {

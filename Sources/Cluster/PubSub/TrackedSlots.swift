@@ -9,7 +9,7 @@ public struct TrackedSlots {
     public mutating func read(_ slot: Int) { slots.insert(slot) }
 
     /// Returns whether the client must forget what it has read. If the former owner is no master any longer, the end of its link tells that.
-    public func haveMoved(from former: ClusterMap, to map: ClusterMap) -> Bool {
+    public func haveMoved(from former: ShardMap, to map: ShardMap) -> Bool {
         slots.contains { slot in
             map.isMoving(slot) != former.isMoving(slot)
                 || former.owner(of: slot).map { $0 != map.owner(of: slot) && map.masters.contains($0) } == true

@@ -52,8 +52,8 @@ public protocol ClusterLinks: AnyObject {
     func sharesTrials(at node: ClusterMap.Node) -> Bool
     /// Whether a scan whose key has moved begins again, instead of failing.
     var restartsScans: Bool { get }
-    /// Whether a transaction with keys of several slots runs as one for each slot.
-    var splitsTransactions: Bool { get }
+    /// Returns whether a transaction with keys of several slots of a cluster runs as one for each slot.
+    func splitsTransactions(inPool pool: Int) -> Bool
     /// Whether the servers write a score with as few digits as tell it, as they do since Redis 7.2; nil if that is not known.
     var writesShortScores: Bool? { get }
     /// `node` was not there when the others were given a script.
@@ -61,7 +61,7 @@ public protocol ClusterLinks: AnyObject {
     /// A node has refused a command for a slot that the map gives it.
     func mapIsDoubted()
     /// Calls `done` once the session has a map with all that has happened to the slots until now.
-    func checkMap(_ done: @escaping () -> Void)
+    func checkMap(ofPool pool: Int, _ done: @escaping () -> Void)
     /// Whether the client's reads may go to other links than its writes.
     var mayAskReplicas: Bool { get }
     /// Returns the servers that may answer reads in place of `master`; nil if there is no such rule.
@@ -72,6 +72,8 @@ public protocol ClusterLinks: AnyObject {
 
 /// Gets the answers of a ``ClusterSession``: one for each request, in the order sent. Nothing here may call the session back at once.
 public protocol ClusterAnswers: AnyObject {
+    /// The last request runs in `pool`, a cluster behind routes.
+    func lastRequestRuns(inPool pool: Int)
     /// Takes the next part of a reply.
     func answer(_ bytes: UnsafeRawBufferPointer)
     /// The reply is complete, or there is none because of `failure`.

@@ -21,7 +21,6 @@ public enum ClusterReply {
     static let beyondHashTag = Array("-ERR this command would change more than the keys with the hash_tag; it was not executed\r\n".utf8)
     static let crossingMoves = Array(
         "-ERR cursor may have missed keys: masters both give and get slots; start again at 0 when they are done\r\n".utf8)
-    static let syntaxError = Array("-ERR syntax error\r\n".utf8)
     public static let noRoute = Array("-ERR no route leads this key to a pool; the command was not executed\r\n".utf8)
     static let noReplica = Array("-NOREPLICA no replica can answer, and reads may not go to the master; the command was not executed\r\n".utf8)
     static let nestedMulti = Array("-ERR MULTI calls can not be nested\r\n".utf8)
@@ -32,13 +31,30 @@ public enum ClusterReply {
     static let notInMulti = Array("-ERR Command not allowed inside a transaction\r\n".utf8)
     static let wholeInMulti = Array("-ERR this command concerns all masters of the cluster, and a transaction runs on one\r\n".utf8)
 
+    static let poolsInMulti = Array("-ERR this command concerns several pools, and a transaction runs in one\r\n".utf8)
     static let connectionInMulti = Array(
         "-ERR this command concerns the client's connection, and a transaction runs on a connection of the proxy\r\n".utf8)
 
     static let asking = CommandWriter.encode("ASKING")
 }
 
-extension ClusterMap {
-    /// The error for keys that are not in one slot.
-    var crossSlot: [UInt8] { isAcrossPools ? ClusterReply.crossRoute : ClusterReply.crossSlot }
+extension ShardMap {
+    /// Returns the error for keys that must be together, and are in these two slots.
+    func refusal(ofSlots one: Int, _ other: Int) -> [UInt8] {
+        pool(ofSlot: one) == pool(ofSlot: other) ? ClusterReply.crossSlot : ClusterReply.crossRoute
+    }
+
+    /// Returns what a request fails with that has found no master for `slot`.
+    public func noMaster(for slot: Int = -1) -> RequestFailure { cluster(ofSlot: slot) == nil ? .noMasterInPool : .noMasterInCluster }
+}
+
+extension Plan.Refusal {
+    var reply: [UInt8] {
+        switch self {
+        case .noRoute: ClusterReply.noRoute
+        case .crossRoute: ClusterReply.crossRoute
+        case .beyondHashTag: ClusterReply.beyondHashTag
+        case .command(let reply): Array(reply.utf8)
+        }
+    }
 }

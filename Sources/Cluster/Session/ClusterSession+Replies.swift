@@ -93,9 +93,9 @@ extension ClusterSession {
 
     /// Lets the reply whose turn it is pass in parts if it is large, reaches the client unchanged, and nothing else needs the whole of it.
     private func stopGatheringIfLarge(_ lane: ReplyLane) {
-        guard let beginning = gathered[head]?.largeBeginning, units[head].map({ !$0.isTrial && $0.names.isEmpty }) != false, delayedCount == 0,
+        guard let beginning = gathered[head]?.largeBeginning, units[head].map({ !$0.isTrial && $0.rewrites.isEmpty }) != false, delayedCount == 0,
             refusedScripts[head] == nil, !silentPlaces.contains(head), observers[head] == nil,
-            !copies.all.contains(where: { $0.place == head && $0.needsWholeReply }), let index = nodes.firstIndex(of: lane.node)
+            !copies.all.contains(where: { $0.place == head && $0.copy.needsWholeReply }), let index = nodes.firstIndex(of: lane.node)
         else { return }
         // An EXEC must not be sent again without its transaction.
         if units[head] != nil { lane.awaited.first?.isRerun = true }
@@ -106,7 +106,7 @@ extension ClusterSession {
 
     func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
         // Only a split transaction must know that a master is gone: none of its parts may run then.
-        if units[place]?.isTrial == true, failure != noMaster && failure != .masterLoading || observers[place] == nil { return acceptTrial(place) }
+        if units[place]?.isTrial == true, failure == .unknown || failure == .cutShort || observers[place] == nil { return acceptTrial(place) }
         let answer = gathered[place] ?? GatheredAnswer(place: place)
         gathered[place] = answer
         if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
@@ -275,15 +275,6 @@ extension ClusterSession {
         gathered[next.place]?.restart(max(0, Int(next.part)))
         lane.dropPartialReply()
         return true
-    }
-
-    /// Handles the failure of the next request at `node`, a Redis Cluster behind routes that has done all it can for it.
-    public func failed(at node: ClusterMap.Node, _ failure: RequestFailure) {
-        let lane = lane(of: node)
-        guard let next = lane.awaited.first else { return }
-        lane.awaited.dropFirst()
-        guard next.place >= head else { return }
-        if next.slot == ReplyLane.bound { endBound(next) } else { failed(next.place, Int(next.part), failure) }
     }
 
     private func endBound(_ next: ReplyLane.Awaited) { complete(next.place, ClusterReply.ok, part: Int(next.part)) }

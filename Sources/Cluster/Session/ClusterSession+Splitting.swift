@@ -5,31 +5,19 @@ import Routing
 
 /// Commands with several keys.
 extension ClusterSession {
-    /// Sends one command for each slot. Returns false if the command was refused.
-    func split(_ request: Span<UInt8>, _ name: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
-        if map.routes?.comparesReplies != true, splitAtOnce(request, traits, merge) { return true }
+    /// Sends one command for each slot.
+    func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) {
+        if map.routes?.comparesReplies != true, splitAtOnce(request, traits, merge) { return }
         let arguments = RequestArguments.all(of: request)
         guard (arguments.count - 1) % traits.keyStep == 0 else {
-            answer(LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)))
-            return false
+            return answer(LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)))
         }
         let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
-        guard parts.allSatisfy({ $0.slot >= 0 }) else {
-            answer(ClusterReply.noRoute)
-            return false
-        }
-        guard parts.count > 1 else {
-            send(request, name, slot: parts[0].slot)
-            return true
-        }
+        guard parts.allSatisfy({ $0.slot >= 0 }) else { return answer(ClusterReply.noRoute) }
+        guard parts.count > 1 else { return sendRewritten(request, slot: parts[0].slot) }
         let place = expectGathered(
             partCount: parts.count, merge, keyPlaces: merge == .by(.values) ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
-        for (index, part) in parts.enumerated() {
-            let whole = part.request
-            let short = map.routes.flatMap { $0.renamesKeys ? RoutedKeys.forServers(whole.span, $0, commands) : nil }
-            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: short ?? whole, target: .owner))
-        }
-        return true
+        for (index, part) in parts.enumerated() { send(part.request, slot: part.slot, place: place, part: index) }
     }
 
     /// Sends a command for each key of one that a node has refused, because only some of them have moved. Returns false if it cannot be divided.
@@ -57,7 +45,8 @@ extension ClusterSession {
 
     func crossSlotRead(_ request: Span<UInt8>, isKeyByKey: Bool = false) -> CrossSlotRead? {
         let manner = CrossSlotRead.Manner(
-            protocolVersion: protocolVersion, bytesMax: crossSlotBytesMax, isKeyByKey: isKeyByKey, writesShortScores: links.writesShortScores)
+            protocolVersion: protocolVersion, bytesMax: crossSlotBytesMax, isKeyByKey: isKeyByKey, writesShortScores: links.writesShortScores,
+            slot: { [map] in map.slot(of: $0) })
         return CrossSlotRead(request, manner)
     }
 
@@ -84,7 +73,7 @@ extension ClusterSession {
             guard let key = reader.nextBulkString(in: request) else { return false }
             for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
             let slot = map.slot(of: request.extracting(key))
-            guard slot != ClusterMap.noSlot, let node = mayAskReplica ? server(of: slot) : map.owner(of: slot), isClear || !mustWait(slot, for: node)
+            guard slot != ShardMap.noSlot, let node = mayAskReplica ? server(of: slot) : map.owner(of: slot), isClear || !mustWait(slot, for: node)
             else { return false }
             groups.add(start..<reader.offset, slot: slot, node: node)
         }

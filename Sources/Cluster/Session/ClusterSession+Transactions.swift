@@ -12,7 +12,7 @@ struct ClusterTransaction {
     let number: Int
     /// The slot of all keys so far; nil while there is none.
     var slot: Int?
-    /// MULTI and the commands, as the client has sent them.
+    /// MULTI and the commands, as the servers get them.
     var requests: [UInt8]
     /// Number of requests in ``requests``.
     var count = 1
@@ -22,12 +22,11 @@ struct ClusterTransaction {
     /// Those that only read or write one key: where they are in ``requests``.
     var singleKeyCommands: [(bytes: Range<Int>, slot: Int)] = []
     /// Commands that the other masters get as well, once it has run.
-    var companions: [[UInt8]] = []
-    /// The clients' names for the keys in replies, by the place of the command.
-    var names: [Int: [[UInt8]: [UInt8]]] = [:]
-    /// For mirrors: its first key, and whether it only reads.
-    var firstKey: [UInt8]?
-    var isRead = true
+    var companions: [(request: [UInt8], pools: [Int])] = []
+    /// What gives results the client's names for keys, by the place of the command.
+    var rewrites: [Int: ReplyRewrite] = [:]
+    /// The commands as the client has sent them, if there are mirrors.
+    var clientCommands: [UInt8] = []
     /// Whether a command was refused here, so that EXEC must fail.
     var isAborted = false
 
@@ -49,8 +48,8 @@ struct SentTransaction {
     let answerIndex: Int
     /// The keys that must not have changed.
     var watch: WatchedSlot?
-    /// See ``ClusterTransaction/names``.
-    var names: [Int: [[UInt8]: [UInt8]]] = [:]
+    /// See ``ClusterTransaction/rewrites``.
+    var rewrites: [Int: ReplyRewrite] = [:]
     /// Whether it ends with DISCARD.
     var isTrial: Bool { answerIndex + 1 < count }
     /// The transaction whose command is tried out.
@@ -60,8 +59,6 @@ struct SentTransaction {
     var refusalCount = 0
     /// The slot that a node has named in a redirection. It may find keys where the table has none.
     var namedSlot: Int?
-    /// What becomes of the answer.
-    var merge: ReplyMerge { names.isEmpty ? .by(.succeeded) : .transaction(names) }
 }
 
 extension SentTransaction {
@@ -108,7 +105,7 @@ extension ClusterSession {
         case .spending
         where ASCII.equalsIgnoringCase(request.extracting(frame.name), "CLIENT") && ASCII.equalsIgnoringCase(request.extracting(frame.second), "LIST"):
             return abort(ClusterReply.connectionInMulti)
-        case .select where map.isAcrossPools || Decimal.parse(request.extracting(frame.second)) != Int64(sender.database):
+        case .select where Decimal.parse(request.extracting(frame.second)) != Int64(sender.database):
             return abort(ClusterReply.connectionInMulti)
         default: break
         }
@@ -121,58 +118,45 @@ extension ClusterSession {
             return tryOut(request, slot: -1)
         }
         var placement = SplitTransaction.Placement.anywhere
-        switch route {
-        case .firstArgument, .keys, .split:
-            guard let found = place(request, frame, route, traits) else {
-                let isForAll = !map.isAcrossPools && links.splitsTransactions && transaction?.companions.isEmpty == false
-                return abort(isForAll ? ClusterReply.wholeInMulti : map.crossSlot)
-            }
-            if found == .slot(ClusterMap.noSlot) { return abort(ClusterReply.noRoute) }
-            placement = found
-            if case (.firstArgument, .slot(let slot)) = (route, found), known.kind == .read || known.kind == .plain,
-                let start = transaction?.requests.count
-            {
+        var plan = Plan(request, known, map, commands)
+        if case .split = plan { plan = Plan(keysOf: request, traits, map, commands) }
+        if plan == .scan, map.pools.count == 1, !map.hasClusters { plan = .slot(ShardMap.slot(inPool: map.pools[0].index)) }
+        switch plan {
+        case .slot(let slot):
+            if let first = transaction?.slot, first != slot, let refusal = beginSplit(first, slot) { return abort(refusal) }
+            if transaction?.slot == nil { transaction?.slot = slot }
+            placement = .slot(slot)
+            if case .firstArgument = route, map.dividesPlainly, known.kind == .read || known.kind == .plain, let start = transaction?.requests.count {
                 transaction?.singleKeyCommands.append((start..<(start + request.count), slot))
             }
+        case .acrossSlots, .split:
+            let slot = map.slot(of: request.extracting(frame.second))
+            guard case .split(let merge) = route, (frame.argumentCount - 1) % traits.keyStep == 0 else { return abort(ClusterReply.crossSlot) }
+            if let refusal = beginSplit(transaction?.slot ?? slot, slot) { return abort(refusal) }
+            if transaction?.slot == nil { transaction?.slot = slot }
+            placement = .eachKey(step: traits.keyStep, merge)
         case _ where traits.flags.contains(.noMulti): return abort(ClusterReply.notInMulti)
-        case .everyMaster(.succeeded), .everyNode(.succeeded), .everyPresent(.succeeded):
+        case .every(.everyMaster(.succeeded), let pools), .every(.everyNode(.succeeded), let pools), .every(.everyPresent(.succeeded), let pools):
             guard transaction?.isSplit == false else { return abort(ClusterReply.wholeInMulti) }
-            transaction?.companions.append([UInt8](request))
-        case .everyMaster(.sum) where map.routes?.pools.count == 1: break
-        case .everyMaster, .everyNode, .everyPresent, .everyServing: return abort(ClusterReply.wholeInMulti)
-        case .oneMaster where ASCII.equalsIgnoringCase(request.extracting(frame.name), "SCAN"): return abort(ClusterReply.wholeInMulti)
-        case .refused(let reply): return abort(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
-        case .oneMaster, .channelMaster: break
+            transaction?.companions.append(([UInt8](request), pools))
+        case .every, .scan: return abort(map.hasClusters ? ClusterReply.wholeInMulti : ClusterReply.poolsInMulti)
+        case .refused(let refusal): return abort(refusal.reply)
+        case .oneMaster, .anyMaster, .channelMaster: break
         }
-        if map.routes?.hasMirrors == true {
-            if transaction?.firstKey == nil {
-                transaction?.firstKey = commands.keys(of: request)?.first.map { [UInt8](request.extracting($0)) }
-            }
-            if !traits.isReadOnly { transaction?.isRead = false }
-        }
-        // Servers may know the keys by other names.
-        if let pools = map.routes, pools.renamesKeys, let short = RoutedKeys.forServers(request, pools, commands) {
-            if let sent = transaction, RoutedKeys.namesKeys(request.extracting(frame.name)) {
-                transaction?.names[sent.count - 1] = RoutedKeys.names(in: request, pools, commands)
-            }
-            return enqueue(short.span, placement, fits: fits)
-        }
-        enqueue(request, placement, fits: fits)
+        if map.routes?.hasMirrors == true { transaction?.clientCommands.append(request) }
+        guard let open = transaction, let sent = rewritten(request, slot: open.slot ?? -1) else { return enqueue(request, placement, fits: fits) }
+        let bytes = sent.bytes
+        transaction?.rewrites[open.count - 1] = sent.rewrite
+        enqueue(bytes.span, placement, fits: fits)
     }
 
-    /// Returns where a command of the open transaction runs; nil if its keys do not go with each other, or with those before.
-    private func place(_ request: Span<UInt8>, _ frame: RequestFrame, _ route: CommandRoute, _ traits: CommandTraits) -> SplitTransaction.Placement? {
-        let slot = if case .firstArgument = route { map.slot(of: request.extracting(frame.second)) } else { slot(of: request, traits) }
-        if slot == -1 { return .anywhere }
-        if let slot, slot < 0 || transaction?.slot ?? slot == slot {
-            if slot >= 0 { transaction?.slot = slot }
-            return .slot(slot)
-        }
-        guard !map.isAcrossPools, links.splitsTransactions, transaction?.companions.isEmpty == true else { return nil }
+    /// Lets the open transaction run in two slots. Returns the error if it cannot.
+    private func beginSplit(_ first: Int, _ other: Int) -> [UInt8]? {
+        let pool = map.pool(ofSlot: first)
+        guard pool == map.pool(ofSlot: other), links.splitsTransactions(inPool: pool) else { return map.refusal(ofSlots: first, other) }
+        guard transaction?.companions.isEmpty == true else { return ClusterReply.wholeInMulti }
         transaction?.isSplit = true
-        if let slot { return .slot(slot) }
-        guard case .split(let merge) = route, (frame.argumentCount - 1) % traits.keyStep == 0 else { return nil }
-        return .eachKey(step: traits.keyStep, merge)
+        return nil
     }
 
     /// - Parameter fits: whether it has as many arguments as the table expects. If not, a server must say whether it takes them.
@@ -218,24 +202,27 @@ extension ClusterSession {
             endWatch()
             return links.isMonitored ? showAborted(sent, exec) : answer(ClusterReply.aborted)
         }
+        noteCluster(ofPool: map.pool(ofSlot: sent.slot ?? -1))
+        let clientCommands = sent.clientCommands
         if sent.isSplit {
             spreading = SpreadCommands(sent, self)
-            return spreading == nil ? SplitTransaction(sent, self).start() : ()
+            if spreading == nil { SplitTransaction(sent, self).start() }
+            return keepForMirrors(clientCommands.span, isTransaction: true)
         }
         let former = watch
         watch = nil
         var requests = sent.requests
         requests.append(exec)
         var unit = SentTransaction(slot: sent.slot ?? -1, requests: requests, count: sent.count + 1, answerIndex: sent.count, watch: former)
-        unit.names = sent.names
+        unit.rewrites = sent.rewrites
         let outcome = sent.companions.isEmpty ? nil : Precondition()
         if let outcome { observers[nextPlace] = { outcome.state = $0.isResult ? .met(at: $0.node) : .failed } }
         submit(unit)
-        mirror(sent, requests)
-        for request in sent.companions {
+        keepForMirrors(clientCommands.span, isTransaction: true)
+        for (request, pools) in sent.companions {
             let own = expectGathered()
             silentPlaces.insert(own)
-            var follower = WaitingRequest(place: own, slot: -1, request: request, target: .every(.everyServing(except: nil)))
+            var follower = WaitingRequest(place: own, slot: -1, request: request, target: .every(.everyServing(except: nil), pools: pools))
             follower.precondition = outcome
             follower.runsAlone = true
             wait(follower)
@@ -251,7 +238,7 @@ extension ClusterSession {
     /// - Parameter isSilent: whether the client does not get its answer.
     func submit(_ unit: SentTransaction, isSilent: Bool = false, after precondition: Precondition? = nil) {
         links.useOwnLinks()
-        let place = expectGathered(unit.merge)
+        let place = expectGathered()
         units[place] = unit
         if isSilent { silentPlaces.insert(place) }
         wait(WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction, precondition: precondition))
@@ -259,6 +246,7 @@ extension ClusterSession {
 
     func send(_ unit: SentTransaction, _ answer: ReplyLane.Awaited, _ lane: ReplyLane) {
         units[answer.place]?.refusal = nil
+        if !unit.rewrites.isEmpty { gathered[answer.place]?.rewrites[0] = .results(unit.rewrites) }
         endWatchOfOthers(at: lane.node, except: answer.place)
         lane.outgoing.append(unit.requests)
         lane.outgoingCount += unit.count
@@ -288,7 +276,8 @@ extension ClusterSession {
         guard let unit = units[place] else { return }
         if unit.isTrial {
             // As a part of a split transaction, it would fail after the others have run.
-            let isMisplaced = observers[place] != nil && unit.slot >= 0 && Redirection(error)?.slot ?? unit.slot != unit.slot
+            let isMisplaced =
+                observers[place] != nil && unit.slot >= 0 && Redirection(error)?.slot.map { $0 != ShardMap.hashSlot(of: unit.slot) } == true
             return isMisplaced ? complete(place, ClusterReply.crossSlot) : acceptTrial(place)
         }
         repeatTransaction(place, error, by: node)
@@ -333,7 +322,7 @@ extension ClusterSession {
         }
         if unit.slot >= 0 { refusedSlots.insert(unit.slot) }
         let since = gathered[place]?.refusedSince ?? 0
-        let answer = GatheredAnswer(place: place, unit.merge)
+        let answer = GatheredAnswer(place: place)
         gathered[place] = answer
         answer.refusedSince = since == 0 ? now : since
         var again = WaitingRequest(place: place, slot: unit.slot, request: [], target: .transaction)
@@ -349,11 +338,12 @@ extension ClusterSession {
     // MARK: Watched keys
 
     func watch(_ request: Span<UInt8>) {
-        let slots = Set((commands.keys(of: request) ?? []).map { map.slot(of: request.extracting($0)) })
-        guard slots.count == 1, let slot = slots.first, watch.map({ $0.slot == slot }) ?? true else { return answer(map.crossSlot) }
-        if slot == ClusterMap.noSlot { return answer(ClusterReply.noRoute) }
+        let plan = Plan(keysOf: request, .unknown, map, commands)
+        if case .refused(let refusal) = plan { return answer(refusal.reply) }
+        guard case .slot(let slot) = plan else { return answer(ClusterReply.crossSlot) }
+        if let watch, watch.slot != slot { return answer(map.refusal(ofSlots: watch.slot, slot)) }
         watch = watch ?? WatchedSlot(slot: slot)
-        let short = map.routes.flatMap { $0.renamesKeys ? RoutedKeys.forServers(request, $0, commands) : nil }
+        let short = rewritten(request, slot: slot)?.bytes
         var waiting = WaitingRequest(place: expectGathered(), slot: slot, request: short ?? [UInt8](request), target: .owner)
         waiting.isWatch = true
         wait(waiting)

@@ -13,7 +13,7 @@ struct WaitingRequest {
         case ask(ClusterMap.Node)
         case oneMaster
         case channelMaster
-        case every(CommandRoute)
+        case every(CommandRoute, pools: [Int])
         /// The masters to which the client has written, with a WAIT.
         case written
         /// The owner, with a whole transaction.
@@ -62,20 +62,14 @@ struct WaitingRequest {
     /// Decides where to try next.
     ///
     /// - Parameter count: how often it has been refused.
-    mutating func redirect(_ redirection: Redirection?, _ map: ClusterMap, by node: ClusterMap.Node, count: Int, now: Int) {
+    mutating func redirect(_ redirection: Redirection?, _ map: ShardMap, by node: ClusterMap.Node, count: Int, now: Int) {
         if count > Self.quickRedirectionsMax { notBefore = now + Self.pauseMilliseconds }
         // The node knows keys that we did not.
-        if slot < 0, part < 0, let named = redirection?.slot { slot = named }
-        switch redirection {
-        case .moved(_, let host, let port):
-            if let other = map.node(host: host, port: port, asked: node), other != node {
-                target = .node(other)
-            } else {
-                notBefore = now + Self.pauseMilliseconds
-            }
-        case .ask(_, let host, let port):
-            if let other = map.node(host: host, port: port, asked: node) { target = .ask(other) } else { notBefore = now + Self.pauseMilliseconds }
-        case .tryAgain, .unavailable, nil: notBefore = now + Self.pauseMilliseconds
+        if slot < 0, part < 0, let named = redirection?.slot { slot = ShardMap.slot(named, inPool: map.pool(ofSlot: slot)) }
+        if let (other, isAsking) = redirection?.next(after: node, in: map.cluster(ofSlot: slot)) {
+            target = isAsking ? .ask(other) : .node(other)
+        } else {
+            notBefore = now + Self.pauseMilliseconds
         }
         if slot < 0 { target = .oneMaster }
     }
@@ -116,11 +110,11 @@ extension ClusterSession {
     }
 
     /// Takes over a new map.
-    public func mapChanged(_ map: ClusterMap, now: Int) {
-        if map.isAcrossPools != self.map.isAcrossPools { learned = nil }
+    public func mapChanged(_ map: ShardMap, now: Int) {
+        if map.commands !== self.map.commands { learned = nil }
         self.map = map
         unsettledUntil = nextPlace
-        for lane in lanes where map.states[lane.node]?.isAnswering == false { for awaited in Array(lane.awaited.all) { _ = doWithout(awaited) } }
+        for lane in lanes where map.state(of: lane.node)?.isAnswering == false { for awaited in Array(lane.awaited.all) { _ = doWithout(awaited) } }
         pump(now: now)
     }
 
@@ -180,7 +174,7 @@ extension ClusterSession {
             }
             guard now >= substitute.at + usualReplyMilliseconds else { continue }
             let asked = lanes.first { $0.awaited.all.contains { $0.place == place } }?.node
-            let other = map.masters.first { $0 != asked ?? oneMaster && links.isServing($0) && links.canSend(to: $0) }
+            let other = map.pools.first?.masters.first { $0 != asked ?? masters.one && links.isServing($0) && links.canSend(to: $0) }
             guard let other else { continue }
             substitutes[place] = nil
             lane(of: other).append(substitute.request.span, ReplyLane.Awaited(place: place, part: 1, slot: -1))
@@ -224,20 +218,22 @@ extension ClusterSession {
             probe.target = .owner
             return start(probe)
         }
-        if request.since > 0, links.recovery(ofPool: map.isAcrossPools ? request.slot : nil).isOverdue(afterMilliseconds: now - request.since) {
+        if request.since > 0, links.recovery(ofPool: map.pool(ofSlot: request.slot)).isOverdue(afterMilliseconds: now - request.since) {
             if !silentPlaces.contains(request.place) { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
-            let isLoading = node(for: request).map { map.states[$0]?.isLoading ?? links.isLoading($0) } ?? false
-            failed(request.place, request.part, isLoading ? .masterLoading : noMaster)
+            let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
+            failed(request.place, request.part, isLoading ? .masterLoading : map.noMaster(for: request.slot))
             return true
         }
-        if map.isAcrossPools, request.slot >= 0, !map.masters.contains(request.slot), !request.request.isEmpty { return startElsewhere(request) }
+        if !map.pools.contains(where: { $0.index == map.pool(ofSlot: request.slot) }), !request.request.isEmpty { return startElsewhere(request) }
         guard now >= request.notBefore else { return false }
         if case .transaction = request.target, isWatchLost(request.place) {
             answerLostWatch(request.place)
             return true
         }
-        if case .every = request.target, case .met(let node)? = request.precondition?.state { return spread(request, .everyServing(except: node)) }
-        if case .every(let route) = request.target { return spread(request, route) }
+        if case .every(let route, let pools) = request.target {
+            guard case .met(let node)? = request.precondition?.state else { return spread(request, route, in: pools) }
+            return spread(request, .everyServing(except: node), in: pools)
+        }
         if case .written = request.target { return startWait(request) }
         if request.isRerun, !links.prepareRerun(of: request.request, at: request.mayAskReplica ? nil : node(for: request)) {
             failed(request.place, request.part, .unknown)
@@ -248,16 +244,20 @@ extension ClusterSession {
             complete(request.place, ClusterReply.ok, part: request.part)
             return true
         }
-        var heir: ClusterMap.Node?
+        var successor: ClusterMap.Node?
         if let answer = gathered[request.place], let (nodes, former) = answer.addressees, nodes.indices.contains(request.part) {
-            guard !map.lacksMaster else { return false }
-            heir = self.heir(of: nodes[request.part], among: nodes, in: former)
-            guard heir != nil else {
-                if answer.skip(request.part, isObsolete: true) { ended(answer) } else { failed(request.place, request.part, noMaster) }
+            guard map.cluster(ofSlot: request.slot)?.lacksMaster != true else { return false }
+            successor = masters.successor(of: nodes[request.part], among: nodes, in: former)
+            guard successor != nil else {
+                if answer.skip(request.part, isObsolete: true) {
+                    ended(answer)
+                } else {
+                    failed(request.place, request.part, map.noMaster(for: request.slot))
+                }
                 return true
             }
         }
-        guard let node = heir ?? node(for: request) else { return false }
+        guard let node = successor ?? node(for: request) else { return false }
         if request.slot >= 0, unsettledUntil > head, isInFlight(request.slot, elsewhereThan: node) { return false }
         guard !unreadyNodes.contains(node) else { return false }
         guard links.canSend(to: node) else {
@@ -309,7 +309,7 @@ extension ClusterSession {
         let bytes = request.request.span
         guard let frame = RequestScanner.wholeRequest(bytes, limits: RESPLimits()) else { return false }
         let traits = commands.table.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
-        guard let slot = slot(of: bytes, traits), map.masters.contains(slot) else {
+        guard case .slot(let slot) = Plan(keysOf: bytes, traits, map, commands) else {
             complete(request.place, ClusterReply.noRoute, part: request.part)
             return true
         }
@@ -325,43 +325,17 @@ extension ClusterSession {
         return true
     }
 
-    /// The master for what has no key: always the same, as long as it is there.
-    var oneMaster: ClusterMap.Node? {
-        guard !map.isAcrossPools else { return map.masters.first }
-        return map.masters.first { links.isServing($0) && map.states[$0]?.isAnswering != false } ?? map.masters.first(where: links.isServing)
-            ?? map.masters.first
-    }
-
-    /// The masters that are there; all of them if none is.
-    public var presentMasters: [ClusterMap.Node] {
-        let present = map.masters.filter { map.isAcrossPools || links.isServing($0) && map.states[$0]?.isAnswering != false }
-        return present.isEmpty ? map.masters : present
-    }
-
     /// The master that tries out commands: preferably not the one that watches keys, because DISCARD would end that.
-    var trialMaster: ClusterMap.Node? {
-        let watched = watch ?? units.values.lazy.compactMap(\.watch).first
-        guard let watching = watched.flatMap({ map.owner(of: $0.slot) }), watching == oneMaster else { return oneMaster }
-        return map.masters.first { $0 != watching && links.isServing($0) } ?? watching
-    }
-
-    /// Returns who runs the part for `node` of a request to all nodes once more: that one, or its successor. Nil if there is none, or if that
-    /// has a part of its own, and would count twice.
-    private func heir(of node: ClusterMap.Node, among addressees: [ClusterMap.Node], in former: ClusterMap) -> ClusterMap.Node? {
-        if map.masters.contains(node) { return node }
-        guard former.slot(of: node) != nil else { return map.nodes.contains(node) && links.isServing(node) ? node : nil }
-        guard let successor = map.successor(of: node, in: former) else { return node }
-        return addressees.contains(successor) ? nil : successor
-    }
+    var trialMaster: ClusterMap.Node? { masters.forTrials(watching: (watch ?? units.values.lazy.compactMap(\.watch).first)?.slot) }
 
     private func node(for request: WaitingRequest) -> ClusterMap.Node? {
         switch request.target {
         case .transaction where units[request.place]?.isTrial == true && request.slot < 0: trialMaster
         case .node(let node) where map.masters.contains(node), .ask(let node) where map.masters.contains(node): node
         // The node that was named may have been replaced while the request waited.
-        case .owner, .transaction, .node, .ask: request.slot >= 0 ? map.owner(of: request.slot) : oneMaster
-        case .oneMaster: oneMaster
-        case .channelMaster: channelMaster
+        case .owner, .transaction, .node, .ask: request.slot >= 0 ? map.owner(of: request.slot) : masters.one
+        case .oneMaster: masters.one
+        case .channelMaster: map.pools.first.flatMap(masters.channelMaster)
         case .every, .written: nil
         }
     }
@@ -383,18 +357,15 @@ extension ClusterSession {
     }
 
     /// Sends a request to all masters, or all nodes, once each of them can take it.
-    private func spread(_ request: WaitingRequest, _ route: CommandRoute) -> Bool {
-        let (targets, merge): ([ClusterMap.Node], ReplyMerge) =
+    private func spread(_ request: WaitingRequest, _ route: CommandRoute, in pools: [Int]) -> Bool {
+        guard let targets = masters.nodes(for: route, in: pools) else { return false }
+        let merge: ReplyMerge =
             switch route {
-            case .everyNode where map.lacksMaster, .everyMaster where map.lacksMaster: ([], .by(.succeeded))
-            case .everyNode(let merge): (map.masters + map.nodes.dropFirst(map.masters.count).filter { links.isServing($0) }, .by(merge))
-            case .everyMaster(let merge): (map.masters, .by(merge))
-            case .everyPresent(let merge): (presentMasters, .by(merge))
-            case .everyServing(let excepted): (map.masters.filter { $0 != excepted && links.isServing($0) }, .by(.succeeded))
-            default: ([], .by(.succeeded))
+            case .everyNode(let merge), .everyMaster(let merge), .everyPresent(let merge): .by(merge)
+            default: .by(.succeeded)
             }
         if targets.isEmpty, case .everyServing = route {
-            failed(request.place, request.part, noMaster)
+            failed(request.place, request.part, map.noMaster(for: request.slot))
             return true
         }
         // The number of entries is not the sum: some are the same.
@@ -403,14 +374,16 @@ extension ClusterSession {
         gathered[request.place] = GatheredAnswer(
             place: request.place, partCount: targets.count, merge, request: request.request, changesData: gathered[request.place]?.changesData ?? true
         )
-        if !map.isAcrossPools { gathered[request.place]?.addressees = (targets, map) }
+        gathered[request.place]?.addressees = (targets, map)
         if request.runsAlone { lonePlace = request.place }
         if case .everyPresent = route { gathered[request.place]?.needsEveryPart = false }
         if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? -1
-            lane(of: node).append(
-                sent.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
+            let own = ServerRequest(sent.span, pool: map.pool(of: node)?.index ?? -1, map.routes, commands, protocolVersion: protocolVersion)
+            let bytes = own?.bytes ?? sent
+            gathered[request.place]?.rewrites[index] = own?.rewrite
+            lane(of: node).append(bytes.span, ReplyLane.Awaited(place: request.place, part: Int32(index), slot: Int32(slot)))
         }
         return true
     }

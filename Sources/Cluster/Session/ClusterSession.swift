@@ -3,8 +3,8 @@ import Forwarding
 import RESP
 import Routing
 
-/// Makes a cluster behave like one server towards one client: finds the node for each command, and gives the client one reply
-/// for each, in the order that it sent them.
+/// Makes several servers behave like one towards one client: carries out the ``Plan`` of each command, and gives the client one reply for
+/// each, in the order that it sent them.
 ///
 ///     request ──▶ slot ──▶ owner is there ──▶ lane of the owner ──▶ reply, in its turn
 ///                   └──▶ nobody is there ──▶ waiting ◀── MOVED, ASK, TRYAGAIN, CLUSTERDOWN, lost link
@@ -14,7 +14,7 @@ public final class ClusterSession {
     // The owner of the session keeps both for as long.
     unowned(unsafe) let links: any ClusterLinks
     unowned(unsafe) let answers: any ClusterAnswers
-    public internal(set) var map: ClusterMap
+    public internal(set) var map: ShardMap
     /// The routes of all commands, once the client has used one that a server has described.
     public var learned: CommandRoutes?
     public var commands: CommandRoutes { learned ?? map.commands }
@@ -95,7 +95,7 @@ public final class ClusterSession {
     /// The place of the last WAIT.
     var waitPlace = -1
     /// What the mirrors get of the unanswered requests if these run, in the order of their places.
-    var copies = FirstInFirstOut<MirrorCopy>()
+    var copies = FirstInFirstOut<(place: Int, copy: MirrorCopy)>()
     /// Whether the client has ever had a blocking command mirrored.
     var hasBlockingCopies = false
     public internal(set) var databases = RequestDatabases()
@@ -104,7 +104,7 @@ public final class ClusterSession {
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
 
-    public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ClusterMap, crossSlotBytesMax: Int = .max) {
+    public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ShardMap, crossSlotBytesMax: Int = .max) {
         self.crossSlotBytesMax = crossSlotBytesMax
         (self.links, self.answers) = (links, answers)
         self.map = map
@@ -153,7 +153,6 @@ public final class ClusterSession {
             mayAskReplica = false
             isBlockingRead = false
         }
-        let name = request.extracting(frame.name)
         let second = request.extracting(frame.second)
         if transaction != nil { return queue(request, known) }
         switch kind {
@@ -176,37 +175,57 @@ public final class ClusterSession {
             commands.hasOneKey(at: tablePlace, argumentCount: frame.argumentCount)
         {
             let slot = map.slot(of: second)
-            return slot == ClusterMap.noSlot ? answer(ClusterReply.noRoute) : send(request, slot: slot)
+            guard slot != ShardMap.noSlot else { return answer(ClusterReply.noRoute) }
+            noteCluster(ofPool: map.pool(ofSlot: slot))
+            return send(request, slot: slot)
         }
-        let (route, traits) = commands.route(at: tablePlace)
-        guard traits.accepts(argumentCount: frame.argumentCount) || route.followsKeys && frame.argumentCount > 1 else {
-            return sendToOneMaster(request)
-        }
-        if let pools = map.routes { return submit(request, name, kind, to: pools, route, traits) }
-        switch route {
-        case .firstArgument: send(request, slot: map.slot(of: second))
-        case .keys:
-            guard let slot = slot(of: request, traits) else { return readAcrossSlots(request) }
-            guard slot >= 0 else { return sendToOneMaster(request) }
-            send(request, slot: slot)
-        case .split(let merge): _ = split(request, name, traits, .by(merge))
-        case .everyMaster, .everyNode, .everyPresent, .everyServing:
-            let place = expectGathered(changesData: kind != .read && !traits.isReadOnly)
-            var waiting = WaitingRequest(place: place, slot: -1, request: [UInt8](request), target: .every(route))
-            waiting.runsAlone = !traits.flags.isDisjoint(with: [.readOnly, .write])
-            wait(waiting)
-        case .oneMaster where ASCII.equalsIgnoringCase(name, "SCAN"): scan(request)
-        case .oneMaster where Self.isForAnyMaster(name): askAnyMaster(request)
+        run(request, known, Plan(request, known, map, commands))
+        keepForMirrors(request, isTransaction: false)
+    }
+
+    private func run(_ request: Span<UInt8>, _ known: Request, _ plan: Plan) {
+        let traits = commands.route(at: known.row).traits
+        switch plan {
+        case .slot(let slot): sendRewritten(request, slot: slot)
+        case .split(_, let merge):
+            noteCluster(ofPool: map.pool(ofSlot: map.slot(of: request.extracting(known.frame.second))))
+            split(request, traits, .by(merge))
+        case .acrossSlots(let pool):
+            noteCluster(ofPool: pool)
+            readAcrossSlots(request)
         case .oneMaster: sendToOneMaster(request)
-        case .channelMaster:
-            wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .channelMaster))
-        case .refused(let reply):
-            // A server reads the words of SHUTDOWN first.
-            if ASCII.equalsIgnoringCase(name, "SHUTDOWN"), !Self.isShutdown(RequestArguments.all(of: request)) {
-                return answer(ClusterReply.syntaxError)
-            }
-            answer(Array(UnsafeBufferPointer(start: reply.utf8Start, count: reply.utf8CodeUnitCount)))
+        case .anyMaster: askAnyMaster(request)
+        case .channelMaster: wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .channelMaster))
+        case .every(let route, let pools):
+            let place = expectGathered(changesData: known.kind != .read && !traits.isReadOnly)
+            var waiting = WaitingRequest(place: place, slot: -1, request: [UInt8](request), target: .every(route, pools: pools))
+            waiting.runsAlone = map.hasClusters && !traits.flags.isDisjoint(with: [.readOnly, .write])
+            wait(waiting)
+        case .scan: scan(request)
+        case .refused(let refusal): answer(refusal.reply)
         }
+    }
+
+    @inline(__always) func noteCluster(ofPool pool: Int) {
+        if map.hasClusters, map.routes != nil, map.cluster(ofPool: pool) != nil { answers.lastRequestRuns(inPool: pool) }
+    }
+
+    func rewritten(_ request: Span<UInt8>, slot: Int) -> ServerRequest? {
+        ServerRequest(request, pool: map.pool(ofSlot: slot), map.routes, commands, protocolVersion: protocolVersion)
+    }
+
+    func sendRewritten(_ request: Span<UInt8>, slot: Int) {
+        noteCluster(ofPool: map.pool(ofSlot: slot))
+        guard let sent = rewritten(request, slot: slot) else { return send(request, slot: slot) }
+        let bytes = sent.bytes
+        if sent.rewrite == nil { send(bytes.span, slot: slot) } else { send([UInt8](request), slot: slot, place: expectGathered()) }
+    }
+
+    /// Sends a client's request, or a part of one, for an answer that is gathered.
+    func send(_ request: [UInt8], slot: Int, place: Int, part: Int = -1, target: WaitingRequest.Target = .owner) {
+        let sent = rewritten(request.span, slot: slot)
+        gathered[place]?.rewrites[max(0, part)] = sent?.rewrite
+        wait(WaitingRequest(place: place, part: part, slot: slot, request: sent?.bytes ?? request, target: target))
     }
 
     /// Handles a request that every master must know, each in its own form. The answer is the first error, or the first reply.
@@ -228,7 +247,7 @@ public final class ClusterSession {
         let place = expectGathered()
         silentPlaces.insert(place)
         patience[place] = now + Self.patienceMilliseconds
-        wait(WaitingRequest(place: place, slot: -1, request: request, target: .every(.everyServing(except: excepted))))
+        wait(WaitingRequest(place: place, slot: -1, request: request, target: .every(.everyServing(except: excepted), pools: map.pools.map(\.index))))
     }
 
     /// Sends what was submitted.
@@ -271,15 +290,6 @@ public final class ClusterSession {
         wait(WaitingRequest(place: expectGathered(), slot: -1, request: [UInt8](request), target: .oneMaster))
     }
 
-    private static func isShutdown(_ arguments: [[UInt8]]) -> Bool {
-        arguments.dropFirst().allSatisfy { word in ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"].contains { CommandWord.equals(word, $0) } }
-    }
-
-    /// Returns whether all masters would answer the command alike.
-    private static func isForAnyMaster(_ name: Span<UInt8>) -> Bool {
-        ASCII.equalsIgnoringCase(name, "PING") || ASCII.equalsIgnoringCase(name, "ECHO") || ASCII.equalsIgnoringCase(name, "TIME")
-    }
-
     private func readAcrossSlots(_ request: Span<UInt8>) {
         guard let read = crossSlotRead(request) else {
             return answer(ClusterReply.crossSlot)
@@ -288,45 +298,31 @@ public final class ClusterSession {
         gathered[place] = GatheredAnswer(
             place: place, partCount: read.parts.count, read.merge, changesData: false, bytesMax: crossSlotBytesMax)
         for (index, part) in read.parts.enumerated() {
-            wait(WaitingRequest(place: place, part: index, slot: part.slot, request: part.request, target: .owner))
+            send(part.request, slot: part.slot, place: place, part: index)
         }
     }
 
     private func scan(_ request: Span<UInt8>) {
-        guard let scan = ClusterScan(request, masterCount: map.masters.count) else { return sendToOneMaster(request) }
-        guard !map.lacksMaster else { return fail(expectGathered(changesData: false), noMaster) }
-        let place = expectGathered(partCount: 1, .cursor(master: scan.master, of: map.masters.count))
-        let (master, slot) = (map.scanOrder[scan.master], map.slot(of: map.scanOrder[scan.master]))
-        if scan.master + 1 == map.masters.count { observers[place] = { [unowned self] in holdIfLastPage($0) } }
+        guard let page = ScanPage(request, map) else { return sendToOneMaster(request) }
+        guard let master = page.master else { return fail(expectGathered(changesData: false), .noMasterInCluster) }
+        let place = expectGathered(partCount: 1, page.merge)
+        if page.endsCluster { observers[place] = { [unowned self] in holdIfLastPage($0, ofPool: page.pool) } }
         // By a slot, so that it finds the successor of a master that is gone.
-        wait(WaitingRequest(place: place, slot: slot ?? -1, request: scan.request, target: slot == nil ? .node(master) : .owner))
+        let slot = map.slot(of: master)
+        send(page.request, slot: slot ?? ShardMap.slot(inPool: page.pool), place: place, target: slot == nil ? .node(master) : .owner)
     }
 
     /// Lets a scan end only with a current map. If slots have moved unnoticed, the mark of its cursor then shows it.
-    private func holdIfLastPage(_ answer: GatheredAnswer) {
-        guard ClusterScan.isLastPage(answer.reply) else { return }
+    private func holdIfLastPage(_ answer: GatheredAnswer, ofPool pool: Int) {
+        guard ClusterScan.isLastPage(answer.firstReply) else { return }
         answer.awaitsMap = true
-        links.checkMap { [weak self, place = answer.place] in
+        links.checkMap(ofPool: pool) { [weak self, place = answer.place] in
             guard let self else { return }
             gathered[place]?.awaitsMap = false
-            guard map.movesAgainstScans else { return passOnReady() }
+            guard map.cluster(ofPool: pool)?.movesAgainstScans == true else { return passOnReady() }
             gathered[place]?.reopen()
             complete(place, ClusterReply.crossingMoves)
         }
-    }
-
-    /// Returns the slot of all keys; -1 if there are none, nil if they are in several slots.
-    func slot(of request: Span<UInt8>, _ traits: CommandTraits) -> Int? {
-        guard let keys = commands.keys(of: request, in: map.isAcrossPools ? .patterns : .options) else {
-            // The command's own syntax tells its keys, but the first of them has a fixed place.
-            let arguments = RequestArguments.all(of: request)
-            guard traits.firstKey > 0, traits.firstKey < arguments.count else { return -1 }
-            let key = arguments[traits.firstKey]
-            return map.slot(of: key.span)
-        }
-        guard let first = keys.first else { return -1 }
-        let slot = map.slot(of: request.extracting(first))
-        return keys.dropFirst().allSatisfy { map.slot(of: request.extracting($0)) == slot } ? slot : nil
     }
 
     /// Sends a request to `node` whose reply nobody needs. ``ClusterLinks/canSend(to:)`` may call this before it returns true.
@@ -360,8 +356,7 @@ public final class ClusterSession {
         return lanes.count - 1
     }
 
-    /// The master through which all channels go.
-    public var channelMaster: ClusterMap.Node? { map.channelMaster ?? oneMaster }
+    public var masters: MasterChoice { MasterChoice(map: map, links: links) }
 
     /// Takes a place for an answer that is given by ``complete(_:_:)``.
     public func expect() -> Int { expectGathered() }
@@ -376,9 +371,6 @@ public final class ClusterSession {
 
     /// Answers for a place whose request has no reply.
     public func fail(_ place: Int, _ failure: RequestFailure) { failed(place, 0, failure) }
-
-    /// What a request fails with that has found no master.
-    public var noMaster: RequestFailure { map.isAcrossPools ? .noMasterInPool : .noMasterInCluster }
 
     /// Passes on a message that answers nothing, between two replies.
     public func push(_ message: Span<UInt8>) {

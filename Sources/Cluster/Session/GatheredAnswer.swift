@@ -15,7 +15,7 @@ final class GatheredAnswer {
     var needsEveryPart = true
     private var skipped: Set<Int> = []
     /// The node that each part is about and the map of that time, if the request went to all nodes.
-    var addressees: (nodes: [ClusterMap.Node], map: ClusterMap)?
+    var addressees: (nodes: [ClusterMap.Node], map: ShardMap)?
     /// When it was last sent after it had to wait, in monotonic milliseconds.
     var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
@@ -31,6 +31,8 @@ final class GatheredAnswer {
     var heldUntil = 0
     /// Whether it is held back until the map has been checked.
     var awaitsMap = false
+    /// What gives the replies to some parts the client's names for keys.
+    var rewrites: [Int: ReplyRewrite] = [:]
     private let merge: ReplyMerge
     private let keyPlaces: [[Int]]
     private let request: [UInt8]
@@ -64,7 +66,7 @@ final class GatheredAnswer {
     var heldBytes: Int { replies.byteCount }
     /// What has come of the only reply, if that is large, no error, and reaches the client unchanged.
     var largeBeginning: [UInt8]? {
-        let isVerbatim = replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete
+        let isVerbatim = replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete && rewrites.isEmpty
         return isVerbatim && replies.byteCount > 16 << 10 && !isError(0) ? Array(replies[0]) : nil
     }
     var partCount: Int { replies.count }
@@ -189,15 +191,18 @@ final class GatheredAnswer {
         if let verdict { return verdict.reply }
         if isTooLarge { return Self.tooLarge }
         if let unblocking, replies[0].starts(with: "-NOGROUP".utf8) { return unblocking }
-        if !skipped.isEmpty { return merge.merged(replies.all.filter { !$0.isEmpty }, request: request) }
+        if !skipped.isEmpty { return merge.merged(clientReplies.filter { !$0.isEmpty }, request: request) }
         if case .results = merge { return results }
-        if case .by(.succeeded) = merge, replies.count == 1 || replies.count > 1 && isSuccess { return Array(replies[0]) }
+        if case .by(.succeeded) = merge, rewrites.isEmpty, replies.count == 1 || replies.count > 1 && isSuccess { return Array(replies[0]) }
         if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart(where: isError) { return error }
-        return merge.merged(replies.all, places: keyPlaces, request: request)
+        return merge.merged(clientReplies, places: keyPlaces, request: request)
     }
 
     /// The same with the server's names for keys.
-    var serverReply: [UInt8] { if case .named = merge { Array(replies[0]) } else { reply } }
+    var serverReply: [UInt8] { rewrites.isEmpty || partCount > 1 ? reply : firstReply }
+    var firstReply: [UInt8] { Array(replies[0]) }
+
+    private var clientReplies: [[UInt8]] { replies.all.enumerated().map { $1.isEmpty ? $1 : rewrites[$0]?.applied(to: $1) ?? $1 } }
 
     /// Errors by which a server would have refused to queue a command. Any other is one of the results of a transaction.
     private static let refusals = ["-OOM ", "-NOPERM ", "-NOAUTH ", "-NOREPLICAS ", "-MISCONF ", "-BUSY "]

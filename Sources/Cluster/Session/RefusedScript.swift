@@ -29,7 +29,7 @@ struct RefusedScript {
     }
 
     /// Takes the refusal as proved if the node has lost the slot. It may answer no probe any more.
-    mutating func prove(by map: ClusterMap) -> Bool {
+    mutating func prove(by map: ShardMap) -> Bool {
         guard target == nil, !map.masters.contains(node) || !awaited.isAsking && awaited.slot >= 0 && map.owner(of: Int(awaited.slot)) != node else {
             return false
         }

@@ -37,6 +37,7 @@ final class SplitTransaction {
     private var partsBySlot: [Int: Int] = [:]
     private var sources: [Source] = []
     private let isWatched: Bool
+    private let rewrite: ReplyRewrite
     private let (queued, watchHeld) = (Precondition(), Precondition())
     private var trialsLeft = 0
     /// The first trial that has kept the parts from running.
@@ -46,6 +47,8 @@ final class SplitTransaction {
 
     init(_ transaction: ClusterTransaction, _ session: ClusterSession) {
         (self.session, isWatched) = (session, session.watch != nil)
+        rewrite = .results(transaction.rewrites)
+        let pool = session.map.pool(ofSlot: transaction.slot ?? -1)
         if let slot = transaction.slot { _ = index(of: slot) }
         var last = 0
         for (command, placement) in zip(KeptRequest.all(in: transaction.requests.span).dropFirst(), transaction.placements) {
@@ -57,7 +60,7 @@ final class SplitTransaction {
                 last = index(of: slot)
                 sources.append(Source(pieces: [add(command, to: last)]))
             case .eachKey(let step, let merge):
-                let pieces = CommandSplit(RequestArguments.all(of: command.span), step: step).parts
+                let pieces = CommandSplit(RequestArguments.all(of: command.span), step: step) { ShardMap.slot(HashSlot.of($0), inPool: pool) }.parts
                 sources.append(
                     Source(pieces: pieces.map { add($0.request, to: index(of: $0.slot)) }, merge: merge, keyPlaces: pieces.map(\.keyPlaces)))
             }
@@ -125,7 +128,9 @@ final class SplitTransaction {
     private func finishIfOver() {
         guard let place, parts.allSatisfy({ $0.answer != nil }) else { return }
         let answers = parts.compactMap(\.answer)
-        if answers.allSatisfy(\.isResult) { return session.complete(place, result(answers.map { ReplyMerge.elements($0.reply) })) }
+        if answers.allSatisfy(\.isResult) {
+            return session.complete(place, rewrite.applied(to: result(answers.map { ReplyMerge.elements($0.reply) })))
+        }
         // If a node has refused MULTI, it has run the command of the trial.
         if answers.contains(where: { $0.isResult || $0.verdict == .unknown }) || refusal?.isSuccess == true { return session.fail(place, .unknown) }
         if let failure = (refusal ?? answers[0]).verdict { return session.fail(place, failure) }

@@ -88,6 +88,7 @@ final class ControlPlane {
         loop.slept = { [unowned self] in loopSlept($0) }
         noteDocumentProblems(since: [])
         pools.apply(settings, tls) { _ in }
+        routingChanged()
         followDocuments()
     }
 
@@ -134,7 +135,8 @@ final class ControlPlane {
                 kind: kind, name: names[index],
                 settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: (watched?.context.tls ?? tls[pool: name]).redis,
                 census: censuses[index], isGone: isGone,
-                caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init))
+                caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init),
+                parent: cluster, routing: pools.all.isEmpty ? nil : pools.all[index].watch.routing)
         }
         let places = Dictionary(known.indices.filter { !known[$0].isGone }.map { (known[$0].name, $0) }) { first, _ in first }
         func planned(_ service: Settings.Service?) -> LoopPlan.Service {
@@ -223,6 +225,8 @@ extension ControlPlane: WatchEvents {
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {
         for worker in workerMailboxes { worker.post { $0.readServersChanged(pool: pool, servers) } }
     }
+
+    func routingChanged() { for worker in workerMailboxes { worker.post { [plan] in $0.nodesChanged(plan) } } }
 
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {
         for worker in workerMailboxes { worker.post { $0.clusterChanged(pool: pool, map) } }

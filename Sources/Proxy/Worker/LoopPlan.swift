@@ -2,6 +2,7 @@ import Access
 import Cache
 import EventLoop
 import Gateway
+import Routing
 import Settings
 import Upstream
 import Watch
@@ -24,6 +25,10 @@ struct LoopPlan: Sendable {
         let isGone: Bool
         /// Of all its services, also those that no client of a loop has chosen: every loop must note writes to these keys.
         let caches: [CachedKeys]
+        /// The pool that it is a node of.
+        let parent: Int?
+        /// Nil unless it stands for other pools.
+        let routing: RoutingRules?
     }
 
     struct Service: Sendable {

@@ -94,8 +94,10 @@ final class Worker {
                 doubtCounts.append(0)
             }
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
+            if let parent = pool.parent, plan.pools[parent].kind == .cluster { context.pools[index].clusterPool = context.pools[parent] }
             PoolCaches.keep(pool.caches, at: context.pools[index])
         }
+        for (pool, planned) in zip(context.pools, plan.pools) { if let routing = planned.routing { pool.cluster?.rulesChanged(routing) } }
         context.awaitsDocuments = plan.awaitsDocuments
         let former = context.services
         let formerRules = http.rules
@@ -242,7 +244,7 @@ final class Worker {
 
     /// Updates the masters and slots of the cluster of `pool`.
     func clusterChanged(pool: Int, _ map: ClusterMap) {
-        if context.pools.indices.contains(pool) { context.pools[pool].cluster?.mapChanged(map) }
+        if context.pools.indices.contains(pool) { context.pools[pool].cluster?.clusterChanged(map) }
     }
 
     /// Notes which replicas may answer reads in place of the master of `pool`.

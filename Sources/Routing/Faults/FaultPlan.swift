@@ -66,9 +66,9 @@ public struct FaultPlan: Sendable, Equatable {
                 || Endpoint(client.address, defaultPort: nil)?.address.map { ip in addresses.contains { $0.contains(ip) } } == true
         }
 
-        public func includes(_ key: Span<UInt8>, _ map: ClusterMap) -> Bool {
+        public func includes(_ key: Span<UInt8>, _ map: ShardMap) -> Bool {
             guard key.count >= prefix.count, key.extracting(0..<prefix.count).isEqual(to: prefix.span) else { return false }
-            return pool == nil || map.pool(of: key) == pool
+            return pool == nil || map.routes?.pool(of: key) == pool
         }
     }
 

@@ -36,6 +36,12 @@ public final class KeyRoutes: Sendable, Equatable {
             return name
         }
 
+        /// Returns the hash slot of that name.
+        func hashSlot(of key: Span<UInt8>) -> Int {
+            let tag = hashTag
+            return tag.isEmpty ? HashSlot.of(key.extracting((removesPrefix ? prefix.count : 0)..<key.count)) : HashSlot.of(tag.span)
+        }
+
         /// Returns the key that the servers would know as `name`; nil if there is none.
         fileprivate func clientName(of name: [UInt8]) -> [UInt8]? {
             name.starts(with: hashTag) ? (removesPrefix ? prefix : []) + name.dropFirst(hashTag.count) : nil
@@ -152,6 +158,28 @@ public final class KeyRoutes: Sendable, Equatable {
 
     /// Returns the name by which the servers know `key`.
     public func serverName(of key: Span<UInt8>) -> [UInt8] { route(of: key)?.serverName(of: key) ?? [UInt8](key) }
+
+    /// Returns the pools that may have keys that match a client's `pattern`; at least one.
+    func pools(matching pattern: [UInt8]) -> [Int] {
+        let matching = Set(routes(matching: KeyPattern(pattern)).map(\.pool))
+        return matching.isEmpty ? Array(pools.prefix(1)) : pools.filter(matching.contains)
+    }
+
+    /// Returns a pattern that matches in `pool` all that a client expects of `pattern`, and little else.
+    public func serverPattern(for pattern: [UInt8], in pool: Int) -> [UInt8] {
+        let pattern = KeyPattern(pattern)
+        return pattern.forServers(of: routes(matching: pattern).filter { $0.pool == pool })
+    }
+
+    private func routes(matching pattern: KeyPattern) -> [Route] {
+        let literal = pattern.literal
+        let folded = literal.map(ASCII.lowercased)
+        let longer = routes.filter { route in
+            route.prefix.count > literal.count
+                && (route.ignoresCase ? route.prefix.map(ASCII.lowercased).starts(with: folded) : route.prefix.starts(with: literal))
+        }
+        return longer + (route(of: literal.span).map { [$0] } ?? [])
+    }
 
     /// Whether a key decides anything.
     public var hasPrefixes: Bool { !routes.isEmpty }

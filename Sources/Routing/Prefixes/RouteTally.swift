@@ -41,7 +41,7 @@ public struct RouteTally {
     }
 
     /// Counts the keys of the requests for which `plan` was made.
-    public mutating func count(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: Plan.Unit, _ plan: Plan) {
+    public mutating func count(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: RunPlan.Unit, _ plan: RunPlan) {
         guard !counts.isEmpty else { return }
         if plan.hasOneRoute {
             counts[plan.way + 1] &+= plan.keyCount

@@ -21,7 +21,7 @@ package final class LearnedCommands {
     let catalog = CommandCatalog()
     /// By the index of their pools.
     private var inquiries: [Int: CommandInquiry] = [:]
-    private var routes: [Bool: (version: Int, routes: CommandRoutes)] = [:]
+    private var routes: [ObjectIdentifier: (version: Int, routes: CommandRoutes)] = [:]
 
     private func inquiry(at pool: UpstreamPool) -> CommandInquiry {
         if let known = inquiries[pool.index] { return known }
@@ -60,10 +60,10 @@ package final class LearnedCommands {
     func askAgain() { for inquiry in inquiries.values { inquiry.askAgain() } }
 
     /// Returns the routes of all commands in the catalog.
-    func routes(isAcrossPools: Bool) -> CommandRoutes {
-        if let known = routes[isAcrossPools], known.version == catalog.version { return known.routes }
-        let fresh = CommandRoutes(catalog.table, isAcrossPools: isAcrossPools)
-        routes[isAcrossPools] = (catalog.version, fresh)
+    func routes(extending builtIn: CommandRoutes) -> CommandRoutes {
+        if let known = routes[ObjectIdentifier(builtIn)], known.version == catalog.version { return known.routes }
+        let fresh = builtIn.extended(to: catalog.table)
+        routes[ObjectIdentifier(builtIn)] = (catalog.version, fresh)
         return fresh
     }
 }

@@ -6,7 +6,7 @@ import Routing
 /// Chooses the link for one client's whole requests, lets the client wait for one, and takes back what a link has not answered. Every
 /// frontend has one for each client.
 ///
-///     one master, or a ``Plan`` with one server that takes the requests verbatim ──▶ that server's shared link
+///     one master, or a ``RunPlan`` with one server that takes the requests verbatim ──▶ that server's shared link
 ///     one master, and they may block or must be alone ──────────────────────────▶ a dedicated link
 ///     several servers, or anything to do on the way ────────────────────────────▶ the client's ``Router``
 ///
@@ -83,7 +83,7 @@ public struct Dispatcher {
     ///   - reads: how many of them only read.
     ///   - hasMore: whether the client has sent further requests.
     @inline(__always) public mutating func link(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
+        for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
         guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
         return serverLink(for: requests, unit, reads: reads, hasMore: hasMore, pool, group, client).map(Answer.ready)
@@ -181,7 +181,7 @@ public struct Dispatcher {
 
     /// Returns the shared link of the one server that takes the requests verbatim; nil if there is none now.
     private mutating func serverLink(
-        for requests: Span<UInt8>, _ unit: Plan.Unit, reads: Int, hasMore: Bool, _ pool: UpstreamPool, _ group: ServerGroup, _ client: Client
+        for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool, _ pool: UpstreamPool, _ group: ServerGroup, _ client: Client
     ) -> SharedLink? {
         guard detourCount == 0 else {
             detourCount -= 1
@@ -192,9 +192,9 @@ public struct Dispatcher {
         guard client.inFlight > 0 ? link != nil : group.router(of: client.owner)?.state.isEmpty != false else { return nil }
         let (map, run) = (group.map, pool.context.run)
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
-        let keepsOrder = map.isAcrossPools || unit == .commands(1) && client.inFlight == 0 && !hasMore
+        let keepsOrder = map.routes != nil || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
-        guard keepsOrder, let plan = Plan(requests, run, unit, map), plan.isVerbatim,
+        guard keepsOrder, let plan = RunPlan(requests, run, unit, map), plan.isVerbatim,
             let server = group.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client),
             client.inFlight == 0 || server == link?.pool.index
         else {

@@ -1,22 +1,22 @@
 import Forwarding
 import Routing
 
-/// Which server takes the requests of a ``Plan`` on its shared link.
+/// Which server takes the requests of a ``RunPlan`` on its shared link.
 extension ServerGroup {
     /// Returns nil if a ``Router`` must decide.
     ///
     /// - Parameters:
     ///   - onlyReads: whether the link could give the requests back before their replies have come.
     ///   - awaitsWrite: whether the client has a write in flight.
-    func server(for plan: Plan, _ unit: Plan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client) -> ClusterMap.Node? {
+    func server(for plan: RunPlan, _ unit: RunPlan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client) -> ClusterMap.Node? {
         if client.inFlight > 0, plan.replicaReads == .all, onlyReads, !awaitsWrite, let last = lastRead, last.client == client.owner,
             last.master == plan.master, last.turn == context.loop.turnStamp
         {
             return last.server
         }
-        // A link of the master shows that it is no cluster itself, so this need not be asked.
         if case .commands = unit, plan.replicaReads == .none, client.inFlight > 0 { return plan.master }
-        guard context.pools.indices.contains(plan.master), case let master = context.pools[plan.master], master.cluster == nil else { return nil }
+        guard context.pools.indices.contains(plan.master) else { return nil }
+        let master = context.pools[plan.master]
         switch unit {
         case .transaction: return master.transactions.includes(0) && !master.serverIsPaused ? plan.master : nil
         case .script: return plan.replicaReads == .none && master.scripts.areShared(as: 0) ? plan.master : nil

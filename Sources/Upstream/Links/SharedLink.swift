@@ -150,6 +150,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     }
 
     public var hasOnlyBlockingCommand: Bool { session.awaitsOnlyBlockingCommand }
+    /// Whether the next reply may be long in coming.
+    var mayBeBlocked: Bool { session.mayBeBlocked }
     public var isGone: Bool { link == nil }
     var isIdle: Bool { session.ledger.isEmpty }
     /// Returns whether nothing was sent or received since `limit`, in monotonic milliseconds.

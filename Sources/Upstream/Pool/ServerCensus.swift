@@ -36,7 +36,7 @@ extension UpstreamPool {
     private var linksInInformation: Int {
         guard let map = cluster?.map else { return census.linkCount &+ ServerCensus.watchLinks &+ (confirmation.protection.isWatched ? 1 : 0) }
         // Only the first of several pools answers.
-        let asked = map.masters.prefix(map.isAcrossPools ? 1 : .max).filter(context.pools.indices.contains)
+        let asked = (map.pools.first?.masters ?? []).filter(context.pools.indices.contains)
         return asked.reduce(0) { $0 &+ context.pools[$1].linksInInformation }
     }
 }

@@ -33,8 +33,13 @@ public final class UpstreamPool {
     /// The servers that it stands for, with routes, replicas or a cluster; nil if it has links to one itself.
     public private(set) var cluster: ServerGroup?
 
+    /// The pool of the whole Redis Cluster, if it is a node of one.
+    public unowned var clusterPool: UpstreamPool?
     /// Connects the links to a server within the process, for tests.
     var inMemoryTransport: ((UpstreamLink) -> StreamSocket)?
+
+    /// Returns whether both are nodes of one cluster, and so have the same users.
+    func isInCluster(with other: UpstreamPool) -> Bool { clusterPool != nil && clusterPool === other.clusterPool }
 
     /// Lets it stand for several servers, which have pools of their own.
     public func leadToCluster() { cluster = cluster ?? ServerGroup(self, context) }
@@ -110,7 +115,7 @@ public final class UpstreamPool {
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
             keepsClients: settings.keepsClients, closesBlocked: settings.closesBlocked,
-            holdMilliseconds: (topology.isPaused ? nil : cluster?.map.holdMilliseconds) ?? holdMilliseconds,
+            holdMilliseconds: (topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds) ?? holdMilliseconds,
             slowServerMilliseconds: pace.slowServerMilliseconds)
     }
 
@@ -145,14 +150,14 @@ public final class UpstreamPool {
     /// The address of the master, also while there is no route to it.
     private var lastAddress = ""
     /// The same, or the addresses of all masters that the pool stands for.
-    var masterAddresses: [String] { cluster?.masters.flatMap(\.masterAddresses) ?? [lastAddress] }
+    var masterAddresses: [String] { cluster?.members.flatMap(\.masterAddresses) ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
     /// Whether writes would hold up a shared link.
     public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds || context.poolsHoldingWrites > 0 && leadsToHeldWrites }
     /// See ``WriteConfirmation/holdsWrites``.
     private(set) var holdsWrites = false { didSet { context.poolsHoldingWrites += (holdsWrites ? 1 : 0) - (oldValue ? 1 : 0) } }
-    private var leadsToHeldWrites: Bool { holdsWrites || cluster?.masters.contains(where: \.leadsToHeldWrites) == true }
+    private var leadsToHeldWrites: Bool { holdsWrites || cluster?.members.contains(where: \.leadsToHeldWrites) == true }
 
     func noteHeldWrites() { holdsWrites = cluster == nil && confirmation.holdsWrites }
 

@@ -208,7 +208,7 @@ final class RoutedSubscriptions {
         answerIfConfirmed()
         guard let request, request.isNew, router.pool.recovery.isOverdue(afterMilliseconds: now - request.since) else { return }
         abandon(request)
-        router.session.fail(request.place, router.session.noMaster)
+        router.session.fail(request.place, router.session.map.noMaster())
     }
 
     func stop() {

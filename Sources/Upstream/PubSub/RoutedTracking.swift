@@ -37,7 +37,7 @@ final class RoutedTracking {
 
     /// Sends CLIENT TRACKING to all masters. Returns false until they have answered.
     func change(_ arguments: [[UInt8]]) -> Bool {
-        let (links, session, masters) = (router.links, router.session, router.session.presentMasters)
+        let (links, session, masters) = (router.links, router.session, router.session.masters.present)
         guard session.unansweredCount == 0 else { return false }
         if let (former, asked) = former.take() {
             guard router.lastAnswerWasError else { return true }
@@ -100,7 +100,7 @@ final class RoutedTracking {
     /// Notes a command that may make a master track its keys.
     func noteKeys(of request: Span<UInt8>) {
         let map = router.session.map
-        guard !map.isAcrossPools, !has("BCAST") else { return }
+        guard map.hasClusters, !has("BCAST") else { return }
         for key in router.session.commands.keys(of: request) ?? [] { readSlots.read(map.slot(of: request.extracting(key))) }
     }
 
@@ -113,7 +113,11 @@ final class RoutedTracking {
             message.extracting(word).spells("invalidate")
         else { return false }
         let keys = message.extracting((word.upperBound + 2)..<message.count)
-        if let names { names.names(of: keys, in: node).map(invalidate) } else { invalidate([UInt8](keys)) }
+        if let names {
+            names.names(of: keys, in: router.context.pools[node].clusterPool?.index ?? node).map(invalidate)
+        } else {
+            invalidate([UInt8](keys))
+        }
         return true
     }
 
@@ -138,7 +142,7 @@ final class RoutedTracking {
     }
 
     /// Nobody reports what the client has read in another pool or by another name.
-    func mapChanged(from former: ClusterMap) {
+    func mapChanged(from former: ShardMap) {
         needsRetry = isOn
         guard isOn else { return }
         let map = router.session.map

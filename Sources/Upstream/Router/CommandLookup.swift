@@ -46,7 +46,7 @@ struct CommandLookup {
             if !table.isContainer(row) { settledRow = row }
             return .known
         }
-        router.session.learned = context.commands.routes(isAcrossPools: map.isAcrossPools)
+        router.session.learned = context.commands.routes(extending: map.commands)
         return CommandKeys.all(of: bytes, in: .options, table) != nil ? .known : withoutKeys
     }
 
@@ -57,11 +57,11 @@ struct CommandLookup {
         let began = since ?? router.context.loop.nowMilliseconds
         let turn = (router.context.loop.nowMilliseconds - began) / (Self.turnMilliseconds + 2 * group.pool.pace.usualReplyMilliseconds)
         // The nodes of a cluster have the same commands. They are asked in turn, because one may be busy.
-        func node(of cluster: ServerGroup) -> UpstreamPool? {
-            let serving = cluster.masters.filter(\.isServing)
-            return serving.isEmpty ? cluster.spokesman : serving[turn % serving.count]
+        let asked = group.map.pools.compactMap { pool in
+            let masters = group.pools(pool.masters)
+            let serving = masters.filter(\.isServing)
+            return serving.isEmpty ? masters.first : serving[turn % serving.count]
         }
-        let asked = group.map.isAcrossPools ? group.masters.compactMap { $0.cluster.map(node) ?? $0 } : node(of: group).map { [$0] } ?? []
         let verdict = router.context.commands.verdict(on: name, at: asked, since: began, group.pool.recovery) {
             group.state(state, at: $0)?.identity ?? 0
         }

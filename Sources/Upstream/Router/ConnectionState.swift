@@ -189,11 +189,11 @@ final class ConnectionState {
             return false
         }
         guard router.pool.recovery.isOverdue(afterMilliseconds: now - unfinishedSince) else { return false }
-        router.session.fail(router.session.expect(), router.session.noMaster)
+        router.session.fail(router.session.expect(), router.session.map.noMaster())
         return true
     }
 
-    func mapChanged(from former: ClusterMap) {
+    func mapChanged(from former: ShardMap) {
         tracking.mapChanged(from: former)
         subscriptions.mapChanged()
         monitor.mapChanged()

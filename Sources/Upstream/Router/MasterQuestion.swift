@@ -23,8 +23,7 @@ public final class MasterQuestion {
         ask(master, mayRefuse: true)
         let isLate = master.pace.isLate || askedAt[master.index].map(master.pace.isOverdue) == true
         if answer == nil, isLate, let substitute = group.substitute(for: master) {
-            // The nodes of a cluster have the same users; pools need not.
-            ask(substitute, mayRefuse: !group.map.isAcrossPools)
+            ask(substitute, mayRefuse: substitute.isInCluster(with: master))
         }
         return answer
     }

@@ -166,10 +166,10 @@ public final class Router: MasterWaiter {
         wanted.database = database
         // Every master must have accepted the database for this very user, because the next commands follow at once.
         func accepts(_ master: UpstreamPool) -> Bool {
-            master.cluster == nil && !master.settings.confirmsWrites && master.acceptance(of: wanted, slot: Int(links.owner.slot)).link != nil
+            !master.settings.confirmsWrites && master.acceptance(of: wanted, slot: Int(links.owner.slot)).link != nil
         }
         let bytes = CommandWriter.encode("SELECT", String(database))
-        guard hasRoom, state.isEmpty, wanted.identity == 0, group.map.isAcrossPools, group.masters.allSatisfy(accepts),
+        guard hasRoom, state.isEmpty, wanted.identity == 0, !group.map.hasClusters, group.servers.allSatisfy(accepts),
             let request = Request(in: bytes.span, context.kinds)
         else { return false }
         output.expect(bytes.span, request, isSilent: false, isQueued: false)
@@ -201,6 +201,10 @@ public final class Router: MasterWaiter {
     /// Returns false if the request must wait: until the masters have described its command, or have the client's subscriptions again.
     private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
         guard connection?.delays(bytes, classified) != true else { return false }
+        // A cursor counts the masters.
+        if classified.kind == .scan, !group.map.isKnown, !pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - busySince) {
+            return false
+        }
         var request = classified
         let verdict = lookup.verdict(on: &request, bytes, for: self)
         guard verdict != .awaited else { return false }
@@ -224,12 +228,12 @@ public final class Router: MasterWaiter {
 
     private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?) {
         let kind = request.kind
-        if let refusal = UncountedRequest.refusal(bytes, request, isCluster: !group.map.isAcrossPools) {
+        if let refusal = UncountedRequest.refusal(bytes, request, isCluster: group.map.routes == nil) {
             return session.refuse(refusal, afterMilliseconds: 0)
         }
         if session.isInTransaction {
             // It would ask only the pool of the transaction.
-            if kind == .waitsForReplicas, group.map.isAcrossPools, let standIn = ReplicaWait.standIn(for: bytes),
+            if kind == .waitsForReplicas, group.map.routes != nil, let standIn = ReplicaWait.standIn(for: bytes),
                 let other = Request(in: standIn.span, context.kinds)
             {
                 return send(standIn.span, other)
@@ -248,7 +252,7 @@ public final class Router: MasterWaiter {
         let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
         let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : nil
         let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
-        translator.choosesServerAtOnce = !isOfKey && (!group.map.isAcrossPools || group.masters.contains { $0.cluster != nil })
+        translator.choosesServerAtOnce = !isOfKey && group.map.hasClusters
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }
@@ -387,7 +391,7 @@ public final class Router: MasterWaiter {
         if session.isIdle, state.isEmpty { links.releaseOwn() }
     }
 
-    func mapChanged(_ map: ClusterMap) {
+    func mapChanged(_ map: ShardMap) {
         guard !isClosed else { return }
         let former = session.map
         session.mapChanged(map, now: context.loop.nowMilliseconds)

@@ -10,7 +10,7 @@ import Routing
 final class RouterLinks: ClusterLinks, FrontConnection {
     private struct Entry {
         let node: ClusterMap.Node
-        let link: any NodeLink
+        let link: SharedLink
         /// Whether nobody else uses it.
         let isOwn: Bool
         let number: Int
@@ -113,13 +113,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
                 continue
             }
             leavesTraces = true
-            guard let link = entry.link as? SharedLink else {
-                if next.database != 0 { entries[index].isOutdated = true }
-                entries[index].database = next.database
-                if let there = router.group.state(next, at: entry.link.pool) { (entry.link as? NestedRouter)?.adopt(there) }
+            // A cluster may lack a database that the first pool has, which the next link tells the client.
+            if next.database != entry.database, next.database != 0, nestedCluster(of: entry.link.pool) != nil {
+                entries[index].isOutdated = true
                 continue
             }
-            link.listener = owner
+            entry.link.listener = owner
             select(next.database, at: index)
             if next.protocolVersion != former.protocolVersion {
                 session.prepare(entry.node, by: CommandWriter.encode("HELLO", String(next.protocolVersion)))
@@ -158,13 +157,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// Whether an own link has still to settle.
     var isOpening: Bool { entries.contains { $0.isOwn && !$0.link.isReady && !$0.link.isGone } }
     var mayBeBlocked: Bool { entries.contains { $0.isOwn && $0.link.mayBeBlocked } }
-    var blockedLink: UpstreamLink? { entries.lazy.filter(\.isOwn).compactMap(\.link.blockedLink).first }
+    var blockedLink: UpstreamLink? { entries.first { $0.isOwn && $0.link.mayBeBlocked }?.link.link }
 
     func waitForClient(isOverLimit: Bool) { for entry in entries { entry.link.waitForClient(owner, isOverLimit: isOverLimit) } }
     func clientDrained() { for entry in entries { entry.link.clientDrained(owner) } }
 
     private func release(_ entry: Entry) {
-        guard entry.isOwn, let link = entry.link as? SharedLink else {
+        let link = entry.link
+        guard entry.isOwn else {
             return entry.link.clientLeft(owner, awaiting: session.awaitedCount(of: entry.node))
         }
         if leavesTraces || tracking != nil || session.isWatching { link.spend() }
@@ -187,10 +187,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     private func server(_ node: ClusterMap.Node) -> UpstreamPool? { context.pools.indices.contains(node) ? context.pools[node] : nil }
 
+    /// Returns the pool of the cluster behind routes that `server` is a node of.
+    private func nestedCluster(of server: UpstreamPool) -> UpstreamPool? { server.clusterPool === pool ? nil : server.clusterPool }
+
     // MARK: ClusterLinks
 
     func canSend(to node: ClusterMap.Node) -> Bool {
         guard pool.hasRoute else { return false }
+        if let cluster = session.map.hasClusters ? server(node)?.clusterPool : nil, !cluster.hasRoute { return false }
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
         let link = entries[index].link
@@ -208,7 +212,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     private func mayShareScripts(at node: ClusterMap.Node) -> Bool {
-        guard let server = server(node), server.cluster == nil, let there = router.group.state(state, at: server) else { return false }
+        guard let server = server(node), let there = router.group.state(state, at: server) else { return false }
         return server.scripts.areShared(as: there.identity)
     }
 
@@ -220,7 +224,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             // A reply on another link could overtake the awaited ones.
             guard session.awaitedCount(of: node) == 0 else { return false }
             // It may watch keys.
-            if entry.isOwn { (entry.link as? SharedLink)?.spend() }
+            if entry.isOwn { entry.link.spend() }
             tracking?.linkWasLost(hasTracked: entry.isTracking)
             release(entries.remove(at: index))
         }
@@ -245,9 +249,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return true
     }
 
-    private func newLink(to server: UpstreamPool, isOwn: Bool) -> (any NodeLink)? {
+    private func newLink(to server: UpstreamPool, isOwn: Bool) -> SharedLink? {
         guard server.hasRoute, let there = router.group.state(state, at: server) else { return nil }
-        if let group = server.cluster { return NestedRouter(group, there, under: self, client: router.client) }
         guard isOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
         let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
@@ -270,23 +273,18 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
         guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
         let server = link.pool
-        if server.cluster == nil {
-            server.tally.sentRun(count, reads: mayWrite ? 0 : count)
-            if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
-        }
+        server.tally.sentRun(count, reads: mayWrite ? 0 : count)
+        if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
         link.submit(requests, count: count, isTransaction: false, onlyReads: !mayWrite, for: owner)
     }
 
-    func hasWritten(to node: ClusterMap.Node) -> Bool {
-        guard let client = router.client, let server = server(node) else { return false }
-        return context.writes[client].pools.contains(where: (server.cluster?.map.masters ?? [node]).contains)
-    }
+    func hasWritten(to node: ClusterMap.Node) -> Bool { router.client.map { context.writes[$0].pools.contains(node) } ?? false }
 
-    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { index(of: node).map { entries[$0].link.isBetweenReplies } ?? false }
+    func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { index(of: node).map { entries[$0].link.session.isBetweenReplies } ?? false }
 
     func sendWait(_ request: [UInt8], to node: ClusterMap.Node) {
         guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
-        if link.pool.cluster == nil { link.pool.tally.count(.waitsForReplicas) }
+        link.pool.tally.count(.waitsForReplicas)
         request.withUnsafeBytes { link.submitWait($0, about: router.client ?? owner, for: owner) }
     }
 
@@ -316,12 +314,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
     var restartsScans: Bool { context.settings.failover.restartsScans }
     /// What is sent for no client is a mirror's copy, which would be lost otherwise.
-    var splitsTransactions: Bool { pool.settings.redis.splitsTransactions || router.client == nil }
+    func splitsTransactions(inPool pool: Int) -> Bool { server(pool)?.settings.redis.splitsTransactions == true || router.client == nil }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted() { router.group.mapIsDoubted() }
-    func checkMap(_ done: @escaping () -> Void) {
-        router.group.checkMap { [weak router] in
+    func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {
+        server(pool)?.cluster?.checkMap { [weak router] in
             guard let router, !router.isClosed else { return }
             done()
             router.repliesArrived()
@@ -362,11 +360,6 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if !ends.isEmpty { router.repliesArrived() }
     }
 
-    func failed(at node: ClusterMap.Node, _ failure: RequestFailure) {
-        session.failed(at: node, failure)
-        router.repliesArrived()
-    }
-
     func received(push message: Span<UInt8>, from node: ClusterMap.Node) {
         if tracking?.take(message, from: node) != true { session.push(message) }
     }
@@ -397,7 +390,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
-        let recovery = (session.map.isAcrossPools ? link.pool : pool).recovery
+        let recovery = (link.pool.clusterPool ?? link.pool).recovery
         let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
         let isClosing = isOfMaster && recovery.disconnects(after: requests, wasBlocked: link.endedBlocked)
         // Those settings are about Redis clients.
@@ -416,6 +409,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         let entry = entries.remove(at: index)
         hasLostLink = true
         guard !router.isClosed else { return router.end() }
+        for request in requests where request.isToRun { nestedCluster(of: link.pool)?.count(request) }
         // A write may have run although its reply is lost.
         noteAnswer(by: entry.node)
         tracking?.linkWasLost(hasTracked: entry.isTracking)
@@ -437,7 +431,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     var inFlightWhileHeld: Int { inFlight.reduce(0) { $0 + $1.count } }
     var inFlightAtHeldPools: [(pool: Int, count: Int)] {
-        inFlight.filter { !context.pools[$0.pool].hasRoute && context.pools[$0.pool].cluster == nil }
+        let atClusters = inFlight.compactMap { node, count in nestedCluster(of: context.pools[node]).map { (pool: $0.index, count: count) } }
+        return (inFlight + atClusters).filter { !context.pools[$0.pool].hasRoute }
     }
 }
 

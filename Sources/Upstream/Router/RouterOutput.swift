@@ -40,6 +40,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private struct Awaited {
         let kind: CommandKind
         let (blocks, isSilent): (Bool, Bool)
+        /// The pool of the cluster behind routes whose metrics count it as well.
+        var cluster: Int32 = -1
     }
 
     /// What few replies need.
@@ -68,11 +70,11 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     /// One request at a time is timed: its number, and when it came.
     private var timed: (number: Int, since: Int)?
 
-    /// Whose errors these are; nil if they go to another router.
+    /// Whose errors these are; nil for the proxy's own.
     private let client: RequestLedger.Owner?
 
     init(_ pool: UpstreamPool, _ receiver: any RouterClient, client: RequestLedger.Owner?) {
-        (self.pool, self.receiver, self.client) = (pool, receiver, receiver is NestedRouter ? nil : client)
+        (self.pool, self.receiver, self.client) = (pool, receiver, client)
     }
 
     var byteCount: Int { bytes.count }
@@ -96,7 +98,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private func noteEffects(_ bytes: Span<UInt8>, _ kind: CommandKind, _ number: Int, isQueued: Bool) {
         switch kind {
         case .reconfigures:
-            queuedEffects.append { [pool] in for changed in [pool] + (pool.cluster?.masters ?? []) { pool.context.serverReconfigured(changed) } }
+            queuedEffects.append { [pool] in for changed in [pool] + (pool.cluster?.servers ?? []) { pool.context.serverReconfigured(changed) } }
         case .clientPause, .clientUnpause:
             let milliseconds = RequestArguments.all(of: bytes).dropFirst(2).first.flatMap { Decimal.parseIndex($0) } ?? 0
             queuedEffects.append { [pool] in pool.context.serverPaused(pool, milliseconds: milliseconds) }
@@ -115,6 +117,12 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private var treatment: Treatment? { treatments.isEmpty || treatments[0].number != answeredCount ? nil : treatments[0] }
 
     // MARK: ClusterAnswers
+
+    func lastRequestRuns(inPool index: Int) {
+        guard let last = awaited.last, last.cluster < 0 else { return }
+        awaited.updateLast { $0.cluster = Int32(index) }
+        pool.context.pools[index].tally.count(last.kind)
+    }
 
     func answer(_ part: UnsafeRawBufferPointer) {
         if marker == nil { begins(part) }
@@ -158,7 +166,12 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         guard !awaited.isEmpty else { return }
         let (request, isError) = (awaited.removeFirst(), failure != nil || marker == UInt8(ascii: "-"))
         lastWasError = isError
-        if isError { pool.tally.countError(request.kind) }
+        let cluster = request.cluster < 0 ? nil : pool.context.pools[Int(request.cluster)]
+        if isError {
+            pool.tally.countError(request.kind)
+            cluster?.tally.countError(request.kind)
+            if let failure { cluster?.count(failure == .unknown ? .unknown : .notExecuted) }
+        }
         if let failure { failure.reply.withUnsafeBytes(begins) }
         if request.blocks { blockingCount -= 1 }
         if request.isSilent { silentCount -= 1 }
@@ -168,6 +181,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         }
         if let since = timed?.since, timed?.number == answeredCount {
             pool.latencies.record(pool.loop.turnStamp &- since)
+            cluster?.latencies.record(pool.loop.turnStamp &- since)
             timed = nil
         }
         (answeredCount, marker) = (answeredCount &+ 1, nil)

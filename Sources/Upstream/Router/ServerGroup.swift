@@ -11,8 +11,11 @@ public final class ServerGroup: MasterWaiter {
     // Not counted, for the sake of speed: both outlive it.
     unowned(unsafe) let pool: UpstreamPool
     unowned(unsafe) let context: LoopContext
-    /// The masters and their slots. The nodes' numbers are those of their pools.
-    public private(set) var map = ClusterMap.empty
+    /// The nodes' numbers are those of their pools.
+    public private(set) var map: ShardMap
+    /// What the map is made of: the rules of the configuration, or else what the nodes of a cluster report.
+    private var rules: RoutingRules?
+    private(set) var clusterMap = ClusterMap.empty
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
     var routeTally = RouteTally()
@@ -34,6 +37,7 @@ public final class ServerGroup: MasterWaiter {
     init(_ pool: UpstreamPool, _ context: LoopContext) {
         self.pool = pool
         self.context = context
+        map = ShardMap(.empty, pool: pool.index)
     }
 
     // MARK: Routers
@@ -71,14 +75,17 @@ public final class ServerGroup: MasterWaiter {
 
     // MARK: Who speaks for all
 
-    var masters: [UpstreamPool] { map.masters.filter(context.pools.indices.contains).map { context.pools[$0] } }
-    /// The same, with the masters of a Redis Cluster in place of its pool.
-    var servers: [UpstreamPool] { masters.flatMap { $0.cluster?.servers ?? [$0] } }
+    /// The pools of all masters.
+    var servers: [UpstreamPool] { pools(map.masters) }
+    /// The same, with the pool of a cluster behind routes in place of its masters.
+    var members: [UpstreamPool] { pools(map.routes?.pools ?? map.masters) }
+
+    func pools(_ indices: [Int]) -> [UpstreamPool] { indices.filter(context.pools.indices.contains).map { context.pools[$0] } }
 
     /// The server that decides about logins and databases: the first of several pools, or any master of a cluster that is there.
     var spokesman: UpstreamPool? {
-        let first = map.isAcrossPools ? masters.first : masters.first(where: \.isServing) ?? masters.first
-        return first?.cluster.map(\.spokesman) ?? first
+        let masters = pools(map.pools.first?.masters ?? [])
+        return masters.first(where: \.isServing) ?? masters.first
     }
 
     /// The first server that answers. It is asked what must not wait for a pool that the client may never use.
@@ -105,8 +112,9 @@ public final class ServerGroup: MasterWaiter {
         }
         guard let spokesman else { return .waiting }
         let answer = ask(spokesman)
-        guard case .waiting = answer, spokesman.pace.isLate, let other = substitute(for: spokesman).map(ask) else { return answer }
-        return other.link != nil || !map.isAcrossPools ? other : answer
+        guard case .waiting = answer, spokesman.pace.isLate, let substitute = substitute(for: spokesman) else { return answer }
+        let other = ask(substitute)
+        return other.link != nil || substitute.isInCluster(with: spokesman) ? other : answer
     }
 
     /// Returns `state` as `server` knows it, because each pool numbers its users; nil if the user is forgotten.
@@ -176,7 +184,7 @@ public final class ServerGroup: MasterWaiter {
             seenScripts.removeAll()
             evaluatedScripts = EvaluatedScripts()
         }
-        for master in masters { _ = master.scripts.note(event) }
+        for master in members { _ = master.scripts.note(event) }
     }
 
     /// Sends `count` requests to the mirror `node`.
@@ -190,7 +198,7 @@ public final class ServerGroup: MasterWaiter {
                 link.stop()
                 mirrors[node]?[former] = nil
             }
-            let known = (masters + [pool]).flatMap(\.scripts.known)
+            let known = (members + [pool]).flatMap(\.scripts.known)
             mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity, scripts: known)
         }
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
@@ -200,38 +208,45 @@ public final class ServerGroup: MasterWaiter {
     ///
     /// - Parameter key: the key whose elements are scanned; nil for a scan of all keys.
     func scanned(_ key: [UInt8]?) -> String {
-        let home = key.flatMap { map.master(of: $0.span) }
-        guard let routes = map.routes else { return home.flatMap { map.states[$0]?.identity } ?? map.layout }
-        let name = key.map { routes.serverName(of: $0.span) }
-        return masters.filter { home ?? $0.index == $0.index }.map { $0.cluster?.scanned(name) ?? $0.masterAddresses[0] }.joined(separator: " ")
+        if let home = key.flatMap({ map.master(of: $0.span) }) { return map.state(of: home)?.identity ?? context.pools[home].masterAddresses[0] }
+        return map.pools.map { $0.cluster?.layout ?? context.pools[$0.index].masterAddresses[0] }.joined(separator: " ")
     }
 
-    /// Takes over a new map.
-    public func mapChanged(_ map: ClusterMap) {
-        let former = Set(self.map.masters)
-        let mirrored = map.routes?.mirrors ?? []
-        for node in former.subtracting(map.masters) where context.pools.indices.contains(node) {
+    /// Takes over what the nodes of its cluster report, also for the routes that lead there.
+    public func clusterChanged(_ next: ClusterMap) {
+        for node in Set(clusterMap.masters).subtracting(next.masters) where context.pools.indices.contains(node) {
             context.pools[node].links.term.masterChanged()
-            guard let successor = map.successor(of: node, in: self.map), context.pools.indices.contains(successor) else { continue }
+            guard let successor = next.successor(of: node, in: clusterMap), context.pools.indices.contains(successor) else { continue }
             context.pools[successor].dedicatedLinks.forgetLosses()
             context.pools[successor].dedicatedLinks.predecessor = context.pools[node].dedicatedLinks
         }
-        for (node, links) in mirrors where !mirrored.contains(node) {
+        clusterMap = next
+        for group in context.pools.compactMap(\.cluster) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
+    }
+
+    /// Takes over other routes, mirrors or faults.
+    public func rulesChanged(_ next: RoutingRules) {
+        guard next !== rules else { return }
+        rules = next
+        for (node, links) in mirrors where !next.routes.mirrors.contains(node) {
             for link in links.values { link.stop() }
             mirrors[node] = nil
         }
-        self.map = map
-        routeTally.routesChanged(map.routes)
+        routeTally.routesChanged(next.routes)
+        renewMap()
+    }
+
+    private func renewMap() {
+        let former = Set(members.map(\.index))
+        map = rules.map { ShardMap($0) { context.pools[$0].cluster?.clusterMap } } ?? ShardMap(clusterMap, pool: pool.index)
         pool.caches.mastersChanged()
-        for node in map.masters where !former.contains(node) && context.pools.indices.contains(node) {
-            context.pools[node].scripts.adopt(pool.scripts)
-        }
+        for member in members where !former.contains(member.index) { member.scripts.adopt(pool.scripts) }
         for router in Array(routers.values) { router.mapChanged(map) }
         pool.waiters.wake()
     }
 
     /// Asks for a new map, because a node has refused what the current one gives it.
-    public func mapIsDoubted() { context.events?.linkFailed(pool) }
+    public func mapIsDoubted() { for doubted in map.pools where doubted.cluster != nil { context.events?.linkFailed(context.pools[doubted.index]) } }
 
     /// Calls `done` once the masters have been asked anew, and the map has their answers.
     func checkMap(_ done: @escaping () -> Void) {

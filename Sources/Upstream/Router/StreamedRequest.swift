@@ -51,8 +51,6 @@ final class StreamedRequest: UpstreamLinkOwner {
             let beginning = RequestBeginning(bytes, request, map)
         else { return nil }
         let route = beginning.route
-        let isInCluster = route.map { context.pools.indices.contains($0.pool) && context.pools[$0.pool].cluster != nil } ?? !map.isAcrossPools
-        guard beginning.suitsCluster || !isInCluster else { return nil }
         // A mirror needs the whole request, unless that is more than it would take anyway.
         guard route?.mirrors.isEmpty != false || byteCount > context.settings.mirrorBufferBytes else { return nil }
         for mirror in route?.mirrors ?? [] where context.pools.indices.contains(mirror.pool) {
@@ -111,27 +109,22 @@ final class StreamedRequest: UpstreamLinkOwner {
         }
     }
 
-    /// The group with its master, and that master if there is one now. A pool behind routes may be a Redis Cluster.
-    private var home: (group: ServerGroup, master: ClusterMap.Node?) {
-        func master(of key: [UInt8]?, in group: ServerGroup) -> ClusterMap.Node? {
-            guard let key else { return group.map.channelMaster }
-            return group.map.master(of: key.span)
-        }
-        let outer = master(of: beginning.clientKey, in: router.group)
-        let inner = outer.flatMap { router.context.pools.indices.contains($0) ? router.context.pools[$0].cluster : nil }
-        return inner.map { ($0, master(of: beginning.keys.first, in: $0)) } ?? (router.group, outer)
-    }
+    private var slot: Int { beginning.slot ?? -1 }
 
     private func connect() {
-        let (context, (group, master)) = (router.context, home)
+        let context = router.context
+        let map = router.group.map
+        guard slot != ShardMap.noSlot else { return end(.reply(ClusterReply.noRoute)) }
+        let pool = map.pool(ofSlot: slot)
         let since = waitingSince ?? context.loop.nowMilliseconds
         waitingSince = since
-        guard !group.pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
-            return end(.failed(router.session.noMaster))
+        guard !router.group.recovery(ofPool: pool).isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
+            return end(.failed(router.session.map.noMaster(for: slot)))
         }
-        if let named = redirection?.node, !group.map.masters.contains(named) { redirection = nil }
-        guard group.pool.hasRoute, let node = redirection?.node ?? master else { return }
-        guard context.pools.indices.contains(node) else { return end(.reply(ClusterReply.noRoute)) }
+        if let named = redirection?.node, !map.masters.contains(named) { redirection = nil }
+        guard router.pool.hasRoute, context.pools[pool].hasRoute, let node = redirection?.node ?? router.session.masters.master(ofSlot: slot) else {
+            return
+        }
         guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
         link = context.pools[node].links.link(carrying: state, mayCallScripts: beginning.callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
@@ -167,7 +160,7 @@ final class StreamedRequest: UpstreamLinkOwner {
 
     private func answered(_ reply: [UInt8], on link: UpstreamLink) {
         let isRefusal = link.pool.settings.isClusterNode ? NotMasterReply.isOfClusterNode(reply.span) : NotMasterReply.matches(reply.span)
-        if isRefusal { home.group.mapIsDoubted() }
+        if isRefusal { router.group.mapIsDoubted() }
         guard case .locating = phase else {
             // A script may have run, and returned these words itself.
             if beginning.callsScript {
@@ -177,15 +170,10 @@ final class StreamedRequest: UpstreamLinkOwner {
             if isRefusal, !link.pool.settings.isClusterNode {
                 router.context.masterDenied(link.pool, isReadOnly: NotMasterReply.isReadOnly(reply.span))
             }
-            return end(isRefusal ? .failed(router.session.noMaster) : .reply(reply))
+            return end(isRefusal ? .failed(router.session.map.noMaster(for: slot)) : .reply(reply))
         }
         guard isRefusal else { return beginSending(on: link) }
-        switch Redirection(reply.span) {
-        case .moved(_, let host, let port):
-            redirection = home.group.map.node(host: host, port: port, asked: link.pool.index).map { ($0, false) }
-        case .ask(_, let host, let port): redirection = home.group.map.node(host: host, port: port, asked: link.pool.index).map { ($0, true) }
-        case .tryAgain, .unavailable, nil: redirection = nil
-        }
+        redirection = Redirection(reply.span)?.next(after: link.pool.index, in: router.group.map.cluster(ofSlot: slot))
         self.link.take()?.release()
         phase = .connecting
     }

@@ -13,13 +13,12 @@ struct PlacedMarker {
         self.marker = marker
         pool = link.pool
         identity = link.carried.identity
-        let candidates = marker.tag.isEmpty ? [] : pool.context.pools
-        clusterPool = candidates.first { $0.cluster.map { !$0.map.isAcrossPools && $0.map.nodes.contains(link.pool.index) } == true }
+        clusterPool = marker.tag.isEmpty ? nil : pool.clusterPool
     }
 
     /// The pool of the master that has it now.
     var server: UpstreamPool {
-        guard let map = clusterPool?.cluster?.map else { return pool }
+        guard let map = clusterPool?.cluster?.clusterMap else { return pool }
         let tag = Array(marker.tag.utf8)
         guard let owner = map.owner(of: HashSlot.of(tag.span)), pool.context.pools.indices.contains(owner) else { return pool }
         return pool.context.pools[owner]

@@ -31,6 +31,14 @@ public enum CommandRoute: Sendable, Equatable {
         }
     }
 
+    /// Whether several nodes run the command at once.
+    public var isSpread: Bool {
+        switch self {
+        case .everyMaster, .everyNode, .everyPresent, .everyServing: true
+        default: false
+        }
+    }
+
     public static func == (left: CommandRoute, right: CommandRoute) -> Bool { "\(left)" == "\(right)" }
 }
 
@@ -49,10 +57,12 @@ public final class CommandRoutes: Sendable {
     /// For the commands whose only key is their first argument: the number of their arguments as the table has it; 0 for others.
     private let arities: [Int8]
     private let forReplicas: [Bool]
-    private let isAcrossPools: Bool
+    /// The routes within a pool that is a Redis Cluster; nil if these are such routes.
+    let withinPool: CommandRoutes?
 
     public init(_ table: CommandTable, isAcrossPools: Bool = false) {
-        (self.table, self.isAcrossPools) = (table, isAcrossPools)
+        self.table = table
+        withinPool = isAcrossPools ? CommandRoutes(table) : nil
         var routes = [CommandRoute](repeating: .oneMaster, count: table.placeCount)
         var spread: Set<String> = []
         table.forEachRow { name, place in
@@ -73,6 +83,9 @@ public final class CommandRoutes: Sendable {
         self.forReplicas = forReplicas
         arities = routes.enumerated().map { if case .firstArgument = $1 { Int8(clamping: table[$0].arity) } else { 0 } }
     }
+
+    /// Returns the same kind of routes for a table with more commands.
+    public func extended(to table: CommandTable) -> CommandRoutes { CommandRoutes(table, isAcrossPools: withinPool != nil) }
 
     /// Returns the route of the command `name` with `second` as its second argument. Unknown commands go to one master, which
     /// refuses them.
@@ -95,7 +108,7 @@ public final class CommandRoutes: Sendable {
     public func keys(of request: Span<UInt8>, in scope: CommandKeys.Scope = .options) -> [Range<Int>]? {
         var reader = ReplyReader()
         // Only a cluster treats a shard channel as a key.
-        if isAcrossPools, case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request),
+        if withinPool != nil, case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request),
             ASCII.equalsIgnoringCase(request.extracting(name), "SPUBLISH")
         {
             return []
@@ -134,6 +147,8 @@ public final class CommandRoutes: Sendable {
     private static func acrossPools(_ name: String, _ traits: CommandTraits) -> CommandRoute {
         switch name {
         case "dbsize": .everyMaster(.sum)
+        case "keys": .everyMaster(.joined)
+        case "randomkey": .everyMaster(.any)
         case "flushall", "flushdb", "swapdb": .refused(severalPools)
         case "script|load", "script|flush", "function|load", "function|delete", "function|flush", "function|restore": .everyMaster(.succeeded)
         case "script|exists": .everyMaster(.everywhere)

@@ -1,5 +1,4 @@
-/// The masters of a cluster and their slots, or several pools and their keys, as every loop knows them. Immutable: a change creates
-/// another one.
+/// The masters of a cluster and their slots, as every loop knows them. Immutable: a change creates another one.
 ///
 /// A node is given by a number that it keeps as long as the process knows it.
 public final class ClusterMap: Sendable {
@@ -42,20 +41,8 @@ public final class ClusterMap: Sendable {
     /// All nodes, masters first.
     public let nodes: [Node]
     private let addresses: [String: Node]
-    /// Which keys belong to which pool; nil for a Redis Cluster. Each pool is a master then, and its number that of its only slot.
-    public let routes: KeyRoutes?
-    /// Whether it has ``routes``.
-    public let isAcrossPools: Bool
-    /// Whether a command with one key needs nothing but the owner of that key.
-    public let dividesPlainly: Bool
-    /// Whether that is so for a read.
-    public let dividesReadsPlainly: Bool
     /// Whether replicas may answer reads.
     public let hasReplicas: Bool
-    /// Injected into the answers; nil for none.
-    public let faults: FaultPlan?
-    /// Which of the masters run each command.
-    public let commands: CommandRoutes
     /// The master through which all channels go, for all clients of all loops; nil if it is not known.
     public let channelMaster: Node?
     /// How long commands wait for a master, in milliseconds; nil for as long as with a single master.
@@ -71,7 +58,8 @@ public final class ClusterMap: Sendable {
         holdMilliseconds: Int? = nil,
         hasReplicas: Bool = false, lacksMaster: Bool = false
     ) {
-        (self.hasReplicas, self.lacksMaster, dividesPlainly, dividesReadsPlainly) = (hasReplicas, lacksMaster, true, true)
+        self.hasReplicas = hasReplicas
+        self.lacksMaster = lacksMaster
         self.channelMaster = channelMaster
         self.holdMilliseconds = holdMilliseconds
         var (masters, layout) = ([Node](), "")
@@ -86,20 +74,8 @@ public final class ClusterMap: Sendable {
         scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
         self.layout = layout + scanOrder.map { "\(states[$0]?.identity ?? "") \(states[$0]?.epoch ?? 0)" }.joined(separator: " ")
         nodes = masters + replicas
-        (routes, isAcrossPools, commands, faults) = (nil, false, .standard, nil)
         self.owners = owners.map { $0.flatMap { UInt16(exactly: $0) } ?? Self.nobody }
         self.addresses = addresses
-    }
-
-    /// - Parameters:
-    ///   - routes: the pools, and which keys each of them has.
-    ///   - hasReplicas: whether replicas of a pool may answer reads.
-    public init(_ routes: KeyRoutes, faults: FaultPlan? = nil, hasReplicas: Bool = false) {
-        (self.hasReplicas, lacksMaster) = (hasReplicas, false)
-        (dividesPlainly, dividesReadsPlainly) = (!routes.renamesKeys && !routes.hasMirrors, !routes.renamesKeys && !routes.mirrorsReads)
-        (self.routes, self.faults, isAcrossPools, commands) = (routes, faults, true, .acrossPools)
-        (masters, nodes, owners, addresses, holdMilliseconds) = (routes.pools, routes.pools, [], [:], nil)
-        (channelMaster, states, movingSlots, reshardings, scanOrder, layout) = (routes.pools.first, [:], [], [], routes.pools, "")
     }
 
     /// Whether keys may move to a master that comes earlier in ``scanOrder``, as when two masters give each other slots.
@@ -111,28 +87,11 @@ public final class ClusterMap: Sendable {
         }
     }
 
-    public var hasFaults: Bool { faults != nil }
-
-    /// The same pools without faults.
-    public var withoutFaults: ClusterMap { routes.map { ClusterMap($0, hasReplicas: hasReplicas) } ?? self }
-
-    /// A slot that nobody has: no route takes the key.
-    public static let noSlot = -3
-
-    /// Returns the slot of `key`.
-    @inline(__always) public func slot(of key: Span<UInt8>) -> Int {
-        isAcrossPools ? routes?.pool(of: key) ?? Self.noSlot : HashSlot.of(key)
-    }
-
-    /// Returns the index of the route of `key`, or its slot in a Redis Cluster.
-    @inline(__always) func way(of key: Span<UInt8>) -> Int { routes?.place(of: key) ?? HashSlot.of(key) }
-
     /// The map before anything is known.
     public static let empty = ClusterMap(owners: Array(repeating: nil, count: HashSlot.count))
 
     /// Returns the owner of `slot`; nil for nobody.
     @inline(__always) public func owner(of slot: Int) -> Node? {
-        if isAcrossPools { return slot }
         let owner = owners[slot]
         return owner == Self.nobody ? nil : Int(owner)
     }
@@ -144,14 +103,11 @@ public final class ClusterMap: Sendable {
     /// slot has come, and never while slots are leaving.
     @inline(__always) public func reshardedAt(_ master: Node) -> Int { reshardings.first { $0.master == master }?.at ?? 0 }
 
-    /// Returns the master of `key`; nil or no master's number if it has none.
-    public func master(of key: Span<UInt8>) -> Node? { owner(of: slot(of: key)) }
-
-    /// Returns the pool of `key`; nil for a Redis Cluster, or if no route takes the key.
-    public func pool(of key: Span<UInt8>) -> Node? { routes?.pool(of: key) }
+    /// Returns the master of `key`; nil if it has none.
+    public func master(of key: Span<UInt8>) -> Node? { owner(of: HashSlot.of(key)) }
 
     /// Returns a slot of `master`; nil if it owns none.
-    public func slot(of master: Node) -> Int? { isAcrossPools ? master : owners.firstIndex { Int($0) == master } }
+    public func slot(of master: Node) -> Int? { owners.firstIndex { Int($0) == master } }
 
     /// Returns the owner of most of the slots that `master` had in `former`; nil if none of them has one.
     public func successor(of master: Node, in former: ClusterMap) -> Node? {

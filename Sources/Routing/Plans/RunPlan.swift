@@ -2,9 +2,9 @@ import Bytes
 import Forwarding
 import RESP
 
-/// Where requests go whose keys all belong to one master, and what is done with them on the way. It follows from the requests and the map
-/// alone, so `mastergate rules explain` gets the same plan as a client.
-public struct Plan {
+/// The ``Plan`` of a run of requests whose keys all belong to one master, found without allocating. Such a run can skip the router.
+/// `mastergate rules explain` prints it for one key.
+public struct RunPlan {
     /// What is planned as a whole.
     public enum Unit: Sendable, Equatable {
         /// So many commands, one after another.
@@ -36,24 +36,25 @@ public struct Plan {
     private(set) var hasOneRoute = true
     private var onlyReads: Bool
 
-    /// Plans one key. Returns nil if it has no route, or its slot no owner.
+    /// Plans one key. Returns nil if it has no route, or its slot no owner, or if the route leads to a cluster, whose metrics a router keeps.
     ///
     /// - Parameter row: the command's row in the table of the map's commands; nil for any command.
-    public init?(key: Span<UInt8>, row: Int?, _ map: ClusterMap) {
-        let way = map.way(of: key)
-        guard let master = map.isAcrossPools ? map.routes?.pool(at: way) : map.owner(of: way) else { return nil }
+    public init?(key: Span<UInt8>, row: Int?, _ map: ShardMap) {
+        let way = Self.way(of: key, map)
+        guard let master = map.routes == nil ? map.owner(of: way) : map.routes?.pool(at: way) else { return nil }
+        if map.routes != nil, map.cluster(ofPool: master) != nil { return nil }
         (self.way, self.master) = (way, master)
         (onlyReads, replicaReads) = Self.effect(of: row, map)
-        if replicaReads != .none, map.isMoving(way) { replicaReads = .none }
+        if replicaReads != .none, map.routes == nil, map.isMoving(way) { replicaReads = .none }
         judge(map)
     }
 
     /// Plans whole requests. Returns nil if they need several masters, or if their keys are not at fixed positions.
-    public init?(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: Unit, _ map: ClusterMap) {
-        var plan: Plan?
+    public init?(_ bytes: Span<UInt8>, _ run: RequestRun, _ unit: Unit, _ map: ShardMap) {
+        var plan: RunPlan?
         let isWhole = RequestKeys.forEach(in: bytes, run, unit, map.commands) { key, row in
             guard plan == nil else { return plan?.add(key, row, map) == true }
-            plan = Plan(key: key, row: row, map)
+            plan = RunPlan(key: key, row: row, map)
             return plan != nil
         }
         guard isWhole, let plan else { return nil }
@@ -61,11 +62,13 @@ public struct Plan {
     }
 
     /// Returns the route of the first key; nil in a Redis Cluster.
-    public func route(in map: ClusterMap) -> KeyRoutes.Route? { map.routes?.route(at: way) }
+    public func route(in map: ShardMap) -> KeyRoutes.Route? { map.routes?.route(at: way) }
+
+    @inline(__always) private static func way(of key: Span<UInt8>, _ map: ShardMap) -> Int { map.routes?.place(of: key) ?? map.slot(of: key) }
 
     /// Returns false if the key goes another way.
-    private mutating func add(_ key: Span<UInt8>, _ row: Int, _ map: ClusterMap) -> Bool {
-        let other = map.way(of: key)
+    private mutating func add(_ key: Span<UInt8>, _ row: Int, _ map: ShardMap) -> Bool {
+        let other = Self.way(of: key, map)
         if other != way {
             guard map.routes?.areAlike(other, way) == true else { return false }
             hasOneRoute = false
@@ -80,12 +83,12 @@ public struct Plan {
         return true
     }
 
-    @inline(__always) private static func effect(of row: Int?, _ map: ClusterMap) -> (isRead: Bool, ReplicaReads) {
+    @inline(__always) private static func effect(of row: Int?, _ map: ShardMap) -> (isRead: Bool, ReplicaReads) {
         guard let row else { return (false, .none) }
         return (!map.dividesPlainly && map.commands.table[row].isReadOnly, map.hasReplicas && map.commands.isForReplicas(at: row) ? .all : .none)
     }
 
-    @inline(__always) private mutating func judge(_ map: ClusterMap) {
+    @inline(__always) private mutating func judge(_ map: ShardMap) {
         isVerbatim = !map.hasFaults
         guard !map.dividesPlainly, let route = route(in: map) else { return }
         if route.renamesKeys || route.mirrors.contains(where: { [onlyReads] in $0.gets(isRead: onlyReads) }) { isVerbatim = false }

@@ -7,7 +7,7 @@ public enum RequestKeys {
     /// Calls `body` with each key and the row of its command. Returns false as soon as `body` does, or a command has no such keys.
     /// It allocates nothing.
     @inline(__always) static func forEach(
-        in bytes: Span<UInt8>, _ run: RequestRun, _ unit: Plan.Unit, _ commands: CommandRoutes, _ body: (Span<UInt8>, Int) -> Bool
+        in bytes: Span<UInt8>, _ run: RequestRun, _ unit: RunPlan.Unit, _ commands: CommandRoutes, _ body: (Span<UInt8>, Int) -> Bool
     ) -> Bool {
         let isTransaction = if case .transaction = unit { true } else { false }
         var offset = 0

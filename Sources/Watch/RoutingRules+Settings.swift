@@ -1,7 +1,7 @@
 import Routing
 import Settings
 
-extension ClusterMap {
+extension RoutingRules {
     /// - Parameter pools: the index of each pool by its name.
     package convenience init(_ routes: [Settings.Route], _ faults: [Settings.Fault], pools: [String: Int]) {
         self.init(

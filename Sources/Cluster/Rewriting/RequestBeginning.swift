@@ -7,15 +7,15 @@ import Routing
 public struct RequestBeginning {
     /// As the servers know them.
     public let keys: [[UInt8]]
-    /// The first one as the client knows it; nil if there is none.
-    public let clientKey: [UInt8]?
+    /// Their slot; nil if there is no key.
+    public let slot: Int?
     public let callsScript: Bool
     /// Nil in a Redis Cluster.
     public let route: KeyRoutes.Route?
     /// The request up to the end of its keys as the server gets it, and how many of the client's bytes that replaces.
     public private(set) var head: (bytes: [UInt8], replacedCount: Int) = ([], 0)
 
-    public init?(_ bytes: Span<UInt8>, _ request: Request, _ map: ClusterMap) {
+    public init?(_ bytes: Span<UInt8>, _ request: Request, _ map: ShardMap) {
         guard request.kind == .plain || request.kind.callsScript, let places = RequestKeys.leading(in: bytes, request, map.commands) else {
             return nil
         }
@@ -23,7 +23,11 @@ public struct RequestBeginning {
         let first = names.first ?? []
         let (slot, route) = (map.slot(of: first.span), map.routes?.route(of: first.span))
         guard names.allSatisfy({ map.slot(of: $0.span) == slot && map.routes?.route(of: $0.span) == route }) else { return nil }
-        (keys, clientKey, self.route) = (names.map { route?.serverName(of: $0.span) ?? $0 }, names.first, route)
+        // Keys of one slot may be at two nodes, and MSET is then divided.
+        guard names.count <= 1 || request.kind.callsScript || map.cluster(ofSlot: slot) == nil else { return nil }
+        keys = names.map { route?.serverName(of: $0.span) ?? $0 }
+        self.slot = names.isEmpty ? nil : slot
+        self.route = route
         callsScript = request.kind.callsScript
         guard route?.renamesKeys == true, let last = places.last else { return }
         var reader = ReplyReader()
@@ -36,6 +40,4 @@ public struct RequestBeginning {
         head = (rewritten, reader.offset)
     }
 
-    /// Whether a Redis Cluster takes it whole. Keys of one slot may be at two nodes, and MSET is then divided.
-    public var suitsCluster: Bool { keys.count <= 1 || callsScript && Set(keys.map { HashSlot.of($0.span) }).count == 1 }
 }

@@ -57,14 +57,6 @@ enum RoutedKeys {
         return value == .null ? reply : output
     }
 
-    /// Returns the reply to EXEC with the clients' names for the keys in some of its elements.
-    static func forClients(_ reply: [UInt8], inElements names: [Int: [[UInt8]: [UInt8]]]) -> [UInt8] {
-        let elements = ReplyMerge.elements(reply)
-        // Null, if a watched key has changed.
-        guard !elements.isEmpty else { return reply }
-        return ReplyMerge.list(elements.enumerated().map { index, element in names[index].map { forClients(Array(element), $0)[...] } ?? element })
-    }
-
     /// Returns whether a number is in the reply that only version 3 of the protocol has.
     private static func hasScore(_ value: ReplyValue) -> Bool {
         if case .number = value { return true }

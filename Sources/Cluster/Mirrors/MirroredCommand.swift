@@ -1,0 +1,95 @@
+import Bytes
+import Forwarding
+import RESP
+import Routing
+
+/// One command with the client's names for keys: which mirrors it is for, and what they get in its place.
+struct MirroredCommand {
+    private static let scriptCalls: [StaticString] = ["EVAL", "EVALSHA", "FCALL"]
+    private static let publishing: [StaticString] = ["PUBLISH", "SPUBLISH"]
+    private static let scriptChanges: Set = ["script|load", "script|flush", "function|load", "function|flush", "function|delete", "function|restore"]
+
+    let name: [UInt8]
+    private let request: [UInt8]
+    private let table: CommandRoutes
+    private let row: Int?
+
+    init?(_ request: [UInt8], _ table: CommandRoutes) {
+        guard let frame = RequestScanner.wholeRequest(request.span, limits: .checkedBefore) else { return nil }
+        self.request = request
+        self.table = table
+        name = Array(request[frame.name])
+        row = table.table.place(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
+    }
+
+    private var traits: CommandTraits { table.route(at: row).traits }
+    private var callsScript: Bool { isOne(of: Self.scriptCalls) }
+    private var isDivisible: Bool { if case .split = table.route(at: row).route { true } else { false } }
+    private func isOne(of names: [StaticString]) -> Bool { names.contains { ASCII.equalsIgnoringCase(name, $0) } }
+
+    var isRead: Bool { traits.isReadOnly }
+    var mayBlock: Bool { traits.flags.contains(.blocking) && (dependsOnReply || withoutBlocking != nil) }
+    var dependsOnReply: Bool {
+        let name = name
+        return BlockingEffect.isKnown(name.span)
+    }
+
+    func isComparable(protocolVersion: Int) -> Bool {
+        let request = request
+        // Modules give other values in RESP3 than the mirror gives in RESP2.
+        let hasOtherValues = protocolVersion == 3 && name.contains(UInt8(ascii: "."))
+        return !hasOtherValues && !isDivisible && !mayBlock && !ReplyComparison.hasIncomparableOption(request.span)
+    }
+
+    /// Returns the mirrors of all its keys. Every mirror must have the scripts that later commands call.
+    func mirrors(_ routes: KeyRoutes) -> [KeyRoutes.Mirror] {
+        guard traits.firstKey > 0 || row.flatMap(table.table.name).map(Self.scriptChanges.contains) != true else {
+            return routes.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) }
+        }
+        guard traits.firstKey > 0 || !traits.flags.isDisjoint(with: [.readOnly, .write]) || callsScript || isOne(of: Self.publishing) else {
+            return []
+        }
+        let request = request
+        guard let keys = table.keys(of: request.span), !keys.isEmpty else {
+            return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: Span())?.mirrors ?? []
+        }
+        var mirrors: [KeyRoutes.Mirror] = []
+        for key in keys {
+            for mirror in routes.route(of: request.span.extracting(key))?.mirrors ?? [] where !mirrors.contains(where: { $0.pool == mirror.pool }) {
+                mirrors.append(mirror)
+            }
+        }
+        return mirrors
+    }
+
+    /// Returns the command that does at a mirror what this one has done; nil if it has done nothing. A script may write and then fail.
+    func effect(after reply: [UInt8]) -> MirroredCommand? {
+        if ReplyMerge.isError(reply) { return callsScript && ErrorOrigin.isOfScript(reply) ? self : nil }
+        guard mayBlock else { return self }
+        let request = request
+        return (withoutBlocking ?? BlockingEffect(RequestArguments.all(of: request.span))?.request(for: reply)).flatMap { MirroredCommand($0, table) }
+    }
+
+    /// XREAD or XREADGROUP without BLOCK; nil for any other request.
+    private var withoutBlocking: [UInt8]? {
+        guard isOne(of: ["XREAD", "XREADGROUP"]) else { return nil }
+        let request = request
+        var arguments = RequestArguments.all(of: request.span)
+        guard let place = arguments.firstIndex(where: { CommandWord.equals($0, "BLOCK") }), place + 1 < arguments.count else { return nil }
+        arguments.removeSubrange(place...(place + 1))
+        return CommandWriter.encode(arguments)
+    }
+
+    /// Returns one command for each route if it can be divided.
+    func pieces(_ routes: KeyRoutes) -> [MirroredCommand] {
+        guard isDivisible, routes.hasPrefixes else { return [self] }
+        let request = request
+        let split = CommandSplit(RequestArguments.all(of: request.span), step: traits.keyStep) { routes.place(of: $0) }
+        return split.parts.compactMap { MirroredCommand($0.request, table) }
+    }
+
+    func forServers(_ routes: KeyRoutes) -> [UInt8] {
+        let request = request
+        return routes.renamesKeys ? RoutedKeys.forServers(request.span, routes, table) ?? request : request
+    }
+}

@@ -1,0 +1,54 @@
+import RESP
+import Routing
+
+/// The keys of one pool that a client has asked for.
+struct KeyListing {
+    let routes: KeyRoutes
+    let pool: Int
+    /// Nil for all keys.
+    let pattern: [UInt8]?
+
+    /// Returns the client's names for `keys`. Those that no route leads to have none.
+    fileprivate func names(of keys: [ReplyValue]?) -> [[UInt8]] {
+        let keys = keys?.compactMap { value -> [UInt8]? in if case .bulkString(let key) = value { key } else { nil } }
+        return RoutedKeys.visible(keys ?? [], of: pool, routes, matching: pattern)
+    }
+}
+
+/// Puts the client's names for keys into the reply to a ``ServerRequest``.
+enum ReplyRewrite {
+    /// The keys of the request, by the server's names.
+    case names([[UInt8]: [UInt8]])
+    /// KEYS, SCAN and RANDOMKEY.
+    case list(KeyListing)
+    case page(KeyListing)
+    case anyKey(KeyListing, protocolVersion: Int)
+    /// EXEC, by the positions of its results.
+    case results([Int: ReplyRewrite])
+
+    func applied(to reply: [UInt8]) -> [UInt8] {
+        guard !ReplyMerge.isError(reply) else { return reply }
+        switch self {
+        case .names(let names): return RoutedKeys.forClients(reply, names)
+        case .list(let listing): return CommandWriter.encode(listing.names(of: Self.value(reply)?.elements))
+        case .page(let listing):
+            guard let parts = Self.value(reply)?.elements, parts.count == 2, let cursor = parts[0].text else { return reply }
+            return Array("*2\r\n$\(cursor.utf8.count)\r\n\(cursor)\r\n".utf8) + CommandWriter.encode(listing.names(of: parts[1].elements))
+        case .anyKey(let listing, let protocolVersion):
+            let name = listing.names(of: Self.value(reply).map { [$0] }).randomElement()
+            var output: [UInt8] = []
+            ReplyWriter.append(name.map(ReplyValue.bulkString) ?? .null, protocolVersion: protocolVersion, to: &output)
+            return output
+        case .results(let rewrites):
+            let results = ReplyMerge.elements(reply)
+            // Null, if a watched key has changed.
+            guard !results.isEmpty else { return reply }
+            return ReplyMerge.list(results.enumerated().map { index, result in rewrites[index].map { $0.applied(to: Array(result))[...] } ?? result })
+        }
+    }
+
+    private static func value(_ reply: [UInt8]) -> ReplyValue? {
+        var reader = ReplyReader()
+        return ReplyValue(reply.span, reader: &reader)
+    }
+}

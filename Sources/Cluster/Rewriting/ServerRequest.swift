@@ -1,0 +1,41 @@
+import Bytes
+import RESP
+import Routing
+
+/// A client's request as the servers of a pool must get it, where they know keys by other names or have keys that no route leads to.
+struct ServerRequest {
+    let bytes: [UInt8]
+    /// Nil if the client gets the reply as it is.
+    let rewrite: ReplyRewrite?
+
+    /// Returns nil if neither the request nor its reply changes.
+    init?(_ request: Span<UInt8>, pool: Int, _ routes: KeyRoutes?, _ commands: CommandRoutes, protocolVersion: Int) {
+        var reader = ReplyReader()
+        guard let routes, routes.renamesKeys || routes.hasPrefixes, reader.next(in: request) != nil, let range = reader.nextBulkString(in: request)
+        else { return nil }
+        let name = request.extracting(range)
+        let isScan = ASCII.equalsIgnoringCase(name, "SCAN")
+        if isScan || ASCII.equalsIgnoringCase(name, "KEYS") {
+            var arguments = RequestArguments.all(of: request)
+            // Of several MATCH, the last one counts.
+            var position =
+                isScan ? stride(from: 3, to: arguments.count, by: 2).reversed().first { CommandWord.equals(arguments[$0 - 1], "MATCH") } : 1
+            if position == nil, routes.hasHashTags, arguments.count > 1 {
+                arguments.insert(contentsOf: [Array("MATCH".utf8), Array("*".utf8)], at: 2)
+                position = 3
+            }
+            let pattern = position.flatMap { arguments.dropFirst($0).first }
+            if let position, let pattern { arguments[position] = routes.serverPattern(for: pattern, in: pool) }
+            let listing = KeyListing(routes: routes, pool: pool, pattern: pattern)
+            bytes = CommandWriter.encode(arguments)
+            rewrite = isScan ? .page(listing) : .list(listing)
+        } else if ASCII.equalsIgnoringCase(name, "RANDOMKEY") {
+            bytes = [UInt8](request)
+            rewrite = .anyKey(KeyListing(routes: routes, pool: pool, pattern: nil), protocolVersion: protocolVersion)
+        } else {
+            guard routes.renamesKeys, let renamed = RoutedKeys.forServers(request, routes, commands) else { return nil }
+            bytes = renamed
+            rewrite = RoutedKeys.namesKeys(name) ? .names(RoutedKeys.names(in: request, routes, commands)) : nil
+        }
+    }
+}
