@@ -28,23 +28,44 @@ final class OwnLink: UpstreamLinkOwner {
     private var isLingering = false
     private static let listenerPatienceMilliseconds = 2000
 
-    private var pool: UpstreamPool { client.pool }
+    /// The pool of the link's master, for which the client's pool may stand.
+    let pool: UpstreamPool
+    /// Whether the next bytes continue a request.
+    private var isInPieces = false
+    /// Whether the link is not read, so that no message lands within a reply from another link.
+    private var holdsMessages = false
+    /// The row of the last command, where the proxy answers CLIENT LIST.
+    private(set) var lastRow: Int?
+
+    private var pools: [UpstreamPool] { pool === client.pool ? [pool] : [pool, client.pool] }
     private var context: LoopContext { client.context }
 
     /// Becomes the client's own link if `open` returns one.
     @discardableResult private init?(for client: RESPConnection, showsName: Bool = false, open: (OwnLink) -> UpstreamLink?) {
         (self.client, self.showsName) = (client, showsName)
-        replies = client.pool.ownReplies.take(nestingDepthMax: client.pool.settings.nestingDepthMax)
+        pool = client.pool.server
+        replies = pool.ownReplies.take(nestingDepthMax: client.pool.settings.nestingDepthMax)
         link = open(self)
         guard link != nil else { return nil }
         client.own = self
     }
 
     var isReady: Bool { link?.isReady == true }
-    var takesRequests: Bool { isReady && replies.restoration == nil }
+    var takesRequests: Bool { isReady && replies.restoration == nil && (!isPaused || client.session.isMidRequest) }
+    /// Whether the client's service is paused, although its master may not be.
+    var isPaused: Bool { pool !== client.pool && !client.pool.hasRoute }
+    var blockedLink: UpstreamLink? { client.session.isBlocking ? link : nil }
     var isBetweenReplies: Bool { replies.isClean }
     var unsentBytes: Int { link?.unsentBytes ?? 0 }
-    func clientDrained() { link?.resumeReading() }
+    func clientDrained() { if !holdsMessages { link?.resumeReading() } }
+
+    /// Lets messages wait while the client awaits replies from elsewhere.
+    func balanceMessages() {
+        let holds = client.session.isPinned && client.session.inFlight > 0 && client.session.mayReceivePushes
+        guard exchange(&holdsMessages, with: holds) != holds else { return }
+        if holds { link?.pauseReading() } else { link?.resumeReading() }
+    }
+
     func writesWereOverlooked() { touched.insert(.any) }
 
     /// Returns its id. No other client gets the link afterwards, because a command with this id may still arrive.
@@ -66,14 +87,15 @@ final class OwnLink: UpstreamLinkOwner {
             client.own?.drop()
         }
         if let link = client.own?.link {
-            guard let preparation = LinkPreparation(from: link.carried, to: state) else {
+            guard var preparation = LinkPreparation(from: link.carried, to: state) else {
                 link.abandon("it is another user's")
                 return false
             }
+            if isForLogin { preparation.confirmName() }
             client.own?.isLingering = false
             link.prepare(state, preparation)
         } else {
-            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { client.pool.links.link(carrying: wanted, for: $0) }) != nil
+            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { $0.pool.links.link(carrying: wanted, for: $0) }) != nil
             else {
                 return false
             }
@@ -81,6 +103,8 @@ final class OwnLink: UpstreamLinkOwner {
         }
         client.session.pinned(now: client.context.loop.nowMilliseconds)
         client.dropSharedLink()
+        // CLIENT LIST shows the proxy's numbers there.
+        if client.pool.cluster != nil { client.knowsNumber = true }
         guard let link = client.own?.link, link.isReady else {
             client.waitForLink()
             return true
@@ -93,7 +117,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Returns nil if the client must wait. If Redis accepts no more links without a password, only an existing one will do; if there is none,
     /// the client counts as refused, like one that connects now.
     private static func stateOfNewLink(for client: RESPConnection) -> SessionState? {
-        let (pool, refused) = (client.pool, SessionState.unauthenticated)
+        let (pool, refused) = (client.pool.server, SessionState.unauthenticated)
         if client.session.state.identity == refused, pool.access.hasChanged(for: refused) { client.session.state.identity = 0 }
         // It has nothing that the client's current user may not be allowed to choose.
         if client.session.needsLinkForLogin {
@@ -126,6 +150,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Restores the client's state from a lost link on a new one. Returns false while that is in progress.
     static func restore(for client: RESPConnection) -> Bool {
+        guard client.session.inFlight == 0 else { return false }
         guard client.session.isPinned || take(for: client) else {
             client.waitForLink()
             return false
@@ -146,10 +171,7 @@ final class OwnLink: UpstreamLinkOwner {
     func sweep(now: Int) {
         if isLingering, now - receivedAt > UpstreamLink.lingerMilliseconds || !pool.links.arePlentiful { return drop() }
         if let listenerAwaitedSince, now - listenerAwaitedSince > Self.listenerPatienceMilliseconds { return client.leave() }
-        if client.session.hasListenerMoved, client.session.awaitedCount == 0, let link {
-            link.discard()
-            lost(unsentBytes: 0)
-        }
+        if client.session.hasListenerMoved, client.session.awaitedCount == 0 { giveUp() }
     }
 
     /// Tells a client that listens to invalidations that it may have missed some. If no message fits in, the end of its connection does.
@@ -170,14 +192,27 @@ final class OwnLink: UpstreamLinkOwner {
     func forward(_ bytes: UnsafeRawBufferPointer, atOnce: Bool) -> RESPConnection.StepResult {
         context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in touched.insert(key) }
         context.writes.sent(bytes, of: client.owner, to: pool)
+        count(bytes)
         if atOnce { link?.sendNow(bytes) } else { link?.send(bytes) }
         if atOnce, client.session.isMonitoring { replies.monitorFilter?.turnOff() }
-        for event in client.session.takeScripts() { context.noteScriptEvent(event, pool) }
+        for event in client.session.takeScripts() { context.noteScriptEvent(event, client.pool) }
         return .done
+    }
+
+    private func count(_ bytes: UnsafeRawBufferPointer) {
+        guard !exchange(&isInPieces, with: client.session.isMidRequest), let group = client.pool.cluster else { return }
+        lastRow = group.countPinned(bytes.bindMemory(to: UInt8.self).span, at: pool)
+    }
+
+    /// Keeps the client's reads from replicas that lack what it has written or seen here.
+    private func noteForReplicas() {
+        guard client.pool.cluster?.map.hasReplicas == true, !client.session.hasAllRun else { return }
+        context.reads[client.owner].wrote(at: MonotonicClock.nowMilliseconds())
     }
 
     /// Sends a WAIT or WAITAOF.
     func waitForReplicas(_ request: [UInt8], isQueued: Bool) -> RESPConnection.StepResult {
+        request.withUnsafeBytes(count)
         if isQueued {
             link?.send(link?.mayQueueWait(of: client.owner) == true ? request : ReplicaWait.standIn(for: request.span) ?? request)
         } else {
@@ -188,6 +223,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Sends an XREAD with `$`.
     func readNewEntries(_ request: [UInt8]) -> RESPConnection.StepResult {
+        request.withUnsafeBytes(count)
         if let ends = StreamEnds(request.span, kind: .readBlocksWhenTold) { link?.ask(for: ends) }
         link?.send(request)
         return .done
@@ -210,7 +246,8 @@ final class OwnLink: UpstreamLinkOwner {
         client.noteActivity()
         noteIfLate()
         outdateTouchedKeys()
-        pool.timeScripts(bytes, completing: 1, for: client.owner)
+        noteForReplicas()
+        client.pool.timeScripts(bytes, completing: 1, for: client.owner)
         if let restoring = replies.restoration { return read(bytes, restoring, on: link) }
         if let whole = replies.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
         defer { if socket.unsentBytes > context.comfortableOutputBytes, self.link != nil { link.pauseReading() } }
@@ -316,9 +353,9 @@ final class OwnLink: UpstreamLinkOwner {
             case .linkID(let id):
                 if isWhole, client.knowsNumber { replacement = Array(":\(client.number.value)\r\n".utf8) }
                 link.isKnown(by: id, as: client.number)
-            case .serverReconfigured: context.serverReconfigured(pool)
+            case .serverReconfigured: for changed in pools { context.serverReconfigured(changed) }
             case .loginRefused(let user): ConnectionCommands(client: client).noteRefusalByRedis(user: user)
-            case .serverPaused(let milliseconds): context.serverPaused(pool, milliseconds: milliseconds)
+            case .serverPaused(let milliseconds): for paused in pools { context.serverPaused(paused, milliseconds: milliseconds) }
             case .reset:
                 client.forgetAll()
                 return RepliesRead(passed: bytes.count)
@@ -375,6 +412,7 @@ final class OwnLink: UpstreamLinkOwner {
     private func repliesWereRead() {
         if !client.session.isBlocking { link?.forgetStreamEnds() }
         if !touched.isEmpty, client.session.hasAllRun { touched = TouchedKeys() }
+        if pool !== client.pool { client.session.forgetLargeReplies() }
         if client.session.isPinOver {
             noteTraces()
             client.session.unpinned()
@@ -411,7 +449,9 @@ final class OwnLink: UpstreamLinkOwner {
             replies.restoration = nil
             client.answer(client.session.restored(by: restoring))
             if client.session.listensToInvalidations, let id = link.serverID { link.isKnown(by: id, as: client.number) }
-            if let listener = client.session.listener { context.tell(listener, pool: pool.index) { ($0 as? RESPConnection).map(Self.reportGap) } }
+            if let listener = client.session.listener {
+                context.tell(listener, pool: client.pool.index) { ($0 as? RESPConnection).map(Self.reportGap) }
+            }
             if client.session.isEndless { replies.monitors(context.ownTraffic, Monitor(pool.census)) }
             if !rest.isEmpty { rest.withUnsafeBytes { self.link(link, received: $0) } }
             client.processPending()
@@ -450,6 +490,15 @@ final class OwnLink: UpstreamLinkOwner {
         if showsName, client.session.isOwnLinkClean, link.isReady, replies.isClean { pool.idle.takeBack(link) } else { link.release() }
     }
 
+    /// Gives the link up as if it were lost, so that the client's state is restored or its loss reported.
+    func giveUp() {
+        guard let link, link.isReady, client.session.isPinned else { return drop() }
+        let unsentBytes = link.unsentBytes
+        link.discard()
+        outdateTouchedKeys()
+        lost(unsentBytes: unsentBytes)
+    }
+
     func dropIfLingering() { if isLingering { drop() } }
 
     /// The client does not notice the link's end if it had neither state nor requests there.
@@ -481,7 +530,7 @@ final class OwnLink: UpstreamLinkOwner {
         let isUnused = if case .unreachable = reason { client.session.ownAwaitedCount == 0 } else { false }
         // If the client knows the link's id and the server closed the link, the client is disconnected as well.
         guard isUnused || client.session.isOwnLinkClean || client.session.needsRestoration, !client.session.keepsLink || isFenced else {
-            pool.counters.unknownOutcomes += client.session.awaitedCount
+            client.pool.counters.unknownOutcomes += client.session.awaitedCount
             return client.leave()
         }
         client.session.unpinned()
@@ -504,8 +553,9 @@ final class OwnLink: UpstreamLinkOwner {
     ///
     /// - Parameter firstRanNot: whether the server said that it did not run the first request in flight.
     private func lost(unsentBytes: Int, firstRanNot: Bool = false, closedBy generation: UInt64? = nil) {
+        noteForReplicas()
         client.session.timePassed(now: context.loop.nowMilliseconds)
-        let (awaited, wasBlocked) = (client.session.awaitedCount, client.session.isBlocking)
+        let (awaited, wasBlocked) = (client.session.ownAwaitedCount, client.session.isBlocking)
         let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
         let lostLink = forget()
         var sent: [[UInt8]] = []
@@ -514,7 +564,7 @@ final class OwnLink: UpstreamLinkOwner {
         for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
         guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }), !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked)
         else {
-            pool.counters.unknownOutcomes += awaited
+            client.pool.counters.unknownOutcomes += awaited
             return client.leave()
         }
         if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }

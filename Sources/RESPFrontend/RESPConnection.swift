@@ -70,7 +70,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var hasEnded: Bool { flags[.hasEnded] }
     var number: ClientNumber { ClientNumber(loop: context.index, owner) }
     /// Nil before one master, and while a client behind several needs none.
-    var router: Router? { pool.cluster?.router(of: owner) }
+    var router: Router? { pool.context.routers[owner] }
 
     var own: OwnLink? {
         get { slowPath?.own }
@@ -223,15 +223,20 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let (ownBefore, isWhole) = (session.ownAwaitedCount, !session.isMidRequest)
         defer {
             context.rates?.chargeSent(to: owner, upTo: context.counters.commands &+ session.ownAwaitedCount, now: context.loop.nowMilliseconds)
+            slowPath?.own?.balanceMessages()
             if session.ownAwaitedCount > ownBefore { countOwn(session.ownAwaitedCount - ownBefore, in: isWhole ? bytes : nil) }
         }
         while socket != nil, slowPath?.isKilled != true, offset < bytes.count {
             if !access.isKnown, !checkAccess() { return offset }
             // The session may already rely on a link that is not settled, but nothing can be sent there yet.
-            if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false { return offset }
-            let (routed, refusedBefore) = (router?.state ?? [], isRefusing ? pool.counters.refusedNoMaster : .max)
+            if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false {
+                if own?.isPaused == true, session.awaitedCount == 0 { waitForLink() }
+                return offset
+            }
+            let binding = pool.binding(of: owner)
+            let refusedBefore = isRefusing ? pool.counters.refusedNoMaster : .max
             let (next, result): (Int, StepResult) =
-                switch context.rates == nil ? session.next(span, from: offset, routed) : nextLimited(span, from: offset, routed) {
+                switch context.rates == nil ? session.next(span, from: offset, binding) : nextLimited(span, from: offset, binding) {
                 case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads)
                 case let step: carryOut(step, bytes, from: offset)
                 }
@@ -299,21 +304,21 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
-    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ routed: RoutedState) -> ClientSession.Step {
+    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> ClientSession.Step {
         // Requests that are sent again were charged the first time.
-        guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start, routed) }
+        guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start, binding) }
         let (now, identity, sentCount) = (context.loop.nowMilliseconds, heldIdentity, context.counters.commands &+ session.ownAwaitedCount)
         rates.chargeSent(to: owner, upTo: sentCount, now: now)
         rates.sentBefore = sentCount
         let allowance = rates.allowance(
             of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.users.hash(of: identity) }, now: now)
-        if allowance == 0, let refusal = session.refuseNext(bytes, from: start, with: LocalReply.tooManyCommands, routed) {
+        if allowance == 0, let refusal = session.refuseNext(bytes, from: start, with: LocalReply.tooManyCommands, binding) {
             if case .answer = refusal { context.refusedForRate() }
             return refusal
         }
         session.allow(max(1, allowance))
         defer { session.allow(.max) }
-        return session.next(bytes, from: start, routed)
+        return session.next(bytes, from: start, binding)
     }
 
     // MARK: The client's user
@@ -330,7 +335,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Notes a login that Redis has accepted.
     func loggedIn(as identity: Int) {
-        pool.users.note(session.state.identity, before: identity)
+        pool.server.users.note(session.state.identity, before: identity)
         pool.users.clientChanged(from: heldIdentity, to: max(0, identity))
         session.state.identity = identity
     }
@@ -354,7 +359,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty)
     }
 
-    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) { pass(bytes, completing: count, atOnce: false) }
+    func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
+        session.routedRepliesArrived(count)
+        pass(bytes, completing: count, atOnce: false)
+    }
+
     func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes { pass($0, completing: 1, atOnce: false) } }
 
     @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool) {
@@ -372,6 +381,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         if let slowPath, count > 0 {
             slowPath.retries?.replyArrived()
+            slowPath.own?.balanceMessages()
             if hasPendingRequests { processPending() }
         }
         if hasEnded || slowPath != nil { closeWhenSettled() }
@@ -471,6 +481,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func giveUpWaiting(now: Int) {
         guard dispatcher.isOverdue(at: pool, now: now) else { return }
+        if own?.isPaused == true { own?.giveUp() }
         own?.drop()
         // The rest of an incomplete request cannot be told from a new one.
         if session.isMidRequest { return leave() }
@@ -500,6 +511,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
         if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
         guard let slowPath else { return }
+        slowPath.own?.balanceMessages()
         slowPath.own?.sweep(now: now)
         if slowPath.isDraining { closeWhenSettled() }
         if slowPath.waitsForMemory { balanceReading() }
@@ -520,9 +532,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var heldBytes: Int { bufferedBytes + (slowPath?.input.capacity ?? 0) + session.keptBytes }
     /// A router counts for itself.
     var inFlightWhileHeld: Int {
-        session.isBlocking || !session.isMatched || pool.cluster != nil && dispatcher.link == nil ? 0 : session.awaitedCount
+        session.isBlocking || !session.isMatched ? 0 : session.ownAwaitedCount + (dispatcher.link == nil ? 0 : session.inFlight)
     }
-    var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(session.inFlight, of: pool) }
+    var inFlightAtHeldPools: [(pool: Int, count: Int)] {
+        guard let server = own?.pool, session.ownAwaitedCount > 0 else { return dispatcher.inFlightAtHeldServers(session.inFlight, of: pool) }
+        return server === pool || server.hasRoute ? [] : [(server.index, inFlightWhileHeld)]
+    }
+
+    var blockedLink: UpstreamLink? { own?.blockedLink }
     func disclosedLinkID() -> Int? { session.isPinned ? own?.discloseID() : nil }
 
     var origin: ClientOrigin? {
@@ -543,6 +560,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         (client.ageSeconds, client.idleSeconds) = (connectedAt.milliseconds(until: now) / 1000, facts.idleMilliseconds / 1000)
         (client.database, client.protocolVersion, client.isBlocked) = (session.state.database, session.state.protocolVersion, isBlocking)
         (client.inputBytes, client.outputBytes, client.heldBytes) = (pendingBytes, bufferedBytes, heldBytes)
+        client.library = (
+            String(decoding: session.library?.name ?? [], as: UTF8.self), String(decoding: session.library?.version ?? [], as: UTF8.self)
+        )
+        client.command = session.isPinned ? own?.lastRow.flatMap(CommandTable.standard.name) : nil
+        session.describe(&client)
         return client
     }
 
@@ -557,7 +579,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func closeWhenSettled() {
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
-            if isBlocking || !isMatched || (isWaiting && !pool.isServing) { return leave() }
+            if isBlocking || !isMatched || (isWaiting && !pool.awaited.isServing) { return leave() }
             if isWaiting || context.searches[owner] != nil { return }
             // An incomplete request is never answered.
             let isCut = session.isMidRequest && router?.takesPiece != false

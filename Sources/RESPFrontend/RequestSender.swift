@@ -70,6 +70,10 @@ struct RequestSender {
     /// Sends a request whose reply is translated: a scan over the shared link, any other over a link for itself.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
         if client.isAccessOverdue { return refuseIfOverdue(1) }
+        if pool.cluster != nil {
+            context.run.read(request.span, context.kinds)
+            return request.withUnsafeBytes { route($0, hasMore: false) }
+        }
         var (translation, sent) = (client.fitting(translation), request)
         if case .client(let named) = translation {
             guard !client.isRefusing else { return refuseIfOverdue(1) }
@@ -215,7 +219,7 @@ struct RequestSender {
 
     private func overdueReply(count: Int) -> [UInt8] {
         pool.counters.refusedNoMaster += count
-        return Array("-NOMASTER \(pool.unavailableReason); the command was not executed\r\n".utf8)
+        return Array("-NOMASTER \(pool.awaited.unavailableReason); the command was not executed\r\n".utf8)
     }
 
     /// Takes a link of the client's own for the next request, or refuses the request.

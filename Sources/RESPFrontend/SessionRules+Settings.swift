@@ -9,7 +9,7 @@ extension SessionRules {
     /// - Parameter credentials: those that clients need; nil for the ones in `settings`.
     package convenience init(
         _ settings: Settings, credentials: Credentials?, _ kinds: CommandKinds, _ tally: CommandTally, _ knownLinkIDs: KnownLinkIDs,
-        _ newcomers: NewcomerWindow, _ transactions: TransactionTrust, _ scripts: ShortScripts, run: RequestRun?
+        _ newcomers: NewcomerWindow, _ transactions: TransactionTrust, _ scripts: ShortScripts, run: RequestRun
     ) {
         let limits = RESPLimits(
             bulkBytesMax: settings.listen.maxBulkBytes, argumentCountMax: settings.listen.maxArguments,

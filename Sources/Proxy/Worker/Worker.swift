@@ -138,13 +138,14 @@ final class Worker {
         let (settings, credentials) = (context.settings, service.credentials)
         http.rules.append(
             GatewayRules(settings.http, credentials: credentials, names: names, service: number, notesSender: settings.client.limitsRates))
+        let server = context.pools[service.pool].server
         return LoopService(
             pool: context.pools[service.pool],
             sessionRules: SessionRules(
                 context.settings, credentials: service.credentials, context.kinds(forClientsOf: context.pools[service.pool]),
                 context.pools[service.pool].tally,
-                context.knownLinkIDs[service.pool], context.newcomers, context.pools[service.pool].transactions,
-                context.pools[service.pool].shortScripts, run: context.pools[service.pool].cluster == nil ? nil : context.run),
+                context.knownLinkIDs[server.index], context.newcomers, server.transactions,
+                context.pools[service.pool].shortScripts, run: context.run),
             cache: service.cache, chosenName: chosenName)
     }
 

@@ -12,5 +12,11 @@ public final class RoutingRules: Sendable {
         self.hasReplicas = hasReplicas
     }
 
+    /// The pool that gets every command as it is; nil if there is none.
+    var solePool: Int? {
+        let takesAll = routes.pools.count == 1 && routes.route(of: Span()) != nil
+        return takesAll && !routes.renamesKeys && !routes.hasMirrors && faults == nil ? routes.pools.first : nil
+    }
+
     public var withoutFaults: RoutingRules { RoutingRules(routes, hasReplicas: hasReplicas) }
 }

@@ -25,6 +25,8 @@ public final class ShardMap: Sendable {
     public let faults: FaultPlan?
     public let commands: CommandRoutes
     public let hasClusters: Bool
+    /// The master that the plan of any command names, with no rewrite, mirror or fault; nil if there is none.
+    public let soleMaster: Node?
     /// Whether replicas may answer reads.
     public let hasReplicas: Bool
     /// Whether a command with one key needs nothing but the owner of that key, and whether that is so for a read.
@@ -45,6 +47,7 @@ public final class ShardMap: Sendable {
         faults = rules?.faults
         commands = rules == nil ? .standard : .acrossPools
         hasClusters = pools.contains { $0.cluster != nil }
+        soleMaster = hasClusters ? nil : rules?.solePool
         hasReplicas = rules?.hasReplicas == true || pools.contains { $0.cluster?.hasReplicas == true }
         dividesPlainly = routes.map { !$0.renamesKeys && !$0.hasMirrors } ?? true
         dividesReadsPlainly = routes.map { !$0.renamesKeys && !$0.mirrorsReads } ?? true

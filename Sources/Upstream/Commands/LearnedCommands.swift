@@ -45,9 +45,9 @@ package final class LearnedCommands {
     ///
     /// - Parameters:
     ///   - since: when the command came, in monotonic milliseconds.
-    ///   - identity: of the client in a pool.
-    func verdict(on name: String, at pools: [UpstreamPool], since: Int, _ recovery: RecoveryPolicy, identity: (UpstreamPool) -> Int) -> Verdict {
-        for pool in pools { inquiry(at: pool).identity = pool.access.isKnownToWantPassword() ? identity(pool) : 0 }
+    ///   - identity: of the client.
+    func verdict(on name: String, at pools: [UpstreamPool], since: Int, _ recovery: RecoveryPolicy, identity: Int) -> Verdict {
+        for pool in pools { inquiry(at: pool).identity = pool.access.isKnownToWantPassword() ? identity : 0 }
         let verdicts = pools.map { inquiry(at: $0).verdict(on: name, since: since) }
         guard verdicts.contains(.awaited), let waited = pools.first.map({ $0.loop.nowMilliseconds - since }) else {
             return verdicts.contains(.untold) ? .untold : .absent

@@ -86,13 +86,14 @@ public struct Dispatcher {
         for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
         guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
-        return serverLink(for: requests, unit, reads: reads, hasMore: hasMore, pool, group, client).map(Answer.ready)
-            ?? router(of: group, for: client)
+        if let link = serverLink(for: requests, unit, reads: reads, hasMore: hasMore, pool, group, client) { return .ready(link) }
+        if case .transaction = unit, !pool.binding(of: client.owner).fansOut { return .needsDedicatedLink }
+        return router(of: group, for: client)
     }
 
     /// Returns the client's router.
     public mutating func router(of group: ServerGroup, for client: Client) -> Answer {
-        let (pool, known) = (group.pool, group.router(of: client.owner))
+        let (pool, known) = (group.pool, group.context.routers[client.owner])
         let isAdopted = known?.links.state.agrees(with: client.state) == true
         guard client.inFlight == 0 || link == nil && isAdopted && !flags[.isAloneAtRouter] else { return .awaitsReplies }
         if client.identity == SessionState.unauthenticated {
@@ -109,7 +110,7 @@ public struct Dispatcher {
         }
         let router =
             known
-            ?? (pool.context.clients[client.owner] as? any RouterClient).map { Router(group, for: $0, client: client.owner, isOfFrontend: true) }
+            ?? (pool.context.clients[client.owner] as? any RouterClient).map { Router(group, for: $0, client: client.owner) }
         guard let router, client.inFlight == 0 || router.hasRoom else { return .awaitsReplies }
         change(to: nil, client.owner)
         flags[.isAloneAtRouter] = false
@@ -132,7 +133,7 @@ public struct Dispatcher {
 
     /// Returns whether a plain read could be sent now, which shows that Redis serves the client and that the master is not in doubt.
     public mutating func mayRead(at pool: UpstreamPool, for client: Client) -> Bool {
-        if let group = pool.cluster { return pool.hasRoute && client.identity >= 0 && group.router(of: client.owner)?.state.isEmpty != false }
+        if let group = pool.cluster { return pool.hasRoute && client.identity >= 0 && group.context.routers[client.owner]?.state.isEmpty != false }
         if let link, link.serves(client), pool.hasRoute { return true }
         return switch sharedLink(at: pool, for: client) {
         case .ready, .full: true
@@ -187,9 +188,9 @@ public struct Dispatcher {
             detourCount -= 1
             return nil
         }
-        // Each pool numbers its users on its own, and with `failover.connections: close` a lost link of a replica would disconnect the client.
+        // A router finds out which servers accept a user, and with `failover.connections: close` a lost link of a replica would disconnect the client.
         guard client.identity == 0, pool.hasRoute, pool.settings.keepsClients else { return nil }
-        guard client.inFlight > 0 ? link != nil : group.router(of: client.owner)?.state.isEmpty != false else { return nil }
+        guard client.inFlight > 0 ? link != nil : group.context.routers[client.owner]?.state.isEmpty != false else { return nil }
         let (map, run) = (group.map, pool.context.run)
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
         let keepsOrder = map.routes != nil || unit == .commands(1) && client.inFlight == 0 && !hasMore
@@ -237,12 +238,12 @@ public struct Dispatcher {
     /// Makes the servers wait for a client that does not read.
     public func clientIsSlow(_ owner: RequestLedger.Owner, at pool: UpstreamPool, isOverLimit: Bool) {
         link?.waitForClient(owner, isOverLimit: isOverLimit)
-        pool.cluster?.router(of: owner)?.clientIsSlow(isOverLimit: isOverLimit)
+        pool.context.routers[owner]?.clientIsSlow(isOverLimit: isOverLimit)
     }
 
     public func clientDrained(_ owner: RequestLedger.Owner, at pool: UpstreamPool) {
         link?.clientDrained(owner)
-        pool.cluster?.router(of: owner)?.clientDrained()
+        pool.context.routers[owner]?.clientDrained()
     }
 
     /// Returns the requests in flight at a server of `pool` that gets no more at the moment.
@@ -257,10 +258,11 @@ public struct Dispatcher {
     public mutating func wait(for awaited: Wait, at pool: UpstreamPool, _ waiter: any MasterWaiter) {
         if awaited == .link, wait != .link {
             waitingSince = ShortStamp(pool.loop.nowMilliseconds)
-            if !pool.hasRoute { pool.counters.clientsHeld += 1 }
+            if !pool.awaited.hasRoute { pool.awaited.counters.clientsHeld += 1 }
         }
         if wait != .link { wait = awaited }
         pool.waiters.add(waiter)
+        if pool.server !== pool { pool.cluster?.follow(pool.server) }
     }
 
     public mutating func stopWaiting(at pool: UpstreamPool, _ waiter: any MasterWaiter) {
@@ -270,7 +272,7 @@ public struct Dispatcher {
 
     /// Returns whether the client has waited so long for a link that its requests are refused.
     public func isOverdue(at pool: UpstreamPool, now: Int) -> Bool {
-        wait == .link && pool.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
+        wait == .link && pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
     }
 
     // MARK: Replies, and requests without one

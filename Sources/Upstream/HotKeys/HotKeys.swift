@@ -79,7 +79,7 @@ public final class HotKeys {
     private func source(of key: Span<UInt8>, _ state: SessionState, at pool: UpstreamPool) -> Source? {
         guard let group = pool.cluster else { return Source(state: state, master: pool.index) }
         guard let node = group.map.master(of: key), context.pools.indices.contains(node) else { return nil }
-        return group.state(state, at: context.pools[node]).flatMap { source(of: key, $0, at: context.pools[node]) }
+        return Source(state: state, master: node)
     }
 
     private func fetcher(for source: Source) -> KeyFetcher? {

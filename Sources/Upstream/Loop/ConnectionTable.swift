@@ -37,6 +37,8 @@ package protocol FrontConnection: SharedLinkUser {
     func listing(now: Int) -> ListedClient?
     /// Returns the id of the client's own link, which no other client gets afterwards; nil if it has none.
     func disclosedLinkID() -> Int?
+    /// The client's own link while a blocking command is in flight there.
+    var blockedLink: UpstreamLink? { get }
     /// Disconnects the client after sending its pending output.
     func kill()
     /// The search for a client that this one has named is over.
@@ -60,6 +62,7 @@ extension FrontConnection {
     package func facts(now: Int) -> ClientFacts? { nil }
     public func listing(now: Int) -> ListedClient? { nil }
     public func disclosedLinkID() -> Int? { nil }
+    public var blockedLink: UpstreamLink? { nil }
     public func kill() {}
     public func searchEnded() {}
     public func writesWereOverlooked() {}

@@ -55,6 +55,8 @@ public final class LoopContext {
     public internal(set) var watchedKeys: WatchedKeys?
     /// The clients of all fronts.
     public let clients = ConnectionTable()
+    public internal(set) var routers = RouterTable()
+    private(set) lazy var logins = ClientLogins(self)
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
 

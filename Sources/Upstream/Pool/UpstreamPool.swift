@@ -41,6 +41,17 @@ public final class UpstreamPool {
     /// Returns whether both are nodes of one cluster, and so have the same users.
     func isInCluster(with other: UpstreamPool) -> Bool { clusterPool != nil && clusterPool === other.clusterPool }
 
+    /// The pool of the master to which its clients are pinned; itself if it has links, or no such master.
+    @inline(__always) public var server: UpstreamPool { cluster?.map.soleMaster.map { context.pools[$0] } ?? self }
+    /// The pool that a client without a link waits for.
+    public var awaited: UpstreamPool { hasRoute ? server : self }
+
+    /// Returns who keeps the state of `client` now.
+    @inline(__always) public func binding(of client: RequestLedger.Owner) -> Binding {
+        if let held = context.routers[client]?.state, !held.isEmpty { return .fanOut(held) }
+        return cluster?.binding ?? .oneServer
+    }
+
     /// Lets it stand for several servers, which have pools of their own.
     public func leadToCluster() { cluster = cluster ?? ServerGroup(self, context) }
 

@@ -44,7 +44,7 @@ final class InvalidationRelay {
 
     private func listen(to node: ClusterMap.Node) {
         let (pool, context) = (router.context.pools[node], router.context)
-        var state = router.group.state(router.links.state, at: pool) ?? SessionState()
+        var state = router.links.state
         (state.database, state.protocolVersion) = (0, 3)
         let listener = PersistentLink(pool, context, state: state)
         listeners[node] = listener
@@ -66,7 +66,7 @@ final class InvalidationRelay {
         let (pool, here, owner, target) = (router.pool.index, router.context.index, router.links.owner, target)
         guard let number = ClientNumber(target) else { return }
         _ = router.context.tell(number.loop) { other in
-            if let receiver = other.pools[pool].cluster?.router(numbered: number) { return receiver.invalidate(keys) }
+            if let receiver = other.routers.router(numbered: number, pool: pool) { return receiver.invalidate(keys) }
             _ = other.tell(here) { $0.router(owner)?.connection?.activeTracking?.redirectionEnded(target) }
         }
     }

@@ -109,8 +109,8 @@ final class ClientCommand {
         let number = words.first.flatMap { Int($0) }.flatMap { ClientNumber($0) }
         let isAsked = router.context.tell(number?.loop ?? -1) { other in
             let answered = { (answer: ReplyValue) in _ = other.tell(here) { done($0, answer) } }
-            guard let number, other.pools.indices.contains(pool),
-                let blocked = other.pools[pool].cluster?.router(numbered: number)?.links.blockedLink,
+            guard let number,
+                let blocked = other.client(number, pool: pool)?.blockedLink ?? other.routers.router(numbered: number, pool: pool)?.links.blockedLink,
                 let id = blocked.serverID
             else { return answered(.integer(0)) }
             let question = ServerQuestion(CommandWriter.encode("CLIENT", "UNBLOCK", String(id), isError ? "ERROR" : "TIMEOUT")) { result in

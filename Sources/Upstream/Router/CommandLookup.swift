@@ -62,9 +62,7 @@ struct CommandLookup {
             let serving = masters.filter(\.isServing)
             return serving.isEmpty ? masters.first : serving[turn % serving.count]
         }
-        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, group.pool.recovery) {
-            group.state(state, at: $0)?.identity ?? 0
-        }
+        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, group.pool.recovery, identity: state.identity)
         since = verdict == .awaited ? began : nil
         return verdict
     }

@@ -4,11 +4,8 @@ import Forwarding
 import RESP
 import Routing
 
-/// What a client behind routes or a cluster has set up on its connection, and the commands about that. Before one master, Redis keeps it on
-/// the client's own link; here no single server can.
+/// What a client has set up on its connection where no single server can keep that (``Binding/fanOut(_:)``), and the commands about it.
 final class ConnectionState {
-    /// Which replies the client does not want (CLIENT REPLY).
-    enum Silence { case none, next, all }
 
     private unowned let router: Router
     private let subscriptions: RoutedSubscriptions
@@ -46,12 +43,15 @@ final class ConnectionState {
     var needsRetry: Bool { unfinished != nil || tracking.needsRetry }
     private var isOnlyListening: Bool { !subscriptions.counts.isEmpty && router.session.protocolVersion == 2 }
 
-    var state: RoutedState {
+    var state: Binding.Held {
         let isOther = subscriptions.isActive || monitor.isOn || tracking.isOn || !flags.isEmpty || unfinished != nil
-        return (isOnlyListening ? RoutedState.onlyListening : []).union(silence != .none ? .silent : []).union(isOther ? .other : [])
+        return (isOnlyListening ? Binding.Held.onlyListening : []).union(silence != .none ? .silent : []).union(isOther ? .other : [])
     }
 
     func describe(_ client: inout ListedClient) {
+        guard !state.isEmpty else { return }
+        client.isNotEvicted = flags.isNotEvicted
+        client.isNotTouching = flags.isNotTouching
         client.subscriptions = subscriptions.counts
         client.isMonitor = monitor.isOn
         (client.isTracking, client.redirection) = (tracking.isOn, tracking.target)
@@ -65,7 +65,7 @@ final class ConnectionState {
         guard let row = request.row, CommandTable.standard[row].accepts(argumentCount: request.frame.argumentCount) else { return false }
         switch request.kind {
         case .clientID, .clientNoEvict, .clientNoTouch, .clientReply, .clientTracking, .namesClient, .monitor: return true
-        case .spending: return CommandTable.standard.name(at: row).map(["client|list", "client|info"].contains) == true
+        case .spending: return request.isAboutClients
         default: return SubscriptionKind.change(by: request.kind) != nil
         }
     }
@@ -77,15 +77,12 @@ final class ConnectionState {
     }
 
     /// Returns whether the client wants no reply to its next request, whoever answers it.
-    func takeSilence() -> Bool {
-        defer { if silence == .next { silence = .none } }
-        return silence != .none
-    }
+    func takeSilence() -> Bool { silence.swallowsNext() }
 
     /// Does the same for a request of the router. What confirms a subscription is a message.
     func silences(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
         guard takeSilence(), SubscriptionKind.change(by: request.kind) == nil else { return false }
-        return request.kind != .clientReply || !CommandWord.equals(RequestArguments.all(of: bytes).last ?? [], "ON")
+        return request.kind != .clientReply || silence.after(RequestArguments.all(of: bytes)) != Silence.none
     }
 
     /// Handles a request outside of a transaction. Returns false if it is for the servers.
@@ -108,9 +105,10 @@ final class ConnectionState {
         case .clientID:
             if !exchange(&isNumberKnown, with: true) { router.context.noteLinkID(router.number.value, as: router.number, pool: router.pool.index) }
             session.answer(Array(":\(router.number.value)\r\n".utf8))
-        case .clientReply where says("ON") || says("OFF") || says("SKIP"):
-            silence = says("ON") ? .none : says("OFF") || silence == .all ? .all : .next
-            session.answer(says("ON") ? LocalReply.ok : [])
+        case .clientReply:
+            guard let next = silence.after(arguments) else { return false }
+            silence = next
+            session.answer(next == .none ? LocalReply.ok : [])
         case .clientNoEvict where says("ON") || says("OFF"): setFlag(\.isNotEvicted, to: says("ON"), arguments)
         case .clientNoTouch where says("ON") || says("OFF"): setFlag(\.isNotTouching, to: says("ON"), arguments)
         case .clientTracking: finish { [unowned self] in tracking.change(arguments) }

@@ -33,7 +33,7 @@ public final class MasterQuestion {
         // Another pool may accept a login, which each link repeats. It cannot grant the right to a command.
         guard askedAt[server.index] == nil, mayRefuse || state == nil else { return }
         let forLogin = SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
-        guard let there = state.map({ group.state($0, at: server) }) ?? forLogin else { return }
+        let there = state ?? forLogin
         if state != nil, let refusal = server.acceptance(of: there, slot: 0).refusal {
             answer = .error(refusal)
             return

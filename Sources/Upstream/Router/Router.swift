@@ -65,24 +65,24 @@ public final class Router: MasterWaiter {
     private var lastRow: Int?
     private var retryTimer: LoopTimer?
 
-    /// - Parameter isOfFrontend: whether `receiver` is the frontend of `client`, and finds the router by ``ServerGroup/router(of:)``.
-    init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?, isOfFrontend: Bool = false) {
+    init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?) {
         (self.group, self.client, context) = (group, client, group.context)
         links = RouterLinks(group.pool)
         output = RouterOutput(group.pool, receiver, client: client)
         session = ClusterSession(
             links, output, group.map, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
-        let holder = isOfFrontend ? client ?? links.owner : links.owner
+        let holder = client ?? links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
         links.serve(self)
-        group.add(self, of: holder)
+        group.add(self)
+        context.routers[holder] = self
     }
 
     // MARK: What the client must know
 
     /// What it keeps for the client. While there is any, it must get all of the client's requests.
-    public var state: RoutedState {
+    public var state: Binding.Held {
         var state = connection?.state ?? []
         if session.isInTransaction { state.insert(.transaction) }
         if session.isWatching || isEnding { state.insert(.other) }
@@ -116,7 +116,7 @@ public final class Router: MasterWaiter {
     }
 
     /// Whether the client wants no reply to its next command only.
-    public var skipsNextReply: Bool { connection?.silence == .next }
+    public var skipsNextReply: Bool { connection?.silence == .nextCommand }
 
     /// Makes the servers wait for a client that does not read: even for others' replies if it is above its limit.
     public func clientIsSlow(isOverLimit: Bool) { links.waitForClient(isOverLimit: isOverLimit) }
@@ -130,7 +130,7 @@ public final class Router: MasterWaiter {
 
     /// Returns a link on which the client listens to `node`, however long that has no master.
     func makeListener(at node: ClusterMap.Node) -> SubscriberLink {
-        var state = group.state(links.state, at: context.pools[node]) ?? SessionState()
+        var state = links.state
         state.database = 0
         let listener = SubscriberLink(context.pools[node], as: state)
         listener.link.gaveUp = { [weak listener] in listener?.flush() }
@@ -140,8 +140,8 @@ public final class Router: MasterWaiter {
     /// Adds the state that the client has here.
     func describe(_ client: inout ListedClient) {
         connection?.describe(&client)
-        client.queuedCount = session.queuedCount
-        client.command = lastRow.flatMap { session.commands.table.name(at: $0) }
+        if session.isInTransaction { client.queuedCount = session.queuedCount }
+        if client.command == nil || !awaitsNothing { client.command = lastRow.flatMap { session.commands.table.name(at: $0) } }
     }
 
     // MARK: Requests
@@ -428,7 +428,7 @@ public final class Router: MasterWaiter {
         guard !isClosed else { return }
         (isClosed, retryTimer) = (true, nil)
         output.stop()
-        group.remove(self)
+        context.routers[client ?? links.owner] = nil
         streamed.take()?.stop()
         connection?.stop()
         endUnlessMirrorsWait()

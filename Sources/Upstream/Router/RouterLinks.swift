@@ -32,7 +32,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var entries: [Entry] = []
     private var lastNumber = 0
     private let replyEnds = ReplyEnds()
-    /// The client's user, as the router's pool numbers it, with its database and protocol.
+    /// The client's user, database and protocol.
     private(set) var state = SessionState()
     private var usesOwn = false
     /// Whether own links are wanted only to spare other clients, so that shared ones serve where no more can be opened.
@@ -212,8 +212,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     private func mayShareScripts(at node: ClusterMap.Node) -> Bool {
-        guard let server = server(node), let there = router.group.state(state, at: server) else { return false }
-        return server.scripts.areShared(as: there.identity)
+        guard let server = server(node) else { return false }
+        return server.scripts.areShared(as: state.identity)
     }
 
     /// Takes a link to `node`, in place of one that cannot be used any longer. Returns whether it takes a request now.
@@ -250,9 +250,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     private func newLink(to server: UpstreamPool, isOwn: Bool) -> SharedLink? {
-        guard server.hasRoute, let there = router.group.state(state, at: server) else { return nil }
-        guard isOwn else { return server.sharedLinks.link(carrying: there, slot: Int(owner.slot)).link }
-        let link = SharedLink(server, context, state: there, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
+        guard server.hasRoute else { return nil }
+        guard isOwn else { return server.sharedLinks.link(carrying: state, slot: Int(owner.slot)).link }
+        let link = SharedLink(server, context, state: state, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
         link?.waiter = router
         if tracking != nil || state.protocolVersion == 3 { link?.listener = owner }
@@ -260,9 +260,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func refusal(by node: ClusterMap.Node) -> [UInt8]? {
-        guard let server = server(node), let there = router.group.state(state, at: server) else { return nil }
-        if usesOwn, there.identity == 0, server.access.refusesWithoutPassword { return Array("-\(RedisUsers.wantsPassword)\r\n".utf8) }
-        return server.acceptance(of: there, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
+        guard let server = server(node) else { return nil }
+        if usesOwn, state.identity == 0, server.access.refusesWithoutPassword { return Array("-\(RedisUsers.wantsPassword)\r\n".utf8) }
+        return server.acceptance(of: state, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
     }
 
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }

@@ -21,8 +21,6 @@ public final class ServerGroup: MasterWaiter {
     var routeTally = RouteTally()
     /// By the keys of their links' owners, until they have ended.
     private var routers: [UInt64: Router] = [:]
-    /// The open ones, by the slot of the client or of their links.
-    private var routersBySlot: [(generation: UInt32, router: Router)?] = []
     /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
     private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
     /// Where the last reads of a pipeline went. The next ones of the same turn of the loop follow them.
@@ -42,34 +40,38 @@ public final class ServerGroup: MasterWaiter {
 
     // MARK: Routers
 
-    /// Returns the router of a frontend's client; nil if it has none now.
-    @inline(__always) public func router(of client: RequestLedger.Owner) -> Router? {
-        guard Int(client.slot) < routersBySlot.count, let known = routersBySlot[Int(client.slot)] else { return nil }
-        return known.generation == client.generation ? known.router : nil
-    }
-
-    func router(numbered number: ClientNumber) -> Router? {
-        number.slot < routersBySlot.count && routersBySlot[number.slot]?.router.number == number ? routersBySlot[number.slot]?.router : nil
-    }
-
-    func add(_ router: Router, of holder: RequestLedger.Owner) {
-        while routersBySlot.count <= Int(holder.slot) { routersBySlot.append(nil) }
-        routersBySlot[Int(holder.slot)] = (holder.generation, router)
-        routers[router.links.owner.key] = router
-    }
-
-    func remove(_ router: Router) {
-        for holder in [router.client, router.links.owner] {
-            if let holder, self.router(of: holder) === router { routersBySlot[Int(holder.slot)] = nil }
+    /// Who keeps the state of a client whose router holds none.
+    var binding: Binding {
+        guard let master = map.soleMaster.map({ context.pools[$0] }) else { return .fanOut([]) }
+        return switch master.readChoices?.policy {
+        case nil, .master, .preferMaster: .oneMaster(.master)
+        case .replica: .oneMaster(.onlyReplicas)
+        case .preferReplica, .any: .oneMaster(.preferablyReplicas)
         }
     }
 
+    /// Counts whole requests of a pinned client for their routes and their master. Returns the row of the last one.
+    public func countPinned(_ requests: Span<UInt8>, at master: UpstreamPool) -> Int? {
+        var start = 0
+        var row: Int?
+        while start < requests.count, let request = Request(in: requests.extracting(start..<requests.count), context.kinds) {
+            let end = start + request.frame.byteCount
+            row = request.row
+            master.tally.count(request.kind)
+            if let row { routeTally.count(requests.extracting(start..<end), request.frame, at: row, map.commands) }
+            start = end
+        }
+        return row
+    }
+
+    func add(_ router: Router) { routers[router.links.owner.key] = router }
     func ended(_ router: Router) { routers[router.links.owner.key] = nil }
 
     /// Returns what the frontend knows of `client`, with what its router keeps.
     func listing(of client: any FrontConnection) -> ListedClient? {
         guard var listed = client.listing(now: context.loop.nowMilliseconds) else { return nil }
-        ClientNumber(listed.id).flatMap(router(numbered:))?.describe(&listed)
+        ClientNumber(listed.id).flatMap { context.routers.router(numbered: $0, pool: pool.index) }?.describe(&listed)
+        if !servers.contains(where: \.greetings.showsLibraries) { listed.library = nil }
         return listed
     }
 
@@ -106,7 +108,7 @@ public final class ServerGroup: MasterWaiter {
     /// Returns whether Redis accepts links with `state`. If the spokesman is late, another node answers; another pool can only accept.
     func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
         func ask(_ server: UpstreamPool) -> SharedLinkAnswer {
-            let answer = self.state(state, at: server).map { server.acceptance(of: $0, slot: slot) } ?? .waiting
+            let answer = server.acceptance(of: state, slot: slot)
             if case .waiting = answer { follow(server) }
             return answer
         }
@@ -115,12 +117,6 @@ public final class ServerGroup: MasterWaiter {
         guard case .waiting = answer, spokesman.pace.isLate, let substitute = substitute(for: spokesman) else { return answer }
         let other = ask(substitute)
         return other.link != nil || substitute.isInCluster(with: spokesman) ? other : answer
-    }
-
-    /// Returns `state` as `server` knows it, because each pool numbers its users; nil if the user is forgotten.
-    func state(_ state: SessionState, at server: UpstreamPool) -> SessionState? {
-        guard state.identity > 0 else { return state }
-        return pool.users.identity(state.identity, at: server).map { state.named(as: SessionState(identity: $0)) }
     }
 
     /// Lets the clients that wait at the group's pool try again when those of `server` do.
@@ -137,9 +133,8 @@ public final class ServerGroup: MasterWaiter {
     public func greeting(for state: SessionState) -> ReplyValue? {
         guard var server = answeringServer ?? spokesman else { return nil }
         if server.pace.isLate, server.greetings.version == nil { server = substitute(for: server) ?? server }
-        guard let there = self.state(state, at: server) else { return nil }
         guard var pairs = (server.greetings.told(protocolVersion: 2) ?? server.greetings.told(protocolVersion: 3))?.elements else {
-            let answer = server.acceptance(of: SessionState(identity: there.identity), slot: 0)
+            let answer = server.acceptance(of: SessionState(identity: state.identity), slot: 0)
             if answer.link == nil { follow(server) }
             return answer.link == nil ? answer.refusal.map(ReplyValue.error) : .error("ERR unknown command 'HELLO'")
         }
@@ -191,7 +186,7 @@ public final class ServerGroup: MasterWaiter {
     func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
         guard context.pools.indices.contains(node) else { return }
         let mirror = context.pools[node]
-        let identity = sender.credentials.map { pool.users.identity(user: $0.user, password: $0.password, at: mirror) } ?? 0
+        let identity = sender.credentials.map { mirror.users.identity(user: $0.user, password: $0.password) } ?? 0
         if mirrors[node]?[identity] == nil {
             // The pool bounds its users, and so the links.
             for (former, link) in mirrors[node] ?? [:] where !mirror.users.isKnown(former) {

@@ -125,8 +125,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard router.pool.hasRoute, context.pools[pool].hasRoute, let node = redirection?.node ?? router.session.masters.master(ofSlot: slot) else {
             return
         }
-        guard let state = router.group.state(router.links.state, at: context.pools[node]) else { return }
-        link = context.pools[node].links.link(carrying: state, mayCallScripts: beginning.callsScript, for: self)
+        link = context.pools[node].links.link(carrying: router.links.state, mayCallScripts: beginning.callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
         link?.isSpent = true
         if let link, link.isReady { begin(on: link) }

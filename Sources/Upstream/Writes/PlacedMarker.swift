@@ -24,9 +24,6 @@ struct PlacedMarker {
         return pool.context.pools[owner]
     }
 
-    /// The identity at ``server`` of the user that has made it; the proxy's own if that one is forgotten.
-    var maker: Int {
-        guard identity > 0, pool.users.isKnown(identity) else { return 0 }
-        return server === pool ? identity : pool.users.identity(identity, at: server) ?? 0
-    }
+    /// The identity of the user that has made it; the proxy's own if that one is forgotten.
+    var maker: Int { identity > 0 && pool.users.isKnown(identity) ? identity : 0 }
 }

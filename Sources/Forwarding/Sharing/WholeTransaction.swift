@@ -43,9 +43,11 @@ public struct WholeTransaction {
 
 extension ClientSession {
     /// Returns the step for the transaction at `start`; nil if it needs the client's own link.
-    mutating func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int) -> Step? {
+    mutating func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int, _ binding: Binding) -> Step? {
         guard !isOverdue, !isRerunning, !serverIsPaused, rules.transactions.includes(state.identity),
-            let whole = WholeTransaction(bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax, run: rules.run)
+            let whole = WholeTransaction(
+                bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax, run: binding.isPlanned ? rules.run : nil
+            )
         else { return nil }
         // It may get a link of its own after all.
         unsharedKind = .multi

@@ -12,8 +12,8 @@ extension ClientSession {
     public var isProven: Bool { !replySizes.isEmpty && replySizes.window(bytesMax: rules.newcomers.awaitedBytesMax) > NewcomerWindow.usualMax }
 
     /// The most requests that may be in flight on the shared link now, or at the router.
-    @inline(__always) var windowNow: Int {
-        if largeCountdown > 0, rules.run != nil { return ownWindow }
+    @inline(__always) func window(_ binding: Binding) -> Int {
+        if largeCountdown > 0, binding.isPlanned { return ownWindow }
         let window = min(rules.inFlightMax, replySizes.window(bytesMax: rules.newcomers.awaitedBytesMax))
         if replySizes.areKnown { return window }
         return min(window, isProven ? 2 * NewcomerWindow.usualMax : rules.newcomers.size)
@@ -35,9 +35,11 @@ extension ClientSession {
     /// Notes `count` complete replies on the shared link, of `bytes` bytes in total.
     public mutating func repliesArrived(_ count: Int, bytes: Int = 0) {
         inFlight = max(0, inFlight &- count)
-        if largeCountdown > 0, rules.run != nil { largeCountdown -= UInt8(min(count, Int(largeCountdown))) }
         replySizes.add(bytes: bytes, completed: count)
     }
+
+    /// Notes that `count` of those replies have come from the router.
+    public mutating func routedRepliesArrived(_ count: Int) { largeCountdown -= UInt8(min(count, Int(largeCountdown))) }
 
     /// Notes bytes of replies that ``repliesArrived(_:bytes:)`` does not get: those on the own link, and those that pass unread.
     public mutating func replyBytesPassed(_ count: Int) { replySizes.add(bytes: count, completed: 0) }

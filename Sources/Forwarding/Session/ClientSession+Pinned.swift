@@ -3,12 +3,13 @@ import RESP
 
 /// Requests of a pinned client. They all go over its own link in the order sent, except for those that the proxy answers.
 extension ClientSession {
-    mutating func nextPinned(_ bytes: Span<UInt8>, from start: Int) -> Step {
+    mutating func nextPinned(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> Step {
         guard let box = pinBox else { return .wait }
         // What is on another link is answered first. Only scans can join each other there.
         guard inFlight == 0 else { return nextScan(bytes, from: start, box) }
         if box.session.isEnding { return .wait }
         if let failure = box.failure { return closeWhenAnswered(failure, from: start, box) }
+        if binding.isPlanned, let step = nextReads(bytes, from: start, box, binding) { return step }
         var end = start
         let (kinds, limits) = (rules.kinds, rules.limits)
         let awaitedMax = rules.allowance < ownWindow ? min(ownWindow, box.session.awaited.count + rules.allowance) : ownWindow
@@ -20,6 +21,7 @@ extension ClientSession {
             guard kind.translation(of: request) == nil, kind != .waitsForReplicas, !isHandledHere(kind, box), !box.session.mustWait(kind) else {
                 break
             }
+            if binding.isPlanned, kind == .spending || kind == .namesClient || kind == .read && end > start && readsElsewhere(box, binding) { break }
             if kind == .readBlocksWhenTold, kind.blocks(request) { break }
             if kind.isReadWhole {
                 guard let whole = ClientRequest(frame, rest, kinds: kinds) else { break }
@@ -29,12 +31,51 @@ extension ClientSession {
             }
             end &+= frame.byteCount
         }
-        return end > start ? .forward(end: end) : nextUnusual(bytes, from: start, box)
+        return end > start ? .forward(end: end) : nextUnusual(bytes, from: start, box, binding)
+    }
+
+    /// Returns whether the next read leaves the own link for a replica. Waiting for the link's replies would cost a round trip.
+    private func readsElsewhere(_ box: PinnedBox, _ binding: Binding) -> Bool {
+        guard box.session.isIndifferentToReads, box.session.runsNextCommand(protocolVersion: state.protocolVersion) else { return false }
+        return binding == .oneMaster(.onlyReplicas) || binding == .oneMaster(.preferablyReplicas) && box.session.awaited.isEmpty
+    }
+
+    /// Returns the step for reads that replicas may answer; nil if the next request is for the own link.
+    private mutating func nextReads(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox, _ binding: Binding) -> Step? {
+        guard !box.session.isStreaming, readsElsewhere(box, binding) else { return nil }
+        var end = start
+        var count = 0
+        rules.run.removeAll()
+        while count < min(window(binding), rules.allowance),
+            let frame = RequestScanner.wholeRequest(bytes.extracting(end..<bytes.count), limits: rules.limits)
+        {
+            let request = Request(frame, in: bytes.extracting(end..<bytes.count), rules.kinds)
+            guard request.kind == .read else { break }
+            rules.run.append(request)
+            end += frame.byteCount
+            count += 1
+        }
+        guard count > 0 else { return nil }
+        partial = nil
+        return mayAnswer(box) && !isMessageBegun ? .share(end: end, count: count, reads: count) : .wait
+    }
+
+    /// Adds the state that the client has on its own link.
+    public func describe(_ client: inout ListedClient) {
+        guard let box = pinBox else { return }
+        client.subscriptions = box.session.subscriptions
+        client.queuedCount = box.session.isInTransaction ? box.session.queuedCount : nil
+        client.isMonitor = box.session.isMonitoring
+        client.isTracking = box.session.options.contains(.tracking)
+        client.isNotEvicted = box.session.options.contains(.noEvict)
+        client.isNotTouching = box.session.options.contains(.noTouch)
+        client.redirection = listener?.value
     }
 
     private func nextScan(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox) -> Step {
         let rest = bytes.extracting(start..<bytes.count)
-        guard partial == nil, inFlight < windowNow, box.session.tie == .none, let frame = RequestScanner.wholeRequest(rest, limits: rules.limits),
+        guard partial == nil, inFlight < window(.oneServer), box.session.tie == .none,
+            let frame = RequestScanner.wholeRequest(rest, limits: rules.limits),
             Request(frame, in: rest, rules.kinds).kind == .scan
         else { return .wait }
         return .translate(.cursor, nil, end: start + frame.byteCount)
@@ -49,7 +90,7 @@ extension ClientSession {
         return count < awaitedMax && (count < rules.inFlightMax || box.sent.totalBytes < rules.clientMemoryBytes / 4 * 3)
     }
 
-    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox) -> Step {
+    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ box: PinnedBox, _ binding: Binding) -> Step {
         let rest = bytes.extracting(start..<bytes.count)
         let outcome = scan(rest)
         if box.session.isStreaming { return streamed(outcome, rest, from: start, box) }
@@ -65,6 +106,12 @@ extension ClientSession {
             }
             let end = start + frame.byteCount
             if request.isEmpty { return .skip(end: end) }
+            if binding.isPlanned, box.session.runsNextCommand(protocolVersion: state.protocolVersion) {
+                noteForPlan(request, frame, rest)
+                if rules.run.requests.first?.isAboutClients == true {
+                    return mayAnswer(box) && !isMessageBegun ? .route(request.encoded, end: end) : .wait
+                }
+            }
             if let translation = request.translation, let step = translate(translation, request, rest.extracting(0..<frame.byteCount), end: end, box)
             {
                 return step

@@ -51,8 +51,8 @@ final class ClientLibraries {
 /// The client's library. Redis shows it in CLIENT INFO and CLIENT LIST, and keeps it after RESET.
 extension ClientSession {
     /// Whether to show the library on the client's own link: only if the command may read it, in which case no other client gets
-    /// the link.
-    public var showsLibrary: Bool { library != nil && !unsharedKind.leavesLinkClean }
+    /// the link. Nothing may go before a login in one write: Redis 8.8 does not answer a refused one while an earlier reply is unsent.
+    public var showsLibrary: Bool { library != nil && !unsharedKind.leavesLinkClean && unsharedKind != .auth && unsharedKind != .hello }
 
     /// Handles a CLIENT SETINFO with these `arguments`, and returns the reply.
     mutating func setInfo(_ arguments: [[UInt8]]) -> [UInt8] {

@@ -8,6 +8,12 @@ public struct Request: Sendable {
     public var row: Int?
     public var kind: CommandKind
 
+    /// Whether it is CLIENT LIST, INFO, KILL or UNBLOCK.
+    public var isAboutClients: Bool {
+        kind == .namesClient
+            || kind == .spending && row.flatMap(CommandTable.standard.name).map { $0 == "client|list" || $0 == "client|info" } == true
+    }
+
     /// Looks up the request that `bytes` begin with.
     @inlinable @inline(__always) public init(_ frame: RequestFrame, in bytes: Span<UInt8>, _ kinds: borrowing CommandKinds) {
         let (name, second) = (bytes.extracting(frame.name), bytes.extracting(frame.second))

@@ -10,9 +10,6 @@ extension PinnedSession {
         case unread(isEnding: Bool)
     }
 
-    /// CLIENT REPLY: which commands get no reply.
-    enum Silence { case none, nextCommand, all }
-
     /// What ties the client to this link for as long as it is connected.
     enum Tie {
         case none

@@ -13,7 +13,7 @@ import RESP
 /// Replies stay in order: a change between the shared and the own link waits for all replies on the former one, and an answer of
 /// the proxy waits for the replies before it (``Step/wait``).
 ///
-/// Behind routes or a cluster, nobody is pinned: the client's router keeps what an own link would (``Step/route(_:end:)``).
+/// Where the ``Binding`` fans out, nobody is pinned: the client's router keeps what an own link would (``Step/route(_:end:)``).
 public struct ClientSession: ~Copyable {
     /// Size from which on an incomplete request is forwarded in pieces instead of being collected, in bytes.
     static let streamedRequestBytes = 64 << 10
@@ -84,6 +84,9 @@ public struct ClientSession: ~Copyable {
     public var isInTransaction: Bool { pinBox?.session.isInTransaction ?? false }
     /// Whether all that was sent on the own link has certainly run.
     public var hasAllRun: Bool { pinBox?.session.hasAllRun ?? true }
+    /// Notes that a router, not the own link, keeps the client's large replies apart from other clients.
+    public mutating func forgetLargeReplies() { largeCountdown = 0 }
+
     /// Whether nothing keeps the client on its own link any longer.
     public var isPinOver: Bool { (pinBox?.session.isOver ?? false) && largeCountdown == 0 }
     /// Whether the client has neither state nor requests in flight on its own link.
@@ -190,18 +193,19 @@ public struct ClientSession: ~Copyable {
 
     /// Returns what to do with the client's bytes from `start` on. Call it until it returns ``Step/needInput``, ``Step/wait`` or
     /// ``Step/close(_:)``, each time from the end of the last step.
-    public mutating func next(_ bytes: Span<UInt8>, from start: Int, _ routed: RoutedState = []) -> Step {
+    public mutating func next(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding = .oneServer) -> Step {
         // A link for a login has the proxy's own user, so no step but that of the login may take one.
         needsLinkForLogin = false
         if !detour.isNone {
             if aftermath?.isSkipping == true { return skipRequest(bytes, from: start) }
-            if pinBox != nil { return nextPinned(bytes, from: start) }
+            if pinBox != nil { return nextPinned(bytes, from: start, binding) }
             if partial?.isPassing == true { return nextPiece(bytes, from: start) }
         }
-        guard isAuthenticated, detour.isNone, largeCountdown == 0 || rules.run != nil else { return nextUnusual(bytes, from: start, nil, routed) }
+        guard isAuthenticated, detour.isNone, largeCountdown == 0 || binding.isPlanned else { return nextUnusual(bytes, from: start, nil, binding) }
         // Read outside the loop, because each access to the rules costs reference counting.
-        let (kinds, limits, run) = (rules.kinds, rules.limits, rules.run)
-        let room = windowNow &- inFlight
+        let (kinds, limits) = (rules.kinds, rules.limits)
+        let run = binding.isPlanned ? rules.run : nil
+        let room = window(binding) &- inFlight
         let allowed = min(room, rules.allowance)
         var (end, count, reads) = (start, 0, 0)
         run?.removeAll()
@@ -213,48 +217,48 @@ public struct ClientSession: ~Copyable {
                 reads &+= 1
             } else if !request.kind.isShareable(serverIsPaused: serverIsPaused) {
                 if count > 0 { break }
-                return nextUnshareable(request, bytes, from: start, countMax: allowed, routed)
+                return nextUnshareable(request, bytes, from: start, countMax: allowed, binding)
             }
             run?.append(request)
             end &+= frame.byteCount
             count &+= 1
         }
         // In parts, a long pipeline would take a round trip for each.
-        if count >= room, end < bytes.count, replySizes.areKnown, leavesSharedLink() { return next(bytes, from: start, routed) }
-        return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, routed)
+        if count >= room, end < bytes.count, replySizes.areKnown, leavesSharedLink() { return next(bytes, from: start, binding) }
+        return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, binding)
     }
 
     /// Handles a whole request that is no plain read or write.
-    private mutating func nextUnshareable(_ request: Request, _ bytes: Span<UInt8>, from start: Int, countMax: Int, _ routed: RoutedState) -> Step {
+    private mutating func nextUnshareable(_ request: Request, _ bytes: Span<UInt8>, from start: Int, countMax: Int, _ binding: Binding) -> Step {
         let (kind, end) = (request.kind, start &+ request.frame.byteCount)
-        if kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: countMax) { return transaction }
-        if rules.run == nil, let translation = kind.translation(of: bytes.extracting(start..<end)) {
+        unsharedKind = kind
+        if kind == .multi, let transaction = wholeTransaction(bytes, from: start, countMax: countMax, binding) { return transaction }
+        if !binding.isPlanned, let translation = kind.translation(of: bytes.extracting(start..<end)) {
             return inFlight == 0 || translation == .cursor ? .translate(translation, nil, end: end) : .wait
         }
         // A shared link has one database, so each SELECT within a pipeline would wait for the replies before it.
-        if kind == .select, inFlight > 0, end < bytes.count, rules.run == nil { _ = leavesSharedLink() }
-        guard kind.needsOwnLinkAsItIs else { return nextUnusual(bytes, from: start, request.frame, routed) }
-        unsharedKind = kind
-        rules.run?.set(request)
-        if kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue, routed.isEmpty,
+        if kind == .select, inFlight > 0, end < bytes.count, !binding.isPlanned { _ = leavesSharedLink() }
+        guard kind.needsOwnLinkAsItIs else { return nextUnusual(bytes, from: start, request.frame, binding) }
+        if binding.isPlanned { rules.run.set(request) }
+        if kind.callsScript, rules.scripts.limitMicroseconds > 0, !isRerunning, !isOverdue, binding.held.isEmpty,
             let name = ShortScripts.Name(bytes.extracting(start..<end).extracting(request.frame.second))
         {
             return .callScript(name, kind, end: end)
         }
-        return rules.run != nil ? .route(nil, end: end) : inFlight == 0 ? .needLink(end: end) : .wait
+        return binding.routes(request, blocks: true) ? .route(nil, end: end) : inFlight == 0 ? .needLink(end: end) : .wait
     }
 
     /// Handles everything else.
     ///
     /// - Parameter known: the request at `start`, if it has already been parsed.
-    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?, _ routed: RoutedState) -> Step {
+    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?, _ binding: Binding) -> Step {
         let rest = bytes.extracting(start..<bytes.count)
         switch known.map(RequestScanner.Outcome.complete) ?? scan(rest) {
-        case .incomplete: return incomplete(rest, from: start)
+        case .incomplete: return incomplete(rest, from: start, binding)
         case .nothing(let count): return .skip(end: start + count)
         case .malformed(let error): return inFlight > 0 ? .wait : .close(error.reply)
         case .complete(let frame):
-            guard inFlight < windowNow else { return .wait }
+            guard inFlight < window(binding) else { return .wait }
             let end = start + frame.byteCount
             // The server is not asked about the words of a stranger.
             guard let request = ClientRequest(frame, rest, kinds: isAuthenticated ? rules.kinds : rules.builtInKinds) else {
@@ -262,33 +266,40 @@ public struct ClientSession: ~Copyable {
             }
             if request.isEmpty { return .skip(end: end) }
             if request.kind == .crossProtocol { return inFlight > 0 ? .wait : .closeCrossProtocol }
-            guard isAuthenticated else { return inFlight > 0 ? .wait : unauthenticated(request, end: end) }
+            guard isAuthenticated else { return inFlight > 0 ? .wait : unauthenticated(request, end: end, binding) }
             if aftermath != nil {
                 if inFlight > 0 { return .wait }
                 if let reply = replyAfterLoss(to: request) { return .answer(reply, end: end) }
             }
-            if let run = rules.run {
-                if let encoded = request.encoded { run.read(encoded.span, rules.kinds) } else { run.set(Request(frame, in: rest, rules.kinds)) }
-            }
+            if binding.isPlanned { noteForPlan(request, frame, rest) }
             if request.kind.isShareable(blocks: request.blocks, serverIsPaused: serverIsPaused), largeCountdown == 0 {
                 let reads = request.kind.commandClass == .read ? 1 : 0
                 return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
             }
-            if rules.run != nil, let step = route(request, rest.extracting(0..<frame.byteCount), end: end, routed) { return step }
-            if rules.run != nil, request.kind == .select, let database = request.database { return .select(database, end: end) }
-            if rules.run == nil, request.kind == .scan { return .translate(.cursor, request.encoded, end: end) }
-            return inFlight > 0 ? .wait : unshared(request, end: end)
+            if binding.isPlanned, let step = route(request, rest.extracting(0..<frame.byteCount), end: end, binding) { return step }
+            if binding.isPlanned, request.kind == .select, let database = request.database { return .select(database, end: end) }
+            if !binding.isPlanned, request.kind == .scan { return .translate(.cursor, request.encoded, end: end) }
+            return inFlight > 0 ? .wait : unshared(request, end: end, binding)
         }
     }
 
-    /// Returns the step for a request behind routes or a cluster; nil if it is the same as before one master.
-    private mutating func route(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ routed: RoutedState) -> Step? {
+    func noteForPlan(_ request: ClientRequest, _ frame: RequestFrame, _ bytes: Span<UInt8>) {
+        if let encoded = request.encoded { rules.run.read(encoded.span, rules.kinds) } else { rules.run.set(Request(frame, in: bytes, rules.kinds)) }
+    }
+
+    /// Returns the step for a request that is planned; nil if the session answers it.
+    private mutating func route(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ binding: Binding) -> Step? {
         let isServed = state.identity != SessionState.unauthenticated
-        guard !routed.leavesToSession(request, checksPasswords: !asksRedis, isServed: isServed),
+        guard !binding.leavesToSession(request, checksPasswords: !asksRedis, isServed: isServed),
             RefusedRequest.refusal(request, rules.knownLinkIDs) == nil
         else { return nil }
         unsharedKind = request.kind
-        if request.kind == .scan, routed.contains(.transaction), request.encoded.map({ ScanCursor.isMarked($0.span) }) ?? ScanCursor.isMarked(bytes) {
+        guard let known = rules.run.requests.first, binding.routes(known, blocks: request.blocks) else {
+            return inFlight > 0 ? .wait : .needLink(end: end)
+        }
+        if request.kind == .scan, binding.held.contains(.transaction),
+            request.encoded.map({ ScanCursor.isMarked($0.span) }) ?? ScanCursor.isMarked(bytes)
+        {
             return inFlight > 0 ? .wait : .answer(RefusedRequest.cursor.reply, end: end)
         }
         return .route(request.encoded, end: end)
@@ -315,7 +326,7 @@ public struct ClientSession: ~Copyable {
     /// The longest request before authentication, in bytes: a HELLO with the longest password, a user and a name.
     private var unauthenticatedBytesMax: Int { rules.limits.unauthenticatedBulkBytesMax + 4096 }
 
-    private mutating func incomplete(_ rest: Span<UInt8>, from start: Int) -> Step {
+    private mutating func incomplete(_ rest: Span<UInt8>, from start: Int, _ binding: Binding) -> Step {
         if !isAuthenticated, rest.count > unauthenticatedBytesMax { return .close(ClientAuthentication.requestTooLong) }
         guard isAuthenticated, rest.count >= Self.streamedRequestBytes else { return .needInput }
         let head = partial?.scanner.incompleteHead
@@ -339,7 +350,7 @@ public struct ClientSession: ~Copyable {
             return .skip(end: start)
         }
         unsharedKind = request.kind
-        guard rules.run != nil, let partial, let head else { return inFlight > 0 ? .wait : .needLink(end: nil) }
+        guard binding.isPlanned, let partial, let head else { return inFlight > 0 ? .wait : .needLink(end: nil) }
         let announcedBytes = partial.scanner.announcedBytes
         partial.isCollected = announcedBytes < Self.routedInPiecesBytes || inFlight == 0
         guard announcedBytes >= Self.routedInPiecesBytes else { return .needInput }
@@ -349,7 +360,7 @@ public struct ClientSession: ~Copyable {
     }
 
     /// Handles a request that cannot use the shared link, with nothing in flight before it.
-    private mutating func unshared(_ request: ClientRequest, end: Int) -> Step {
+    private mutating func unshared(_ request: ClientRequest, end: Int, _ binding: Binding) -> Step {
         unsharedKind = request.kind
         needsLinkForLogin =
             (request.kind == .auth && (2...3).contains(request.argumentCount))
@@ -358,7 +369,7 @@ public struct ClientSession: ~Copyable {
         if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs) { return .answer(refusal.reply, end: end) }
         // Redis decides what a client's own user may do.
         let isRedisToSay =
-            state.identity != 0 && rules.run == nil && request.kind != .quit && request.kind != .reset && request.kind != .clusterQuestion
+            state.identity != 0 && !binding.isPlanned && request.kind != .quit && request.kind != .reset && request.kind != .clusterQuestion
         if isRedisToSay, request.kind != .auth || rules.authentication == nil {
             return .needLink(end: end)
         }
@@ -366,12 +377,12 @@ public struct ClientSession: ~Copyable {
         case .clusterQuestion: return .describeCluster(request.arguments, end: end)
         case .quit: return .close(LocalReply.ok)
         case .reset: return request.argumentCount == 1 ? .reset(LocalReply.reset, end: end) : .answer(LocalReply.wrongCount("reset"), end: end)
-        case .select where largeCountdown > 0 && rules.run == nil: return .needLink(end: end)
+        case .select where largeCountdown > 0 && !binding.isPlanned: return .needLink(end: end)
         case .select: return request.database.map { .select($0, end: end) } ?? .needLink(end: end)
-        case .hello: return hello(request, end: end)
+        case .hello: return hello(request, end: end, binding)
         case .auth:
             if let authentication = rules.authentication { return verdict(authentication.auth(request.arguments), end: end) }
-            guard rules.run != nil, let password = request.arguments.last else { return .needLink(end: end) }
+            guard binding.isPlanned, let password = request.arguments.last else { return .needLink(end: end) }
             return .logIn(user: request.argumentCount == 3 ? request.arguments[1] : nil, password: password, version: nil, name: nil, end: end)
         case .clientSetName where request.argumentCount == 3:
             guard LocalReply.isName(request.arguments[2]) else { return .answer(LocalReply.invalidName, end: end) }
@@ -386,11 +397,11 @@ public struct ClientSession: ~Copyable {
         }
     }
 
-    mutating func unauthenticated(_ request: ClientRequest, end: Int) -> Step {
+    mutating func unauthenticated(_ request: ClientRequest, end: Int, _ binding: Binding) -> Step {
         switch request.kind {
         case .quit: return .close(LocalReply.ok)
         case .reset: return request.argumentCount == 1 ? .reset(LocalReply.reset, end: end) : .answer(LocalReply.wrongCount("reset"), end: end)
-        case .hello: return hello(request, end: end)
+        case .hello: return hello(request, end: end, binding)
         case .auth:
             guard let authentication = rules.authentication else { return .answer(ClientAuthentication.required, end: end) }
             return verdict(authentication.auth(request.arguments), end: end)
@@ -409,7 +420,7 @@ public struct ClientSession: ~Copyable {
 
     /// Answers HELLO with what the server replied on a shared link. Redis itself answers if there are credentials for it, or if
     /// it would refuse the request; behind routes or a cluster, no link of the client's own is there for that.
-    private mutating func hello(_ request: ClientRequest, end: Int) -> Step {
+    private mutating func hello(_ request: ClientRequest, end: Int, _ binding: Binding) -> Step {
         var arguments = request.arguments
         if let authentication = rules.authentication {
             switch authentication.hello(arguments, isAuthenticated: isAuthenticated) {
@@ -422,10 +433,10 @@ public struct ClientSession: ~Copyable {
         guard arguments.count > 1 else { return .greet(version: state.protocolVersion, name: nil, end: end) }
         let hello = HelloRequest(arguments)
         guard let version = hello.version, version == 2 || version == 3, hello.isWellFormed else {
-            guard rules.run != nil else { return .needLink(end: end) }
+            guard binding.fansOut else { return .needLink(end: end) }
             return .answer(hello.version == 2 || hello.version == 3 ? LocalReply.invalidHello : LocalReply.unsupportedProtocol, end: end)
         }
-        guard rules.run != nil || arguments.count == (hello.name == nil ? 2 : 4) else { return .needLink(end: end) }
+        guard binding.isPlanned || arguments.count == (hello.name == nil ? 2 : 4) else { return .needLink(end: end) }
         if let name = hello.name, !LocalReply.isName(name) { return .answer(LocalReply.invalidName, end: end) }
         return hello.password.map { .logIn(user: hello.user, password: $0, version: version, name: hello.name, end: end) }
             ?? .greet(version: version, name: hello.name, end: end)

@@ -9,8 +9,9 @@ extension ClientSession {
     /// Refuses the next request, because the client has sent too many. Returns nil if it must be taken nevertheless.
     ///
     /// A refused MULTI succeeds, to be aborted by its EXEC: otherwise the commands after it would run one by one.
-    public mutating func refuseNext(_ bytes: Span<UInt8>, from start: Int, with refusal: [UInt8], _ routed: RoutedState = []) -> Step? {
-        guard isAuthenticated, !isMidRequest, aftermath?.decidesNext != true, !isEndless, routed.isDisjoint(with: [.transaction, .silent]) else {
+    public mutating func refuseNext(_ bytes: Span<UInt8>, from start: Int, with refusal: [UInt8], _ binding: Binding = .oneServer) -> Step? {
+        guard isAuthenticated, !isMidRequest, aftermath?.decidesNext != true, !isEndless, binding.held.isDisjoint(with: [.transaction, .silent])
+        else {
             return nil
         }
         if let box = pinBox, box.session.isInTransaction || box.session.isSilent { return nil }
@@ -22,7 +23,7 @@ extension ClientSession {
         else { return nil }
         switch request.kind {
         case .quit, .reset, .auth, .hello, .crossProtocol: return nil
-        case .multi where isPinned || !routed.isEmpty: return nil
+        case .multi where isPinned || !binding.held.isEmpty: return nil
         default: break
         }
         guard awaitedCount == 0 else { return .wait }

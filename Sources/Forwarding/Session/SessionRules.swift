@@ -23,8 +23,8 @@ public final class SessionRules {
     /// The link ids that clients know.
     let knownLinkIDs: KnownLinkIDs
     let newcomers: NewcomerWindow
-    /// Gets the requests of each step behind routes or a cluster, where later stages need them. Nil before one master.
-    let run: RequestRun?
+    /// Gets the requests of each step that is planned, because later stages need them.
+    let run: RequestRun
     /// The most requests that the next step may take. Lowered for a client whose rate is limited.
     public var allowance = Int.max
     /// Returns whether a client may take a link of its own that it could do without.
@@ -35,7 +35,7 @@ public final class SessionRules {
         kinds: CommandKinds = .standard, tally: CommandTally = CommandTally(), knownLinkIDs: KnownLinkIDs = KnownLinkIDs(),
         newcomers: NewcomerWindow = NewcomerWindow(), limits: RESPLimits, authentication: ClientAuthentication?, inFlightMax: Int = 1024,
         keepsClients: Bool = true, clientMemoryBytes: Int = 1 << 20, rerunAgeMax: Int = .max,
-        transactions: TransactionTrust = TransactionTrust(isPossible: false), scripts: ShortScripts = ShortScripts(), run: RequestRun? = nil
+        transactions: TransactionTrust = TransactionTrust(isPossible: false), scripts: ShortScripts = ShortScripts(), run: RequestRun = RequestRun()
     ) {
         self.run = run
         self.kinds = kinds

@@ -17,7 +17,7 @@ public struct SessionState: Sendable, Hashable {
         self.name = name
     }
 
-    /// The user that commands run as: a number that the pool assigns to each pair of user and password, 0 for the proxy's own, or
+    /// The user that commands run as: a number that the loop assigns to each pair of user and password, 0 for the proxy's own, or
     /// ``unauthenticated``.
     public var identity: Int {
         get { Int(identityNumber) }

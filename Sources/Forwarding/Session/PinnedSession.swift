@@ -32,7 +32,7 @@ struct PinnedSession: ~Copyable {
     /// command is likely to block.
     private var asksForTransaction = false
     /// Active subscriptions, by kind.
-    private var subscriptions = SubscriptionCounts()
+    private(set) var subscriptions = SubscriptionCounts()
     /// The last command gets no reply, so it is unknown when it has run.
     private(set) var isUnconfirmed = false
     /// Part of a large request was sent.
@@ -42,6 +42,8 @@ struct PinnedSession: ~Copyable {
     /// Whether a script was sent, and whether a transaction was begun, whose result would hide the script's error.
     private(set) var hasSent = (script: false, transaction: false, watchAfterScript: false, queuedReconfiguration: false)
 
+    /// Number of commands that were sent since MULTI.
+    private(set) var queuedCount = 0
     var isInTransaction: Bool { transaction != .none }
     var isSilent: Bool { silence == .all }
     var skipsNextReply: Bool { silence == .nextCommand }
@@ -72,6 +74,14 @@ struct PinnedSession: ~Copyable {
     var isSubscribed: Bool { !subscriptions.isEmpty }
     /// Whether the server may send messages at any time. Then no reply may come from another link.
     var isSentMessages: Bool { isSubscribed || options.contains(.tracking) || isEndless }
+    /// Whether a read would have the same effect on any other link.
+    var isIndifferentToReads: Bool { !isWatching && options.isSubset(of: .noEvict) && tie == .none }
+
+    /// Returns whether the server would run the next command at once, and answer it.
+    func runsNextCommand(protocolVersion: Int) -> Bool {
+        !isEndless && silence == .none && !isUnconfirmed && !isInTransaction && !asksForTransaction && (!isSubscribed || protocolVersion == 3)
+    }
+
     var isBlocking: Bool { awaited.blockingCount > 0 }
 
     /// How much of the next reply is needed besides its first byte.
@@ -150,6 +160,7 @@ struct PinnedSession: ~Copyable {
     /// - Parameter arguments: all arguments, if the kind needs them.
     mutating func sent(_ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]]) {
         if !kind.leavesLinkClean { isSpent = true }
+        queuedCount = kind == .multi ? 0 : queuedCount &+ 1
         if kind == .watch, hasSent.script { hasSent.watchAfterScript = true }
         if kind.mayForgeReplies { hasSent.script = true } else if kind == .multi { hasSent.transaction = true }
         // The server closes the link after it, and no other one may take its place.
@@ -161,8 +172,7 @@ struct PinnedSession: ~Copyable {
             following = .unread(isEnding: false)
             return
         }
-        if silence != .none, kind != .clientReply {
-            if silence == .nextCommand { silence = .none }
+        if kind != .clientReply, silence.swallowsNext() {
             isUnconfirmed = true
             // What follows looks different, and only a reply would tell whether it does.
             if Self.changesReplies(kind) { following = .unread(isEnding: false) }
@@ -226,18 +236,10 @@ struct PinnedSession: ~Copyable {
     }
 
     private mutating func sentClientReply(_ arguments: [[UInt8]]) {
-        let word = arguments.count == 3 ? arguments[2] : []
-        if ASCII.equalsIgnoringCase(word, "OFF") {
-            silence = .all
-            isUnconfirmed = true
-        } else if ASCII.equalsIgnoringCase(word, "SKIP") {
-            if silence != .all { silence = .nextCommand }
-            isUnconfirmed = true
-        } else if ASCII.equalsIgnoringCase(word, "ON") {
-            silence = .none
-            awaited.append(.replyOn)
-        } else if silence != .none {
-            if silence == .nextCommand { silence = .none }
+        if let next = silence.after(arguments) {
+            silence = next
+            if next == .none { awaited.append(.replyOn) } else { isUnconfirmed = true }
+        } else if silence.swallowsNext() {
             isUnconfirmed = true
         } else {
             awaited.append(.plain)

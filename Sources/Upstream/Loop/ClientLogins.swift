@@ -1,0 +1,76 @@
+import Access
+
+/// Numbers the pairs of user and password that the clients of a loop have logged in with, so that links to any server can be opened for
+/// them. Passwords are kept in memory only, and never shown.
+///
+/// A number is never reused. A pair is kept while a client uses it, so the limit on clients bounds them. Of the unused ones, the oldest make
+/// room for new ones. Those of the configuration (`user=` in `http.acl`) stay.
+final class ClientLogins {
+    struct Login {
+        let user: [UInt8]?
+        let password: Secret
+        fileprivate var clientCount = 0
+        fileprivate var isConfigured = false
+    }
+
+    /// What AUTH without a user means.
+    static let defaultUser = Array("default".utf8)
+
+    private unowned let context: LoopContext
+    private var logins: [Int: Login] = [:]
+    /// The numbers, by the hash of user and password.
+    private var numbers: [Int: Int] = [:]
+    private var unused: Set<Int> = []
+    private var lastNumber = 0
+
+    init(_ context: LoopContext) { self.context = context }
+
+    var usedCount: Int { logins.count - unused.count }
+    subscript(number: Int) -> Login? { logins[number] }
+
+    func number(user: [UInt8]?, password: [UInt8], isConfigured: Bool, unusedMax: Int) -> Int {
+        let number = knownNumber(user, password) ?? add(user, password, unusedMax: unusedMax)
+        if isConfigured {
+            logins[number]?.isConfigured = true
+            unused.remove(number)
+        }
+        return number
+    }
+
+    func clientChanged(from old: Int, to new: Int) {
+        logins[old]?.clientCount -= 1
+        logins[new]?.clientCount += 1
+        if let left = logins[old], left.clientCount == 0, !left.isConfigured { unused.insert(old) }
+        unused.remove(new)
+    }
+
+    private func knownNumber(_ user: [UInt8]?, _ password: [UInt8]) -> Int? {
+        guard let number = numbers[Self.hash(user, password)], let known = logins[number] else { return nil }
+        return user ?? Self.defaultUser == known.user ?? Self.defaultUser && known.password.matches(password.span) ? number : nil
+    }
+
+    private func add(_ user: [UInt8]?, _ password: [UInt8], unusedMax: Int) -> Int {
+        let surplus = unused.count + 1 - unusedMax
+        if surplus > 0 { for number in unused.sorted().prefix(surplus) { forget(number) } }
+        lastNumber += 1
+        logins[lastNumber] = Login(user: user, password: Secret(password))
+        numbers[Self.hash(user, password)] = lastNumber
+        unused.insert(lastNumber)
+        return lastNumber
+    }
+
+    private func forget(_ number: Int) {
+        guard let login = logins.removeValue(forKey: number) else { return }
+        numbers[Self.hash(login.user, login.password.revealedBytes)] = nil
+        unused.remove(number)
+        for pool in context.pools { pool.users.forget(number) }
+    }
+
+    /// The hash is keyed anew in each process, so the time of a lookup tells nothing of a password.
+    private static func hash(_ user: [UInt8]?, _ password: [UInt8]) -> Int {
+        var hasher = Hasher()
+        hasher.combine(user ?? defaultUser)
+        hasher.combine(password)
+        return hasher.finalize()
+    }
+}
