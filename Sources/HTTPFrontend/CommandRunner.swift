@@ -182,7 +182,7 @@ struct CommandRunner {
         if kind == .waitsForReplicas {
             request.withUnsafeBytes { link.submitWait($0, about: owner, for: owner) }
         } else {
-            if let ends = StreamEnds(request.span, kind: kind) { link.ask(for: ends) }
+            if let ends = StreamEnds(request.span) { link.ask(for: ends) }
             submit(request, count: 1, link)
         }
     }

@@ -224,7 +224,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Sends an XREAD with `$`.
     func readNewEntries(_ request: [UInt8]) -> RESPConnection.StepResult {
         request.withUnsafeBytes(count)
-        if let ends = StreamEnds(request.span, kind: .readBlocksWhenTold) { link?.ask(for: ends) }
+        if let ends = StreamEnds(request.span) { link?.ask(for: ends) }
         link?.send(request)
         return .done
     }

@@ -75,7 +75,7 @@ struct SimulatedRun {
                 isPausing = false
                 let count = world.random.number(1...8)
                 for number in 1...count where !isPausing && !world.session.holdsUpRequests {
-                    world.session.hasMoreInput = number < count
+                    world.options.hasMoreInput = number < count
                     submit()
                 }
                 world.flush()

@@ -56,6 +56,8 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     var violations: [String] = []
     /// Whether the client has state on its links.
     var keepsOwnLinks = false
+    /// For the next requests.
+    var options = SubmitOptions()
     /// Called for each request that a node answers, for each link that is lost, and with the former map.
     var served: ([String], _ reply: String, ModelLink) -> Void = { _, _, _ in }
     var lost: (ModelLink) -> Void = { _ in }
@@ -146,7 +148,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         guard !isOver, let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()) else { return }
         let kind = CommandKinds.standard.kind(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
         if keepsOwnLinks || ![.multi, .exec, .discard].contains(kind) && !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
-        session.submit(request, now: now)
+        session.submit(request, options, now: now)
     }
 
     func flush() { session.flush() }

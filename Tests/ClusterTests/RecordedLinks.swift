@@ -19,8 +19,8 @@ extension ClusterSession {
     convenience init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ cluster: ClusterMap) { self.init(links, answers, ShardMap(cluster)) }
     func mapChanged(_ cluster: ClusterMap, now: Int) { mapChanged(ShardMap(cluster), now: now) }
 
-    func submit(_ request: [UInt8], now: Int) {
-        if let known = Request(in: request.span, .standard) { submit(request.span, known, now: now) }
+    func submit(_ request: [UInt8], _ options: SubmitOptions = SubmitOptions(), now: Int) {
+        if let known = Request(in: request.span, .standard) { submit(request.span, known, options, now: now) }
     }
 }
 

@@ -9,7 +9,7 @@ struct RecoveryPolicyTests {
 
     private func resumed(_ line: String, after replies: [String]) -> ReturnedRequest {
         let read = encoded(line)
-        var ends = StreamEnds(read.span, kind: .readBlocksWhenTold)
+        var ends = StreamEnds(read.span)
         for reply in replies {
             for (index, byte) in reply.utf8.enumerated() {
                 let part = [byte]

@@ -23,11 +23,11 @@ public struct MirrorCopy {
     let sender: Sender
     /// The name of the command if the replies can be compared; otherwise empty.
     private(set) var comparedName: [UInt8] = []
-    /// Whether the request may be woken by another client's write.
-    let mayBlock: Bool
     private let commands: [MirroredCommand]
     private let isTransaction: Bool
     private let routes: KeyRoutes
+    /// The first key of a transaction; otherwise empty.
+    private let firstKey: [UInt8]
     /// One throw of the dice for the whole, so that no mirror gets half a transaction.
     private let draw: Int
 
@@ -38,12 +38,12 @@ public struct MirrorCopy {
         _ requests: Span<UInt8>, isTransaction: Bool, _ routes: KeyRoutes, _ table: CommandRoutes, _ sender: Sender, protocolVersion: Int, draw: Int
     ) {
         commands = KeptRequest.all(in: requests).compactMap { MirroredCommand($0, table) }
-        mayBlock = !isTransaction && commands.contains(where: \.mayBlock)
+        firstKey = isTransaction ? commands.lazy.compactMap(\.firstKey).first ?? [] : []
         self.isTransaction = isTransaction
         self.routes = routes
         self.sender = sender
         self.draw = draw
-        let mirrors = commands.flatMap { $0.mirrors(routes) }.filter(isChosen)
+        let mirrors = commands.flatMap { $0.mirrors(routes, neighbour: firstKey) }.filter(isChosen)
         guard let first = commands.first, !mirrors.isEmpty else { return nil }
         if !isTransaction, mirrors.contains(where: \.comparesReplies), first.isComparable(protocolVersion: protocolVersion) {
             comparedName = first.name
@@ -63,7 +63,7 @@ public struct MirrorCopy {
         var deliveries: [Delivery] = []
         for (command, result) in zip(commands, results) {
             for piece in command.effect(after: result)?.pieces(routes) ?? [] {
-                for mirror in piece.mirrors(routes) where isChosen(mirror) {
+                for mirror in piece.mirrors(routes, neighbour: firstKey) where isChosen(mirror) {
                     if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
                         deliveries[index].requests.append(piece.forServers(routes))
                     } else {

@@ -41,8 +41,15 @@ struct MirroredCommand {
         return !hasOtherValues && !isDivisible && !mayBlock && !ReplyComparison.hasIncomparableOption(request.span)
     }
 
+    var firstKey: [UInt8]? {
+        let request = request
+        return table.keys(of: request.span)?.first.map { Array(request[$0]) }
+    }
+
     /// Returns the mirrors of all its keys. Every mirror must have the scripts that later commands call.
-    func mirrors(_ routes: KeyRoutes) -> [KeyRoutes.Mirror] {
+    ///
+    /// - Parameter neighbour: the key whose route counts if the command has none.
+    func mirrors(_ routes: KeyRoutes, neighbour: [UInt8]) -> [KeyRoutes.Mirror] {
         guard traits.firstKey > 0 || row.flatMap(table.table.name).map(Self.scriptChanges.contains) != true else {
             return routes.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) }
         }
@@ -51,7 +58,7 @@ struct MirroredCommand {
         }
         let request = request
         guard let keys = table.keys(of: request.span), !keys.isEmpty else {
-            return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: Span())?.mirrors ?? []
+            return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: neighbour.span)?.mirrors ?? []
         }
         var mirrors: [KeyRoutes.Mirror] = []
         for key in keys {

@@ -28,6 +28,18 @@ enum RoutedKeys {
         return output
     }
 
+    /// Returns `request` with the keys of `original`, which has as many arguments.
+    static func withKeys(of original: [UInt8], in request: [UInt8]) -> [UInt8] {
+        let keys = Set(CommandKeys.all(of: original.span) ?? [])
+        var arguments = RequestArguments.all(of: request.span)
+        var reader = ReplyReader()
+        _ = reader.next(in: original.span)
+        for position in arguments.indices {
+            if let range = reader.nextBulkString(in: original.span), keys.contains(range) { arguments[position] = Array(original[range]) }
+        }
+        return CommandWriter.encode(arguments)
+    }
+
     /// Returns the keys of `request` by the names that the servers have for them.
     static func names(in request: Span<UInt8>, _ routes: KeyRoutes, _ commands: CommandRoutes = .acrossPools) -> [[UInt8]: [UInt8]] {
         var names: [[UInt8]: [UInt8]] = [:]

@@ -13,8 +13,7 @@ public enum ClusterReply {
     }
 
     static let ok = LocalReply.ok
-    static let queued = Array("+QUEUED\r\n".utf8)
-    static let null = Array("_\r\n".utf8)
+    static let queued = TransactionStep.queued
     static let nullArray = Array("*-1\r\n".utf8)
     static let crossSlot = Array("-CROSSSLOT Keys in request don't hash to the same slot\r\n".utf8)
     static let crossRoute = Array("-CROSSROUTE Keys of this command are in different pools; it was not executed\r\n".utf8)
@@ -23,10 +22,7 @@ public enum ClusterReply {
         "-ERR cursor may have missed keys: masters both give and get slots; start again at 0 when they are done\r\n".utf8)
     public static let noRoute = Array("-ERR no route leads this key to a pool; the command was not executed\r\n".utf8)
     static let noReplica = Array("-NOREPLICA no replica can answer, and reads may not go to the master; the command was not executed\r\n".utf8)
-    static let nestedMulti = Array("-ERR MULTI calls can not be nested\r\n".utf8)
-    static let watchInMulti = Array("-ERR WATCH inside MULTI is not allowed\r\n".utf8)
     static let aborted = Array("-EXECABORT Transaction discarded because of previous errors.\r\n".utf8)
-    static let abortedByExec = Array("-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command\r\n".utf8)
     static let transactionTooLarge = Array("-ERR the commands of this transaction take more than 1 GB\r\n".utf8)
     static let notInMulti = Array("-ERR Command not allowed inside a transaction\r\n".utf8)
     static let wholeInMulti = Array("-ERR this command concerns all masters of the cluster, and a transaction runs on one\r\n".utf8)

@@ -9,16 +9,11 @@ extension ClusterSession {
     /// How long to wait before the same request is refused again, in milliseconds.
     private static let pauseMilliseconds = 10
 
-    /// Decides whether a replica may answer the request that is submitted next.
-    func considerReplicas(at tablePlace: Int?) {
-        mayAskReplica = watch == nil && links.mayAskReplicas && tablePlace.map { commands.isForReplicas(at: $0) } == true
-    }
-
-    /// Returns the node for the current request: the owner of `slot`, or a replica of it. Nil if there is none now.
-    @inline(__always) func server(of slot: Int) -> ClusterMap.Node? {
+    /// Returns the node for a request: the owner of `slot`, or a replica of it. Nil if there is none now.
+    @inline(__always) func server(of slot: Int, isRead: Bool) -> ClusterMap.Node? {
         guard let owner = map.owner(of: slot) else { return nil }
         // A replica does not know which keys have left already.
-        guard mayAskReplica, !map.isMoving(slot) else { return owner }
+        guard isRead, !map.isMoving(slot) else { return owner }
         return switch chooseServer(for: owner) {
         case .master: owner
         case .replica(let node): node
@@ -52,13 +47,11 @@ extension ClusterSession {
         case .master: return nil
         case .later: return false
         case .nobody:
-            complete(request.place, ClusterReply.noReplica, part: request.part)
+            complete(request.record, ClusterReply.noReplica, part: request.part)
             return true
         case .replica(let node):
             guard links.canSend(to: node) else { return isRefused(request, byReplica: node) }
-            var awaited = ReplyLane.Awaited(place: request.place, part: Int32(request.part), slot: Int32(request.slot))
-            (awaited.isRerun, awaited.isRead) = (request.isRerun, true)
-            lane(of: node).append(request.request.span, awaited)
+            put(request, into: lane(of: node))
             return true
         }
     }
@@ -88,11 +81,11 @@ extension ClusterSession {
     /// Runs a read elsewhere that a replica has refused.
     func readRefused(_ request: [UInt8], _ next: ReplyLane.Awaited, _ lane: ReplyLane) {
         lane.readWasRefused(now: now, avoidanceMax: Self.avoidanceMilliseconds)
-        let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
-        gathered[next.place] = answer
-        var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
-        if answer.refusedSince == 0 { answer.refusedSince = now } else { again.notBefore = now + Self.pauseMilliseconds }
-        (again.since, again.isRerun, again.mayAskReplica) = (answer.refusedSince, next.isRerun, true)
+        let record = pending.record(at: next.place)
+        var again = WaitingRequest(record, returned: request, next)
+        if record.refusedSince == 0 { record.refusedSince = now } else { again.notBefore = now + Self.pauseMilliseconds }
+        again.since = record.refusedSince
+        again.isRerun = next.isRerun
         insert(again)
         pump(now: now)
     }

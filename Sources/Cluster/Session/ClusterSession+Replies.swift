@@ -5,6 +5,8 @@ import Routing
 
 /// Replies: each is passed on in its turn.
 extension ClusterSession {
+    private var head: Int { pending.head }
+
     /// Handles the next replies of `node`.
     ///
     /// - Parameter ends: where each whole reply ends. What follows the last one is a part of the next reply.
@@ -12,7 +14,8 @@ extension ClusterSession {
         let lane = lane(of: node)
         var (start, index) = (0, 0)
         while index < ends.count {
-            let run = gathered.isEmpty ? passOnRun(bytes, from: start, ends, index, lane) : gatherRun(bytes, from: start, ends, index, lane)
+            var run = passOnRun(bytes, from: start, ends, index, lane)
+            if run == 0 { run = gatherRun(bytes, from: start, ends, index, lane) }
             if run == 0 { received(UnsafeRawBufferPointer(rebasing: bytes[start..<ends[index]]), isEnd: true, lane) }
             index += max(1, run)
             start = ends[index - 1]
@@ -22,30 +25,30 @@ extension ClusterSession {
 
     /// Passes on all replies in one piece whose turn it is. Returns their number.
     private func passOnRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
-        guard pushes.isEmpty, refusedSlots.isEmpty, outline == nil else { return 0 }
+        guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
         var count = 0
         while index + count < ends.count, let next = lane.awaited.first, next.place == head {
+            if let record = pending[head], record.answer != nil || record.outline != nil { break }
             lane.awaited.dropFirst()
-            places.dropFirst()
-            head += 1
+            pending.removeFirst()
             count += 1
         }
         guard count > 0 else { return 0 }
         isReplyBegun = false
         answers.answer(bytes, from: start, ends: ends[index..<(index + count)])
-        if !places.isEmpty { passOnReady() }
+        if !pending.isEmpty { passOnReady() }
         return count
     }
 
     /// Takes all replies in one piece that are parts of the same answer. Returns their number; 0 if the next one is not that simple.
     private func gatherRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
-        guard refusedSlots.isEmpty, let place = lane.awaited.first?.place, place >= head, let answer = gathered[place], answer.takesRuns
+        guard refusedSlots.isEmpty, let place = lane.awaited.first?.place, let record = pending[place], let answer = record.answer, answer.takesRuns
         else { return 0 }
         let count = answer.append(run: bytes, from: start, ends: ends[index...], lane.awaited.all)
         guard count > 0 else { return 0 }
         lane.awaited.dropFirst(count)
         answer.node = lane.node
-        ended(answer)
+        ended(record)
         return count
     }
 
@@ -53,27 +56,28 @@ extension ClusterSession {
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
-        if !isEnd, next.place == head, !gathered.isEmpty { stopGatheringIfLarge(lane) }
+        if !isEnd, next.place == head, let record = pending[head] { stopGatheringIfLarge(record, lane) }
         if next.place < head {
             if next.asksStreamEnd { noteStreamEnd(bytes.bindMemory(to: UInt8.self).span, isEnd: isEnd, lane) }
             if next.isSetup, bytes.first == UInt8(ascii: "-") { links.setupWasRefused(by: lane.node) }
             if isEnd { lane.awaited.dropFirst() }
-        } else if let answer = gathered[next.place] {
+        } else if let record = pending[next.place], let answer = record.answer {
             answer.append(bytes, to: max(0, Int(next.part)))
             answer.node = lane.node
             guard isEnd else { return }
             lane.awaited.dropFirst()
             answer.completed(max(0, Int(next.part)))
-            ended(answer)
+            ended(record)
         } else if next.place == head {
             answers.answer(bytes)
             isReplyBegun = !isEnd
-            outline?.read(bytes.bindMemory(to: UInt8.self).span)
+            pending[head]?.outline?.read(bytes.bindMemory(to: UInt8.self).span)
             guard isEnd else { return }
-            if let outline = outline.take() { sendCopies(at: head, after: outline.answer) }
+            if let record = pending[head], let outline = record.outline { sendCopies(of: record, after: outline.answer) }
             answers.answerEnded(nil)
             lane.awaited.dropFirst()
-            advance()
+            pending.removeFirst()
+            passOnReady()
         } else {
             lane.held.append(bytes)
             next.heldBytes += bytes.count
@@ -88,48 +92,59 @@ extension ClusterSession {
 
     private func noteStreamEnd(_ reply: Span<UInt8>, isEnd: Bool, _ lane: ReplyLane) {
         guard let place = lane.nextPlace else { return }
-        gathered[place]?.streamEnds?.received(reply, isEnd: isEnd)
+        pending[place]?.streamEnds?.received(reply, isEnd: isEnd)
     }
 
     /// Lets the reply whose turn it is pass in parts if it is large, reaches the client unchanged, and nothing else needs the whole of it.
-    private func stopGatheringIfLarge(_ lane: ReplyLane) {
-        guard let beginning = gathered[head]?.largeBeginning, units[head].map({ !$0.isTrial && $0.rewrites.isEmpty }) != false, delayedCount == 0,
-            refusedScripts[head] == nil, !silentPlaces.contains(head), observers[head] == nil,
-            !copies.all.contains(where: { $0.place == head && $0.copy.needsWholeReply }), let index = nodes.firstIndex(of: lane.node)
-        else { return }
+    private func stopGatheringIfLarge(_ record: PendingRequest, _ lane: ReplyLane) {
+        guard !record.needsWholeReply, let beginning = record.answer?.largeBeginning, let index = nodes.firstIndex(of: lane.node) else { return }
+        let isTransaction = record.transaction.take() != nil
         // An EXEC must not be sent again without its transaction.
-        if units[head] != nil { lane.awaited.first?.isRerun = true }
-        if copies.first?.place == head { outline = ReplyOutline(beginning.span, isOfTransaction: units[head] != nil) }
-        (units[head], gathered[head], places.first, isReplyBegun) = (nil, nil, Int16(index), true)
+        if isTransaction { lane.awaited.first?.isRerun = true }
+        if !record.copies.isEmpty { record.outline = ReplyOutline(beginning.span, isOfTransaction: isTransaction) }
+        record.answer = nil
+        pending.firstLane = index
+        isReplyBegun = true
         beginning.withUnsafeBytes { answers.answer($0) }
     }
 
-    func failed(_ place: Int, _ part: Int, _ failure: RequestFailure) {
-        // Only a split transaction must know that a master is gone: none of its parts may run then.
-        if units[place]?.isTrial == true, failure == .unknown || failure == .cutShort || observers[place] == nil { return acceptTrial(place) }
-        let answer = gathered[place] ?? GatheredAnswer(place: place)
-        gathered[place] = answer
-        if refusedScripts[place] != nil { return probeEnded(answer, isAnswered: false) }
-        if !answer.hasFailed, !silentPlaces.contains(place) { links.count(failure == .unknown ? .unknown : .notExecuted) }
+    func failed(_ record: PendingRequest, part: Int, _ failure: RequestFailure) {
+        // EXEC tells what a trial could not. Only a split transaction must know that a master is gone: none of its parts may run then.
+        if record.transaction?.isTrial == true, failure == .unknown || failure == .cutShort || !record.isSilent {
+            return transactions.finish(record, ClusterReply.queued)
+        }
+        if record.refusedScript != nil { return probeEnded(record, isAnswered: false) }
+        let answer = record.gather()
+        if !answer.hasFailed, !record.isSilent { links.count(failure == .unknown ? .unknown : .notExecuted) }
         answer.failed(max(0, part), failure)
-        ended(answer)
+        ended(record)
     }
 
     /// Passes an answer on if it is complete and its turn has come.
-    func ended(_ answer: GatheredAnswer) {
-        guard answer.isComplete, !repeatsTransaction(answer) else { return }
-        if !refusedScripts.isEmpty, refusedScripts[answer.place] != nil { return probeEnded(answer, isAnswered: true) }
-        if !observers.isEmpty { observers.removeValue(forKey: answer.place)?(answer) }
-        if !units.isEmpty { noteOutcome(answer) }
-        if hasBlockingCopies { holdIfWoken(answer) }
-        if answer.place == head { passOnReady() }
+    func ended(_ record: PendingRequest) {
+        guard let answer = record.answer, answer.isComplete, transactions.accepts(answer, to: record) else { return }
+        if record.refusedScript != nil { return probeEnded(record, isAnswered: true) }
+        record.observer.take()?(answer)
+        // The server answers a blocking command together with the write that has woken it, whose copy must reach the mirrors first.
+        if record.options.mayBlock, !record.copies.isEmpty {
+            record.options.delayMilliseconds = max(1, record.options.delayMilliseconds)
+            pending.time(record)
+        }
+        if record.place == head { passOnReady() }
     }
 
-    /// Passes on what has come for the next requests.
-    private func advance() {
-        places.dropFirst()
-        head += 1
-        passOnReady()
+    /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
+    private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
+        let reply = answer.reply
+        for (part, copy) in record.copies {
+            let name = part < 0 ? copy.comparedName : []
+            for delivery in copy.deliveries(after: reply) {
+                let comparison = delivery.mirror.comparesReplies && !name.isEmpty ? links.comparison(of: name.span, at: delivery.mirror.pool) : nil
+                comparison?.isAcrossProtocols = protocolVersion == 3
+                comparison?.answered(answer.serverReply)
+                links.mirror(Array(delivery.requests.joined()), count: delivery.requests.count, of: copy.sender, to: delivery.mirror.pool, comparison)
+            }
+        }
     }
 
     func passOnReady() {
@@ -137,24 +152,19 @@ extension ClusterSession {
             pushes.withUnsafeBytes { answers.push($0) }
             pushes = []
         }
-        while let index = places.first {
-            if let answer = gathered[head] {
-                // A silent answer may still be repeated by a node that refuses it, but nobody waits for it.
-                guard answer.isComplete, !answer.awaitsMap, !isHeldBack(answer) else { return }
-                gathered[head] = nil
-                if !copies.isEmpty { sendCopies(at: head, after: answer) }
-                if !units.isEmpty { units[head] = nil }
-                if !patience.isEmpty { patience[head] = nil }
-                if silentPlaces.isEmpty || silentPlaces.remove(head) == nil { answer.pass(to: answers) }
+        while !pending.isEmpty {
+            if let record = pending[head], let answer = record.answer {
+                guard record.isDue(now: now) else { return }
+                if !record.copies.isEmpty { sendCopies(of: record, after: answer) }
+                if !record.isSilent { answer.pass(to: answers) }
             } else {
-                let lane = lanes[Int(index)]
+                let lane = lanes[pending.firstLane]
                 guard let arrived = lane.arrived.first, arrived.place == head else { return passOnPart(lane) }
                 passOn(arrived.heldBytes, lane)
                 answers.answerEnded(nil)
                 lane.arrived.dropFirst()
             }
-            places.dropFirst()
-            head += 1
+            pending.removeFirst()
         }
     }
 
@@ -181,67 +191,74 @@ extension ClusterSession {
         guard let next = lane.awaited.first else { return }
         lane.awaited.dropFirst()
         if next.asksStreamEnd { return noteStreamEnd(error, isEnd: true, lane) }
-        guard next.place >= head else { return noteRefusalInTransaction(error, lane) }
-        guard next.slot != ReplyLane.bound else { return endBound(next) }
-        // No other master knows the writes that it is about.
-        guard next.place != waitPlace else { return failed(next.place, Int(next.part), .unknown) }
-        if isOfReplica(next, from: node) { return readRefused(request, next, lane) }
-        unsettledUntil = nextPlace
-        if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
-        if units[next.place] != nil { return transactionRefused(next.place, error, by: node) }
-        guard case .resend(let request) = RecoveryPolicy.verdict(.resend(request), from: gathered[next.place]?.streamEnds) else {
-            return failed(next.place, Int(next.part), .unknown)
+        guard next.place >= head else {
+            if let place = lane.nextPlace { pending[place]?.transaction?.refusal = [UInt8](error) }
+            return
         }
-        var again = WaitingRequest(place: next.place, part: Int(next.part), slot: Int(next.slot), request: request, target: .owner)
-        let answer = gathered[next.place] ?? GatheredAnswer(place: next.place)
-        gathered[next.place] = answer
+        let record = pending.record(at: next.place)
+        guard next.slot != ReplyLane.bound else { return complete(record, ClusterReply.ok, part: Int(next.part)) }
+        guard !record.waitsForReplicas, case .resend(let resumed) = RecoveryPolicy.verdict(.resend(request), from: record.streamEnds) else {
+            return failed(record, part: Int(next.part), .unknown)
+        }
+        if isOfReplica(next, from: node) { return readRefused(request, next, lane) }
+        unsettledUntil = pending.nextPlace
+        if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
+        if record.transaction == nil {
+            redirect(WaitingRequest(record, returned: resumed, next), by: error, next, lane)
+        } else {
+            transactions.refused(record, error, by: node)
+        }
+        pump(now: now)
+    }
+
+    private func redirect(_ refused: WaitingRequest, by error: Span<UInt8>, _ awaited: ReplyLane.Awaited, _ lane: ReplyLane) {
+        var again = refused
+        let record = refused.record
+        let request = refused.request
+        let answer = record.gather()
         // A command that has blocked since its last refusal may wait for as long again.
-        if answer.refusedSince == 0 || answer.sentAt > 0 && now - answer.sentAt > Self.substituteMilliseconds { answer.refusedSince = now }
+        if record.refusedSince == 0 || record.sentAt > 0 && now - record.sentAt > Self.substituteMilliseconds { record.refusedSince = now }
         if NotMasterReply.isStreamGone(error) { answer.unblocking = [UInt8](error) }
-        if Redirection(error) == .tryAgain, Int(next.part) < answer.partCount, sendKeyByKey(again, answer) { return pump(now: now) }
+        if Redirection(error) == .tryAgain, refused.part < answer.partCount, sendKeyByKey(refused, answer) { return }
         // A cursor means nothing to the node that has the key now.
         if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
             guard links.restartsScans else {
                 links.mapIsDoubted()
-                return complete(next.place, ScanCursor.staleReply)
+                return complete(record, ScanCursor.staleReply)
             }
             again.request = restarted
         }
-        if refusedScripts[next.place] == nil, let script = RefusedScript(request, error: error, next, at: node) { return probe(script, lane) }
+        if record.refusedScript == nil, let script = RefusedScript(request, error: error, awaited, at: lane.node) {
+            return probe(script, for: record, lane)
+        }
         // However often it is repeated, it is given up in time.
-        again.since = answer.refusedSince
-        again.isWatch = next.isWatch
-        again.mayAskReplica = next.isRead
-        if next.isWatch { watchWasRefused() }
-        answer.refusalCounts[again.part, default: 0] += 1
-        again.redirect(Redirection(error), map, by: node, count: answer.refusalCounts[again.part] ?? 0, now: now)
+        again.since = record.refusedSince
+        record.watch?.refused()
+        again.redirect(Redirection(error), map, by: lane.node, now: now)
         if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted() }
-        refusedScripts[next.place]?.target = again.target
+        record.refusedScript?.target = again.target
         insert(again)
-        pump(now: now)
     }
 
     /// Sends the probe of a script ahead of all that waits: it must find the node as the script did.
-    private func probe(_ script: RefusedScript, _ lane: ReplyLane) {
-        refusedScripts[script.awaited.place] = script
-        if links.canSend(to: lane.node) {
-            if script.awaited.isAsking { prepare(lane.node, by: ClusterReply.asking) }
-            lane.append(script.probe.span, script.awaited)
-        } else {
-            let target: WaitingRequest.Target = script.awaited.isAsking ? .ask(lane.node) : .node(lane.node)
-            insert(WaitingRequest(place: script.awaited.place, slot: Int(script.awaited.slot), request: script.probe, target: target))
-        }
-        pump(now: now)
+    private func probe(_ script: RefusedScript, for record: PendingRequest, _ lane: ReplyLane) {
+        var probe = WaitingRequest(record, script.probe, script.awaited.isAsking ? .ask(lane.node) : .node(lane.node), slot: Int(script.awaited.slot))
+        probe.mayAskReplica = false
+        record.refusedScript = script
+        probedSlots.append(probe.slot)
+        if links.canSend(to: lane.node) { put(probe, into: lane) } else { insert(probe) }
     }
 
     /// Sends a script again if its refusal is proved. Otherwise its client gets the error, if the probe shows that it is the script's own.
-    private func probeEnded(_ answer: GatheredAnswer, isAnswered: Bool) {
-        guard var script = refusedScripts.removeValue(forKey: answer.place) else { return }
-        answer.reopen()
+    private func probeEnded(_ record: PendingRequest, isAnswered: Bool) {
+        guard var script = record.refusedScript.take() else { return }
+        if let index = probedSlots.firstIndex(of: Int(script.awaited.slot)) { probedSlots.remove(at: index) }
+        record.takeBack(script.probe, part: -1)
+        record.gather().reopen()
         if !isAnswered { _ = script.prove(by: map) }
-        guard let target = script.target else { return isAnswered ? complete(answer.place, script.error) : fail(answer.place, .unknown) }
-        var again = WaitingRequest(place: answer.place, slot: Int(script.awaited.slot), request: script.request, target: isAnswered ? target : .owner)
-        again.since = answer.refusedSince
+        guard let target = script.target else { return isAnswered ? complete(record, script.error) : failed(record, part: 0, .unknown) }
+        var again = WaitingRequest(record, script.request, isAnswered ? target : .owner, slot: Int(script.awaited.slot))
+        again.since = record.refusedSince
         again.mayAskReplica = script.awaited.isRead
         insert(again)
     }
@@ -252,14 +269,14 @@ extension ClusterSession {
     public func returned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from node: ClusterMap.Node, now: Int) {
         self.now = now
         let lane = lane(of: node)
-        unsettledUntil = nextPlace
+        unsettledUntil = pending.nextPlace
         avoid(lane)
         guard !replyHasBegun || retractReply(of: node) else { return }
         for request in requests {
             guard let next = lane.awaited.first else { break }
             lane.awaited.dropFirst()
             guard next.place >= head, !doWithout(next) else { continue }
-            if next.slot == ReplyLane.bound { endBound(next) } else { returned(next.place == waitPlace ? .unknown : request, next) }
+            returned(request, next)
         }
         pump(now: now)
     }
@@ -270,38 +287,34 @@ extension ClusterSession {
         guard let next = lane.awaited.first, next.place >= head else { return true }
         if next.place == head, isReplyBegun {
             guard answers.retractAnswer() else { return false }
-            (isReplyBegun, outline) = (false, nil)
+            isReplyBegun = false
+            pending[head]?.outline = nil
         }
-        gathered[next.place]?.restart(max(0, Int(next.part)))
+        pending[next.place]?.answer?.restart(max(0, Int(next.part)))
         lane.dropPartialReply()
         return true
     }
 
-    private func endBound(_ next: ReplyLane.Awaited) { complete(next.place, ClusterReply.ok, part: Int(next.part)) }
-
     /// Puts a request back in line for its slot, or answers it.
     private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
-        let (part, unit) = (Int(next.part), units[next.place])
-        let verdict = request.bounded(byteCount: unit?.requests.count) {
-            cutShort = cutShort.filter { $0.place >= head } + [(next.place, next.part)]
-            return cutShort.dropLast().contains { $0 == (next.place, next.part) }
-        }
-        if gathered[next.place] == nil { gathered[next.place] = GatheredAnswer(place: next.place) }
-        let answer = gathered[next.place]
-        let blocked = answer.flatMap { $0.isBlockingRead ? now - $0.sentAt : nil } ?? 0
-        let mayRerun = unit == nil && !RecoveryPolicy.isSecondLoss(isRerun: next.isRerun, blockedMilliseconds: blocked)
-        switch RecoveryPolicy.action(on: RecoveryPolicy.verdict(verdict, from: answer?.streamEnds), mayRerun: mayRerun) {
-        case .send where unit != nil: repeatTransaction(next.place)
+        let record = pending.record(at: next.place)
+        let part = Int(next.part)
+        guard next.slot != ReplyLane.bound else { return complete(record, ClusterReply.ok, part: part) }
+        guard !record.waitsForReplicas else { return failed(record, part: part, .unknown) }
+        var verdict = request.bounded(byteCount: record.transaction?.commands.count) { !record.cutShortParts.insert(part).inserted }
+        if record.transaction != nil, verdict.isToRun { verdict = RecoveryPolicy.verdict(onTransactionEndingIn: verdict, canBeginAgain: true) }
+        let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: next.isRerun, blockedMilliseconds: record.options.mayBlock ? now - record.sentAt : 0)
+        switch RecoveryPolicy.action(on: RecoveryPolicy.verdict(verdict, from: record.streamEnds), mayRerun: !isSecondLoss) {
+        case .send where record.transaction != nil: transactions.sendAgain(record)
         case .send(let bytes, let isRerun):
-            var again = WaitingRequest(
-                place: next.place, part: part, slot: Int(next.slot), request: bytes, target: next.slot < 0 ? .oneMaster : .owner)
+            var again = WaitingRequest(record, returned: bytes, next)
             links.count(request)
-            (again.isRerun, again.isWatch, again.mayAskReplica) = (isRerun, next.isWatch, next.isRead)
+            again.isRerun = isRerun
             // The other links of a server that has died end a moment later, and a read gets only one more try.
             if isRerun, !next.isRead { again.notBefore = now + WaitingRequest.pauseMilliseconds }
             insert(again)
-        case .answer(let reply): complete(next.place, reply, part: part)
-        case .fail(let failure): failed(next.place, part, failure)
+        case .answer(let reply): complete(record, reply, part: part)
+        case .fail(let failure): failed(record, part: part, failure)
         }
     }
 }

@@ -5,19 +5,26 @@ import Routing
 
 /// Commands with several keys.
 extension ClusterSession {
-    /// Sends one command for each slot.
-    func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) {
-        if map.routes?.comparesReplies != true, splitAtOnce(request, traits, merge) { return }
+    /// Sends one command for each slot, in place of the whole request or of one `part` of it.
+    func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, for record: PendingRequest, part: Int = -1) {
         let arguments = RequestArguments.all(of: request)
         guard (arguments.count - 1) % traits.keyStep == 0 else {
-            return answer(LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)))
+            return complete(record, LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)), part: part)
         }
-        let parts = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
-        guard parts.allSatisfy({ $0.slot >= 0 }) else { return answer(ClusterReply.noRoute) }
-        guard parts.count > 1 else { return sendRewritten(request, slot: parts[0].slot) }
-        let place = expectGathered(
-            partCount: parts.count, merge, keyPlaces: merge == .by(.values) ? parts.map(\.keyPlaces) : [], changesData: !traits.isReadOnly)
-        for (index, part) in parts.enumerated() { send(part.request, slot: part.slot, place: place, part: index) }
+        let pieces = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
+        guard pieces.allSatisfy({ $0.slot >= 0 }) else { return complete(record, ClusterReply.noRoute, part: part) }
+        guard pieces.count > 1 else { return wait(WaitingRequest(record, [UInt8](request), slot: pieces[0].slot, part: part)) }
+        let keyPlaces = merge == .by(.values) ? pieces.map(\.keyPlaces) : []
+        let answer = GatheredAnswer(place: record.place, partCount: pieces.count, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
+        var first = 0
+        if part < 0 { record.answer = answer } else { first = record.gather().divide(part, into: answer) }
+        for (index, piece) in pieces.enumerated() { wait(WaitingRequest(record, piece.request, slot: piece.slot, part: first + index)) }
+    }
+
+    func readAcrossSlots(_ request: Span<UInt8>, for record: PendingRequest) {
+        guard let read = crossSlotRead(request) else { return complete(record, ClusterReply.crossSlot) }
+        record.answer = GatheredAnswer(place: record.place, partCount: read.parts.count, read.merge, changesData: false, bytesMax: crossSlotBytesMax)
+        for (index, part) in read.parts.enumerated() { wait(WaitingRequest(record, part.request, slot: part.slot, part: index)) }
     }
 
     /// Sends a command for each key of one that a node has refused, because only some of them have moved. Returns false if it cannot be divided.
@@ -38,7 +45,7 @@ extension ClusterSession {
         }
         let first = answer.divide(max(0, refused.part), into: pieces)
         for (index, request) in requests.enumerated() {
-            insert(WaitingRequest(place: answer.place, part: first + index, slot: refused.slot, request: request, target: .owner))
+            insert(WaitingRequest(refused.record, request, slot: refused.slot, part: first + index))
         }
         return true
     }
@@ -52,14 +59,17 @@ extension ClusterSession {
 
     /// Sends one command for each slot, if nothing is in the way of any: the usual case, which copies nothing twice. Returns false if
     /// nothing was done.
-    private func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge) -> Bool {
-        KeyGroups.withEmpty { split(request, traits, merge, into: &$0) }
+    func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ options: SubmitOptions) -> Bool {
+        KeyGroups.withEmpty { split(request, traits, merge, options, into: &$0) }
     }
 
-    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, into groups: inout KeyGroups) -> Bool {
+    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ options: SubmitOptions, into groups: inout KeyGroups)
+        -> Bool
+    {
         var reader = ReplyReader()
         let (map, step) = (map, traits.keyStep)
-        guard companion.isEmpty, map.routes?.renamesKeys != true, case .array(let count)? = reader.next(in: request), count > step,
+        let mayAskReplica = options.mayAskReplica
+        guard options.areUsual, case .array(let count)? = reader.next(in: request), count > step,
             (count - 1) % step == 0, (count - 1) / step <= KeyGroups.keysMax
         else { return false }
         let nameStart = reader.offset
@@ -67,29 +77,29 @@ extension ClusterSession {
         let name = nameStart..<reader.offset
         // Usually nothing is in the way of any slot.
         let isClear =
-            waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= head && (mayAskReplica || !awaitsReplicaRead(of: -1))
+            waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= pending.head
+            && (mayAskReplica || !awaitsReplicaRead(of: -1))
         for _ in 0..<(count - 1) / step {
             let start = reader.offset
             guard let key = reader.nextBulkString(in: request) else { return false }
             for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
             let slot = map.slot(of: request.extracting(key))
-            guard slot != ShardMap.noSlot, let node = mayAskReplica ? server(of: slot) : map.owner(of: slot), isClear || !mustWait(slot, for: node)
+            guard slot != ShardMap.noSlot, let node = server(of: slot, isRead: mayAskReplica),
+                isClear || !mustWait(slot, for: node, isRead: mayAskReplica)
             else { return false }
             groups.add(start..<reader.offset, slot: slot, node: node)
         }
         for place in groups.serverPlaces where !links.canSend(to: groups.server(at: place).node) { return false }
-        guard groups.partCount > 1 else {
-            send(request, slot: groups.part(0).slot)
-            return true
-        }
+        guard groups.partCount > 1 else { return sendAtOnce(request, slot: groups.part(0).slot, isVerbatim: true, options) }
         var keyPlaces: [[Int]] = []
         if groups.partCount < groups.keyCount, merge == .by(.values) {
             for index in 0..<groups.partCount { keyPlaces.append(Array(groups.part(index).keys)) }
         }
-        let answer = expectGathered(partCount: groups.partCount, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
+        let record = expect(options)
+        record.answer = GatheredAnswer(place: record.place, partCount: groups.partCount, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
         for place in groups.serverPlaces {
             let (node, parts) = groups.server(at: place)
-            lane(of: node).append(parts, of: groups, in: request, name: name, step: step, place: answer, isRead: mayAskReplica)
+            lane(of: node).append(parts, of: groups, in: request, name: name, step: step, place: record.place, isRead: mayAskReplica)
         }
         return true
     }

@@ -7,30 +7,13 @@ final class GatheredAnswer {
     let place: Int
     /// The node that gave the last reply.
     var node: ClusterMap.Node = -1
-    /// Since when a node has refused the request, in monotonic milliseconds; 0 if none has.
-    var refusedSince = 0
-    /// How often each part was refused.
-    var refusalCounts: [Int: Int] = [:]
     /// If not, the replies of the masters that are left will do.
     var needsEveryPart = true
     private var skipped: Set<Int> = []
-    /// The node that each part is about and the map of that time, if the request went to all nodes.
-    var addressees: (nodes: [ClusterMap.Node], map: ShardMap)?
-    /// When it was last sent after it had to wait, in monotonic milliseconds.
-    var sentAt = 0
     /// What a node has ended a blocked XREADGROUP with. The client gets it if the stream is really gone, and has not moved.
     var unblocking: [UInt8]?
-    /// Whether the request is an XREAD with BLOCK.
-    var isBlockingRead = false
-    /// Where the streams of an XREAD ended when it began to wait.
-    var streamEnds: StreamEnds?
     /// Whether the parts are the same request to several masters, of which the first reply counts.
     var isAnsweredByFirst = false
-    /// How long it is held back once it is complete, and until when, in monotonic milliseconds; 0 before that is known.
-    var delayMilliseconds = 0
-    var heldUntil = 0
-    /// Whether it is held back until the map has been checked.
-    var awaitsMap = false
     /// What gives the replies to some parts the client's names for keys.
     var rewrites: [Int: ReplyRewrite] = [:]
     private let merge: ReplyMerge

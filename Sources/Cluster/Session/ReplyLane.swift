@@ -11,8 +11,6 @@ final class ReplyLane {
         var slot: Int32
         /// Whether the request has lost a link before.
         var isRerun = false
-        /// Whether it is a WATCH.
-        var isWatch = false
         /// Whether it follows an ASKING.
         var isAsking = false
         /// Whether it sets a database or an option, on which the requests behind it rely.
@@ -26,6 +24,8 @@ final class ReplyLane {
     }
 
     static let discarded = -1
+    /// A request whose reply nobody gets.
+    static var unanswered: Awaited { Awaited(place: discarded, part: -1, slot: -1) }
     /// The slot of a request that only makes sense on the link on which it was sent.
     static let bound = -2
 

@@ -8,8 +8,8 @@ import Bytes
 ///       └──a transaction is lost──▶ open(aborted) ──EXEC──▶ none, answered with -EXECABORT
 ///
 /// Source: https://redis.io/docs/latest/develop/interact/transactions/
-enum LostTransaction: Equatable {
-    enum Verdict: Equatable {
+public enum LostTransaction: Equatable {
+    public enum Verdict: Equatable {
         /// EXEC gets null, as if a watched key had changed.
         case watchLost
         /// EXEC gets `-EXECABORT`: no command of the transaction has run.
@@ -39,27 +39,27 @@ enum LostTransaction: Equatable {
             default: return nil
             }
         case .open(let verdict):
-            switch kind {
-            case .exec:
+            if kind == .quit || kind == .reset { return nil }
+            switch TransactionStep(kind, argumentCount: argumentCount) {
+            case .execute:
                 self = .none
                 return switch verdict {
                 case .aborted: Self.aborted
                 case .refused: Self.refused
-                case .watchLost: Self.nullArray(protocolVersion)
+                case .watchLost: Self.replyAfterLostWatch(protocolVersion: protocolVersion)
                 }
-            case .discard:
+            case .discard(let reply):
                 self = .none
-                return LocalReply.ok
-            case .multi: return Array("-ERR MULTI calls can not be nested\r\n".utf8)
-            case .watch: return Array("-ERR WATCH inside MULTI is not allowed\r\n".utf8)
-            case .quit, .reset: return nil
-            default: return Self.queued
+                return reply
+            case .refuse(let reply): return reply
+            case .queue: return Self.queued
             }
         }
     }
 
-    static let queued = Array("+QUEUED\r\n".utf8)
+    static let queued = TransactionStep.queued
     static let aborted = Array("-EXECABORT the master was lost before EXEC; nothing of the transaction was executed\r\n".utf8)
     private static let refused = Array("-EXECABORT the transaction was refused at its MULTI; nothing of it was executed\r\n".utf8)
-    private static func nullArray(_ protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "*-1\r\n").utf8) }
+    /// The reply to an EXEC whose keys may have changed while nobody watched.
+    public static func replyAfterLostWatch(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "*-1\r\n").utf8) }
 }

@@ -25,8 +25,10 @@ public struct StreamEnds {
     private var head: [UInt8] = []
 
     /// Returns nil unless `request` waits for new entries.
-    public init?(_ request: Span<UInt8>, kind: CommandKind) {
-        guard kind == .readBlocksWhenTold, kind.blocks(request), let keys = CommandKeys.all(of: request) else { return nil }
+    public init?(_ request: Span<UInt8>) {
+        guard let frame = KeptRequest.frame(in: request), ASCII.equalsIgnoringCase(request.extracting(frame.name), "XREAD"),
+            CommandKind.readBlocksWhenTold.blocks(request), let keys = CommandKeys.all(of: request)
+        else { return nil }
         let arguments = RequestArguments.all(of: request)
         let lastEntry = ["+", "-", "COUNT", "1"].map { Array($0.utf8) }
         for (key, position) in zip(keys, arguments.indices.suffix(keys.count)) where arguments[position] == [UInt8(ascii: "$")] {

@@ -239,7 +239,9 @@ private struct LostLink {
             lostTransaction = .none
             return .unknown
         }
-        return .reply(lostTransaction.answer(sent.entry.kind, argumentCount: 1, protocolVersion: protocolVersion) ?? LostTransaction.queued)
+        return .reply(
+            lostTransaction.answer(sent.entry.kind, argumentCount: sent.entry.kind == .watch ? 2 : 1, protocolVersion: protocolVersion)
+                ?? LostTransaction.queued)
     }
 
     private func verdict(_ sent: Sent, index: Int, ranNot: Bool) -> ReturnedRequest {

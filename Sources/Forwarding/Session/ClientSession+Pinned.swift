@@ -165,7 +165,7 @@ extension ClientSession {
     /// Returns the step for an XREAD; nil unless it will wait for the entries after `$`.
     private mutating func readNewEntries(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ box: PinnedBox) -> Step? {
         let read = request.encoded ?? [UInt8](bytes)
-        guard rules.keepsClients, !box.session.isEndless, box.session.silence == .none, StreamEnds(read.span, kind: request.kind) != nil else {
+        guard rules.keepsClients, !box.session.isEndless, box.session.silence == .none, StreamEnds(read.span) != nil else {
             return nil
         }
         // Only the replies tell whether a transaction is open, or the client subscribed.

@@ -54,7 +54,7 @@ public enum Plan: Equatable {
         }
     }
 
-    private init(slot: Int) { self = slot == ShardMap.noSlot ? .refused(.noRoute) : .slot(slot) }
+    @inline(__always) public init(slot: Int) { self = slot == ShardMap.noSlot ? .refused(.noRoute) : .slot(slot) }
 
     private init(_ route: CommandRoute, in pools: [Int], _ map: ShardMap) {
         self = pools.count == 1 && map.cluster(ofPool: pools[0]) == nil ? .slot(ShardMap.slot(inPool: pools[0])) : .every(route, pools: pools)

@@ -17,6 +17,8 @@ final class RoutedTracking {
     private var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
     /// Whether a master may not track for the client.
     private(set) var needsRetry = false
+    /// The CLIENT CACHING that goes with the next command.
+    var caching: [UInt8]?
     /// Whether tracking was lost, and does not stand everywhere yet.
     private var hasGap = false
 
@@ -93,7 +95,7 @@ final class RoutedTracking {
         let last = RequestArguments.all(of: bytes).last ?? []
         guard CommandWord.equals(last, "YES") && has("OPTIN") || CommandWord.equals(last, "NO") && has("OPTOUT") else { return false }
         router.session.answer(LocalReply.ok)
-        router.session.companion = [UInt8](bytes)
+        caching = [UInt8](bytes)
         return true
     }
 

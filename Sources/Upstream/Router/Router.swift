@@ -215,18 +215,20 @@ public final class Router: MasterWaiter {
             pool.tally.count(kind)
             if let row = request.row { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
         }
-        (session.isRerun, session.hasMoreInput) = (manner.isRerun, manner.hasMore)
+        var options = SubmitOptions()
+        options.isRerun = manner.isRerun
+        options.hasMoreInput = manner.hasMore
         if verdict == .keysUnknown {
             session.refuse(ClusterReply.unknownKeys, afterMilliseconds: 0)
-        } else if !group.map.hasFaults || !injectFault(bytes, request) {
+        } else if !group.map.hasFaults || !injectFault(bytes, request, &options) {
             if manner.needsOwnLinks { links.prefersOwn = true }
             let isPlain = (kind == .read || kind == .plain) && connection == nil && !session.isInTransaction && manner.translation == nil
-            if isPlain { send(bytes, request) } else { runUnusual(bytes, request, manner.translation) }
+            if isPlain { send(bytes, request, options) } else { runUnusual(bytes, request, manner.translation, options) }
         }
         return true
     }
 
-    private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?) {
+    private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: SubmitOptions) {
         let kind = request.kind
         if let refusal = UncountedRequest.refusal(bytes, request, isCluster: group.map.routes == nil) {
             return session.refuse(refusal, afterMilliseconds: 0)
@@ -236,7 +238,7 @@ public final class Router: MasterWaiter {
             if kind == .waitsForReplicas, group.map.routes != nil, let standIn = ReplicaWait.standIn(for: bytes),
                 let other = Request(in: standIn.span, context.kinds)
             {
-                return send(standIn.span, other)
+                return send(standIn.span, other, options)
             }
         } else {
             if links.state.identity == 0, kind != .read, kind != .plain, kind != .auth, group.spokesman?.access.isKnownToWantPassword() == true {
@@ -248,7 +250,7 @@ public final class Router: MasterWaiter {
         if let event = ScriptEvent(kind, bytes), pool.settings.keepsClients { context.noteScriptEvent(event, pool) }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.evaluates([UInt8](bytes.extracting(request.frame.second))) }
-        guard let translation, !session.isInTransaction else { return send(bytes, request) }
+        guard let translation, !session.isInTransaction else { return send(bytes, request, options) }
         let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
         let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : nil
         let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
@@ -257,14 +259,18 @@ public final class Router: MasterWaiter {
             return session.answer(ScanCursor.staleReply)
         }
         output.translateLast(by: translator)
-        send(sent.span, other)
+        send(sent.span, other, options)
     }
 
-    @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request) {
+    @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request, _ given: SubmitOptions) {
         if request.kind != .read, !group.evaluatedScripts.isEmpty { loadScripts(for: bytes, request) }
-        connection?.activeTracking?.noteKeys(of: bytes)
+        var options = given
+        let tracking = connection?.activeTracking
+        tracking?.noteKeys(of: bytes)
+        options.companion = tracking?.caching
         links.choose(for: bytes, request, isQueued: session.isInTransaction)
-        session.submit(bytes, request, now: context.loop.nowMilliseconds)
+        session.submit(bytes, request, options, now: context.loop.nowMilliseconds)
+        if options.companion != nil, !session.isInTransaction { tracking?.caching = nil }
     }
 
     /// Gives all masters the scripts that the request names, if only one of them has seen these.
@@ -274,7 +280,7 @@ public final class Router: MasterWaiter {
     }
 
     /// Lets a fault hit the request, if one is due. Returns whether the request must not run.
-    private func injectFault(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+    private func injectFault(_ bytes: Span<UInt8>, _ request: Request, _ options: inout SubmitOptions) -> Bool {
         let facts = { [context, client] in client.flatMap { context.clients[$0] }?.facts(now: context.loop.nowMilliseconds) }
         let name = request.row.flatMap { session.commands.table.name(at: $0) } ?? ""
         let fault = group.map.faults?.fault(for: name, draw: session.dice.draw()) { scope in
@@ -284,7 +290,7 @@ public final class Router: MasterWaiter {
         guard let fault else { return false }
         pool.counters.hitsByFault[fault.index, default: 0] += 1
         switch fault.kind {
-        case .delay: session.delayMilliseconds = fault.delayMilliseconds
+        case .delay: options.delayMilliseconds = fault.delayMilliseconds
         case .error: session.refuse(FaultPlan.reply, afterMilliseconds: fault.delayMilliseconds)
         case .reset: endAfterReplies()
         case .blackhole: _ = session.expect()

@@ -10,14 +10,6 @@ import Routing
 ///
 /// A connection can hold only one open transaction, and a node may have several parts. So they are queued twice.
 final class SplitTransaction {
-    /// Where a command runs.
-    enum Placement: Equatable {
-        /// With the command before it.
-        case anywhere
-        case slot(Int)
-        /// A piece of it in the slot of each key, to which so many arguments belong.
-        case eachKey(step: Int, MergePolicy)
-    }
 
     private struct Part {
         let slot: Int
@@ -36,8 +28,8 @@ final class SplitTransaction {
     private var parts: [Part] = []
     private var partsBySlot: [Int: Int] = [:]
     private var sources: [Source] = []
-    private let isWatched: Bool
-    private let rewrite: ReplyRewrite
+    private let watch: KeyWatch?
+    private var isWatched: Bool { watch != nil }
     private let (queued, watchHeld) = (Precondition(), Precondition())
     private var trialsLeft = 0
     /// The first trial that has kept the parts from running.
@@ -45,13 +37,13 @@ final class SplitTransaction {
     /// The place of the client's EXEC; nil until all parts have theirs.
     private var place: Int?
 
-    init(_ transaction: ClusterTransaction, _ session: ClusterSession) {
-        (self.session, isWatched) = (session, session.watch != nil)
-        rewrite = .results(transaction.rewrites)
-        let pool = session.map.pool(ofSlot: transaction.slot ?? -1)
+    init(_ transaction: QueuedTransaction, _ watch: KeyWatch?, _ session: ClusterSession) {
+        self.session = session
+        self.watch = watch
+        let commands = transaction.commands
         if let slot = transaction.slot { _ = index(of: slot) }
         var last = 0
-        for (command, placement) in zip(KeptRequest.all(in: transaction.requests.span).dropFirst(), transaction.placements) {
+        for (command, placement) in zip(KeptRequest.all(in: commands.span), transaction.placements) {
             switch placement {
             case .anywhere:
                 if parts.isEmpty { _ = index(of: -1) }
@@ -60,7 +52,7 @@ final class SplitTransaction {
                 last = index(of: slot)
                 sources.append(Source(pieces: [add(command, to: last)]))
             case .eachKey(let step, let merge):
-                let pieces = CommandSplit(RequestArguments.all(of: command.span), step: step) { ShardMap.slot(HashSlot.of($0), inPool: pool) }.parts
+                let pieces = CommandSplit(RequestArguments.all(of: command.span), step: step) { session.map.slot(of: $0) }.parts
                 sources.append(
                     Source(pieces: pieces.map { add($0.request, to: index(of: $0.slot)) }, merge: merge, keyPlaces: pieces.map(\.keyPlaces)))
             }
@@ -79,15 +71,15 @@ final class SplitTransaction {
         return (part, parts[part].commands.count - 1)
     }
 
-    func start() {
+    func start(_ options: SubmitOptions) {
         tryOut()
         let (multi, exec) = (CommandWriter.encode("MULTI"), CommandWriter.encode("EXEC"))
         for (index, part) in parts.enumerated() {
-            let count = part.commands.count + 2
-            let unit = SentTransaction(
-                slot: part.slot, requests: multi + part.commands.joined() + exec, count: count, answerIndex: count - 1, watch: session.watch.take())
-            session.observers[session.nextPlace] = { [self] in partEnded(index, $0) }
-            session.submit(unit, isSilent: true, after: isWatched && index > 0 ? watchHeld : queued)
+            let transaction = SentTransaction(
+                slot: part.slot, multi: multi, commands: Array(part.commands.joined()), ending: exec, watch: index == 0 ? watch : nil)
+            let record = session.expectSilently { [self] in partEnded(index, $0) }
+            record.options.companion = options.companion
+            session.transactions.submit(transaction, as: record, after: isWatched && index > 0 ? watchHeld : queued)
         }
         place = session.expect()
         finishIfOver()
@@ -95,19 +87,16 @@ final class SplitTransaction {
 
     /// The part with the watched keys runs first, and aborts itself. A trial at its node would end the watching, so another node makes it.
     private func tryOut() {
-        let watching = session.watch.flatMap { session.map.owner(of: $0.slot) }
+        let watching = watch.flatMap { session.map.owner(of: $0.slot) }
         var trials: [SentTransaction] = []
         for part in parts.dropFirst(isWatched ? 1 : 0) {
             let isElsewhere = isWatched && (part.slot < 0 || session.map.owner(of: part.slot) == watching)
-            guard !isElsewhere || session.trialMaster != watching else { continue }
-            trials += part.commands.map { SentTransaction(trying: $0.span, slot: isElsewhere ? -1 : part.slot) }
+            guard !isElsewhere || session.transactions.trialMaster != watching else { continue }
+            trials += part.commands.map { .trial(of: $0, slot: isElsewhere ? -1 : part.slot) }
         }
         trialsLeft = trials.count
         if trials.isEmpty { queued.state = .met(at: -1) }
-        for trial in trials {
-            session.observers[session.nextPlace] = { [self] in trialEnded($0) }
-            session.submit(trial, isSilent: true)
-        }
+        for trial in trials { session.transactions.submit(trial, as: session.expectSilently { [self] in trialEnded($0) }) }
     }
 
     private func trialEnded(_ answer: GatheredAnswer) {
@@ -129,7 +118,7 @@ final class SplitTransaction {
         guard let place, parts.allSatisfy({ $0.answer != nil }) else { return }
         let answers = parts.compactMap(\.answer)
         if answers.allSatisfy(\.isResult) {
-            return session.complete(place, rewrite.applied(to: result(answers.map { ReplyMerge.elements($0.reply) })))
+            return session.complete(place, result(answers.map { ReplyMerge.elements($0.reply) }))
         }
         // If a node has refused MULTI, it has run the command of the trial.
         if answers.contains(where: { $0.isResult || $0.verdict == .unknown }) || refusal?.isSuccess == true { return session.fail(place, .unknown) }

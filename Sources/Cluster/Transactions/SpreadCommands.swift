@@ -10,15 +10,15 @@ import Routing
 struct SpreadCommands {
     private static let (multi, discard) = (OwnCommand.encode("MULTI"), OwnCommand.encode("DISCARD"))
 
-    private let transaction: ClusterTransaction
+    private let transaction: QueuedTransaction
     private let trial: GatheredAnswer
     /// The parts of the trial that answer MULTI.
     private var openings: [Int] = []
 
     /// Sends the trial. Returns nil if the transaction is of another kind, or if anything is in the way.
-    init?(_ transaction: ClusterTransaction, _ session: ClusterSession) {
+    init?(_ transaction: QueuedTransaction, _ session: ClusterSession) {
         let commands = transaction.singleKeyCommands
-        guard commands.count == transaction.count - 1, session.watch == nil, session.companion.isEmpty, session.waiting.isEmpty,
+        guard commands.count == transaction.placements.count, session.waiting.isEmpty,
             !session.isAloneInFlight, Set(commands.lazy.map(\.slot)).count == commands.count
         else { return nil }
         var nodes: [ClusterMap.Node] = []
@@ -27,12 +27,13 @@ struct SpreadCommands {
             if !nodes.contains(node) { nodes.append(node) }
         }
         guard nodes.allSatisfy({ session.links.sharesTrials(at: $0) && session.links.canSend(to: $0) }) else { return nil }
-        let place = session.expectGathered(partCount: commands.count + 2 * nodes.count)
-        guard let trial = session.gathered[place] else { return nil }
-        session.silentPlaces.insert(place)
-        (self.transaction, self.trial) = (transaction, trial)
+        let record = session.expectSilently()
+        let place = record.place
+        self.transaction = transaction
+        trial = GatheredAnswer(place: place, partCount: commands.count + 2 * nodes.count)
+        record.answer = trial
         var awaited = ReplyLane.Awaited(place: place, part: 0, slot: Int32(ReplyLane.bound))
-        let (requests, multi, discard) = (transaction.requests, Self.multi, Self.discard)
+        let (requests, multi, discard) = (transaction.commands, Self.multi, Self.discard)
         for node in nodes {
             let lane = session.lane(of: node)
             func append(_ request: Span<UInt8>) {
@@ -50,19 +51,23 @@ struct SpreadCommands {
 
     /// Runs the transaction once it ``isTried``.
     func run(in session: ClusterSession) {
-        let (commands, requests) = (transaction.singleKeyCommands, transaction.requests)
+        let (commands, requests) = (transaction.singleKeyCommands, transaction.commands)
         // If a node has refused MULTI, it has run the commands.
         if openings.contains(where: trial.isError) { return session.fail(session.expect(), .unknown) }
         guard trial.isSuccess, trial.heldBytes == commands.count * ClusterReply.queued.count + openings.count * 2 * ClusterReply.ok.count else {
-            return SplitTransaction(transaction, session).start()
+            return SplitTransaction(transaction, nil, session).start(SubmitOptions())
         }
-        let place = session.expectGathered(partCount: commands.count, .results)
+        let record = session.expect(SubmitOptions())
+        let place = record.place
+        record.answer = GatheredAnswer(place: place, partCount: commands.count, .results)
         for (part, command) in commands.enumerated() {
             let request = requests.span.extracting(command.bytes)
-            if let node = session.map.owner(of: command.slot), !session.mustWait(command.slot, for: node), session.links.canSend(to: node) {
+            if let node = session.map.owner(of: command.slot), !session.mustWait(command.slot, for: node, isRead: false),
+                session.links.canSend(to: node)
+            {
                 session.lane(of: node).append(request, ReplyLane.Awaited(place: place, part: Int32(part), slot: Int32(command.slot)))
             } else {
-                session.wait(WaitingRequest(place: place, part: part, slot: command.slot, request: [UInt8](request), target: .owner))
+                session.wait(WaitingRequest(record, [UInt8](request), slot: command.slot, part: part))
             }
         }
     }

@@ -1,0 +1,141 @@
+import Bytes
+import Forwarding
+import Routing
+
+/// All that a ``ClusterSession`` knows of one unanswered request. Parts have the numbers of ``GatheredAnswer``; -1 is the whole.
+final class PendingRequest {
+    /// Its number among the client's requests.
+    let place: Int
+    var options: SubmitOptions
+    /// Nil if the reply is passed on as it comes.
+    var answer: GatheredAnswer?
+    /// Whether it is the proxy's own, so that the client gets no reply.
+    var isSilent = false
+    /// Is called once, when the answer is complete.
+    var observer: ((GatheredAnswer) -> Void)?
+
+    // MARK: What kind of request it is
+
+    var transaction: SentTransaction?
+    /// What a WATCH adds its keys to.
+    var watch: KeyWatch?
+    var page: ScanPage?
+    /// Whether it is a WAIT, which no other master can answer.
+    var waitsForReplicas = false
+    /// The node of each part and the map of that time, if the request went to all nodes.
+    var addressees: (nodes: [ClusterMap.Node], map: ShardMap)?
+
+    // MARK: How it was sent
+
+    /// The parts that the servers got in another form, as the client has sent them.
+    private var clientForms: [Int: [UInt8]] = [:]
+    /// What the mirrors get of each part if it runs.
+    private(set) var copies: [Int: MirrorCopy] = [:]
+    /// What they must know of a reply that is too large to gather.
+    var outline: ReplyOutline?
+    var streamEnds: StreamEnds?
+    var refusedScript: RefusedScript?
+    var refusalCounts: [Int: Int] = [:]
+    /// The large parts that have lost a link before they were sent whole.
+    var cutShortParts: Set<Int> = []
+
+    // MARK: Times, in monotonic milliseconds; 0 for none
+
+    var sentAt = 0
+    var refusedSince = 0
+    /// Until when a silent answer is waited for, because a node may hang.
+    var patienceEndsAt = 0
+    /// When to ask another master what any can answer.
+    var substitute: (request: [UInt8], at: Int)?
+    /// Until when a complete answer is delayed.
+    var heldUntil = 0
+    /// Whether the answer is held back until the map has been checked.
+    var awaitsMap = false
+    fileprivate(set) var isTimed = false
+
+    init(place: Int, _ options: SubmitOptions) {
+        self.place = place
+        self.options = options
+    }
+
+    /// Returns the answer, and gathers the reply from now on.
+    @discardableResult func gather() -> GatheredAnswer {
+        let gathered = answer ?? GatheredAnswer(place: place)
+        answer = gathered
+        return gathered
+    }
+
+    /// Notes how a part is sent.
+    func sent(part: Int, clientForm: [UInt8]?, rewrite: ReplyRewrite?, copy: MirrorCopy?) {
+        if let clientForm { clientForms[part] = clientForm }
+        if let copy { copies[part] = copy }
+        if rewrite != nil || copy != nil { gather() }
+        answer?.rewrites[max(0, part)] = rewrite
+    }
+
+    /// Forgets how a part was sent that has not run. Returns it with the client's names, to be planned again.
+    @discardableResult func takeBack(_ returned: [UInt8], part: Int) -> [UInt8] {
+        copies[part] = nil
+        guard let original = clientForms.removeValue(forKey: part) else { return returned }
+        // A blocking command returns with the rest of its timeout.
+        return options.mayBlock ? RoutedKeys.withKeys(of: original, in: returned) : original
+    }
+
+    /// Whether the answer may be passed on at `now`.
+    func isDue(now: Int) -> Bool { answer?.isComplete == true && !awaitsMap && (options.delayMilliseconds == 0 || heldUntil > 0 && now >= heldUntil) }
+
+    /// Whether anything but the client needs the whole reply.
+    var needsWholeReply: Bool {
+        isSilent || isTimed || observer != nil || refusedScript != nil || transaction?.isTrial == true
+            || copies.values.contains(where: \.needsWholeReply)
+    }
+}
+
+/// The unanswered requests of one client, oldest first. A request that is sent and answered as it is needs no record, only its lane.
+struct PendingRequests {
+    private var entries = FirstInFirstOut<(lane: Int, record: PendingRequest?)>()
+    private var recordCount = 0
+    /// How many records must be looked at as time passes.
+    private(set) var timedCount = 0
+    /// The place of the oldest one.
+    private(set) var head = 0
+
+    var isEmpty: Bool { entries.isEmpty }
+    var count: Int { entries.count }
+    var nextPlace: Int { head + entries.count }
+    var records: [PendingRequest] { recordCount == 0 ? [] : entries.all.compactMap(\.record) }
+
+    /// The lane from which the oldest one gets its reply, unless that is gathered.
+    var firstLane: Int {
+        get { entries[0].lane }
+        set { entries[0].lane = newValue }
+    }
+
+    /// Returns the record at `place`; nil if it has none, or is answered.
+    @inline(__always) subscript(place: Int) -> PendingRequest? {
+        recordCount == 0 || place < head || place >= nextPlace ? nil : entries[place - head].record
+    }
+
+    mutating func append(lane: Int = -1) { entries.append((lane, nil)) }
+
+    /// Returns the record of the unanswered request at `place`, and makes one if there is none.
+    mutating func record(at place: Int, _ options: SubmitOptions = SubmitOptions()) -> PendingRequest {
+        if let known = self[place] { return known }
+        let record = PendingRequest(place: place, options)
+        entries[place - head].record = record
+        recordCount += 1
+        return record
+    }
+
+    mutating func time(_ record: PendingRequest) { if record.place >= head, !exchange(&record.isTimed, with: true) { timedCount += 1 } }
+
+    /// Forgets all about the oldest request.
+    @inline(__always) mutating func removeFirst() {
+        if recordCount > 0, let record = entries[0].record.take() {
+            recordCount -= 1
+            if record.isTimed { timedCount -= 1 }
+        }
+        entries.dropFirst()
+        head &+= 1
+    }
+}
