@@ -384,6 +384,15 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         return true
     }
 
+    func follow(_ move: ServiceMove) {
+        pool = move.pool
+        guard socket != nil else { return }
+        dispatcher.follow(move, self)
+        context.routers[owner]?.move(to: pool)
+        stream?.follow(move)
+        pump()
+    }
+
     // MARK: Replies
 
     var replyTaking: ReplyTaking { .singly }

@@ -59,6 +59,8 @@ package final class HTTPLoopState {
     /// Forgets the remembered header fields, because the limits for requests may have changed.
     package func settingsChanged() { (fieldMemo, pipelineMax) = (FieldMemo(), context.settings.http.maxPipeline) }
 
+    package func follow(_ move: ServiceMove, of service: Int) { hubs.follow(move, of: service) }
+
     /// Handles a request that nobody has sent, so that the code for the first client is in memory before it connects: the end of
     /// the startup has released those pages as well (``StartupPages``).
     package func warmUpPages() {

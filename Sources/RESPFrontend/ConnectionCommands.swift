@@ -20,7 +20,7 @@ struct ConnectionCommands {
     private func awaitLink(carrying wanted: SessionState) -> StepResult? {
         if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
         let seen = sender.seen(with: wanted)
-        guard pool.cluster == nil else {
+        guard client.group == nil else {
             let answer = pool.acceptance(of: wanted, slot: Int(client.owner.slot))
             return answer.link != nil ? nil : sender.withoutLink(answer.refusal.map(Dispatcher.Answer.refused) ?? .awaitsLink)
         }
@@ -42,7 +42,7 @@ struct ConnectionCommands {
         var wanted = client.session.state
         wanted.database = database
         // Every server has the first database, so a client need not wait for a pool that it may never use.
-        let isCertain = pool.cluster != nil && database == 0 && !client.isAccessOverdue
+        let isCertain = client.group != nil && database == 0 && !client.isAccessOverdue
         return (isCertain ? nil : awaitLink(carrying: wanted)) ?? finish(with: client.session.selected(database))
     }
 
@@ -59,7 +59,7 @@ struct ConnectionCommands {
         var wanted = client.session.state
         wanted.protocolVersion = version
         let facts: ReplyValue?
-        if let group = pool.cluster {
+        if let group = client.group {
             if wanted.identity == SessionState.unauthenticated {
                 return pool.access.verdictOnNewcomers() == .served ? sender.withoutLink(.accessChanged) : finish(with: LocalReply.helloWithoutLogin)
             }
@@ -99,7 +99,7 @@ struct ConnectionCommands {
     /// - Parameter version: that of a HELLO; nil for AUTH.
     func logIn(_ user: [UInt8]?, _ password: [UInt8], version: Int?, name: [UInt8]?) -> StepResult {
         let (state, arguments) = (client.begunSlowPath, [Array("AUTH".utf8)] + (user.map { [$0] } ?? []) + [password])
-        if let group = pool.cluster, state.login?.arguments != arguments {
+        if let group = client.group, state.login?.arguments != arguments {
             state.login = MasterQuestion(arguments, to: group, as: nil) { [weak client] in client?.proceed() }
         }
         let result: StepResult

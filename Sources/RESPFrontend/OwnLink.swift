@@ -30,6 +30,8 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// The pool of the link's master, for which the client's pool may stand.
     let pool: UpstreamPool
+    /// Whether a reload has led the client elsewhere. The link is given up once nothing is in flight.
+    private var isOutdated = false
     /// Whether the next bytes continue a request.
     private var isInPieces = false
     /// Whether the link is not read, so that no message lands within a reply from another link.
@@ -51,7 +53,7 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     var isReady: Bool { link?.isReady == true }
-    var takesRequests: Bool { isReady && replies.restoration == nil && (!isPaused || client.session.isMidRequest) }
+    var takesRequests: Bool { isReady && replies.restoration == nil && (!isPaused && !isOutdated || client.session.isMidRequest) }
     /// Whether the client's service is paused, although its master may not be.
     var isPaused: Bool { pool !== client.pool && !client.pool.hasRoute }
     var blockedLink: UpstreamLink? { client.session.isBlocking ? link : nil }
@@ -134,7 +136,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// answered: the server shows them, or cannot.
     static func showName(of client: RESPConnection) -> Bool {
         let state = client.session.state
-        guard client.pool.cluster == nil, !client.isRefusing, !exchange(&client.begunSlowPath.isNameHidden, with: false) else { return true }
+        guard client.group == nil, !client.isRefusing, !exchange(&client.begunSlowPath.isNameHidden, with: false) else { return true }
         client.own?.dropIfLingering()
         if client.own == nil, !state.name.isEmpty {
             OwnLink(for: client, showsName: true) { client.pool.dedicatedLinks.namedLink(carrying: state, for: $0) }
@@ -151,6 +153,10 @@ final class OwnLink: UpstreamLinkOwner {
     /// Restores the client's state from a lost link on a new one. Returns false while that is in progress.
     static func restore(for client: RESPConnection) -> Bool {
         guard client.session.inFlight == 0 else { return false }
+        guard !client.pool.binding(of: client.owner).fansOut else {
+            restoreAtRouter(client, on: nil)
+            return true
+        }
         guard client.session.isPinned || take(for: client) else {
             client.waitForLink()
             return false
@@ -167,8 +173,54 @@ final class OwnLink: UpstreamLinkOwner {
         return false
     }
 
+    private static func restoreAtRouter(_ client: RESPConnection, on link: UpstreamLink?) {
+        guard let (state, transaction) = client.session.takeRestoration(), let router = client.pool.group.router(for: client.owner) else {
+            return link?.release() ?? ()
+        }
+        let keepsLink = state.options.isEmpty && transaction.isEmpty && link?.isUnblocking != true
+        if !keepsLink { link?.release() }
+        router.adopt(client.session.state)
+        router.restore(state, on: keepsLink ? link : nil)
+        client.dropSharedLink()
+        client.session.shared(router.queueAgain(transaction))
+    }
+
+    /// Follows a reload. The client stays on the link if its master is still the only one.
+    func follow(_ move: ServiceMove) {
+        isOutdated = move.pool.server !== pool
+        guard isOutdated, let link else { return }
+        var hasMoved = false
+        client.session.withOwnRequests { requests in
+            let last = KeptRequest.all(in: requests).last ?? []
+            hasMoved = !move.pool.group.map.treats(last.span, like: move.formerMap)
+        }
+        pool.recall.add(link, endsBlocking: hasMoved && client.session.isBlocking)
+        _ = leavesIfOutdated()
+    }
+
+    private func leavesIfOutdated() -> Bool {
+        guard isOutdated, let link else { return false }
+        guard client.session.isPinned, link.isReady, replies.restoration == nil else {
+            drop()
+            client.session.unpinned()
+            client.session.forgetLinkID()
+            return true
+        }
+        guard client.session.awaitedCount == 0, replies.isClean || client.session.isEndless, !client.session.isLinkEnding else { return false }
+        forget()
+        let survives = client.session.ownLinkLost(unsentBytes: 0, replyHasBegun: replies.partialBytes > 0, isForReload: true) != nil
+        if !survives || !client.session.needsRestoration || !client.pool.binding(of: client.owner).fansOut {
+            link.release()
+        } else {
+            Self.restoreAtRouter(client, on: link)
+        }
+        if !survives || pool.recovery.disconnects(after: [], wasBlocked: false) { client.leave() }
+        return true
+    }
+
     /// Closes a link that has lingered for long enough, and lets redirected invalidations follow their client to another link.
     func sweep(now: Int) {
+        if leavesIfOutdated() { return client.proceed() }
         if isLingering, now - receivedAt > UpstreamLink.lingerMilliseconds || !pool.links.arePlentiful { return drop() }
         if let listenerAwaitedSince, now - listenerAwaitedSince > Self.listenerPatienceMilliseconds { return client.leave() }
         if client.session.hasListenerMoved, client.session.awaitedCount == 0 { giveUp() }
@@ -412,6 +464,7 @@ final class OwnLink: UpstreamLinkOwner {
     private func repliesWereRead() {
         if !client.session.isBlocking { link?.forgetStreamEnds() }
         if !touched.isEmpty, client.session.hasAllRun { touched = TouchedKeys() }
+        if leavesIfOutdated() { return client.processPending() }
         if pool !== client.pool { client.session.forgetLargeReplies() }
         if client.session.isPinOver {
             noteTraces()
@@ -560,7 +613,8 @@ final class OwnLink: UpstreamLinkOwner {
         let lostLink = forget()
         var sent: [[UInt8]] = []
         client.session.withOwnRequests { sent = KeptRequest.all(in: $0) }
-        let verdicts = client.session.ownLinkLost(unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot)
+        let verdicts = client.session.ownLinkLost(
+            unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot, isForReload: isOutdated || pool.isBeingReplaced)
         for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
         guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }), !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked)
         else {
@@ -569,7 +623,7 @@ final class OwnLink: UpstreamLinkOwner {
         }
         if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
         if client.session.needsRestoration { client.waitForLink() }
-        client.requeue(requests)
+        client.requeue(requests, lostAt: pool)
     }
 
     /// False if state from its last link could not be restored, or if a transaction is refused for good. One that meets a busy server is aborted.

@@ -72,6 +72,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Nil before one master, and while a client behind several needs none.
     var router: Router? { pool.context.routers[owner] }
 
+    /// The servers for which its requests are planned; nil if they are not.
+    @inline(__always) var group: ServerGroup? { pool.cluster ?? (router?.state.isEmpty == false ? pool.group : nil) }
     var own: OwnLink? {
         get { slowPath?.own }
         set { if newValue !== own { begunSlowPath.own = newValue } }
@@ -189,7 +191,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func processPending() {
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
-        if session.needsRestoration, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
+        if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
         let used = process(slowPath.input.readable)
@@ -423,7 +425,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard link === dispatcher.link, socket != nil else { return }
         session.sharedLinkLost(reads.count)
         dispatcher.linkWasLost(at: pool, for: owner)
-        requeue(reads)
+        requeue(reads, lostAt: pool.cluster == nil ? link.pool : nil)
     }
 
     /// Sends all requests in flight to where a server has redirected them, even for a client that has closed its side.
@@ -436,12 +438,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Puts `requests` before everything that the client has sent since, and continues with them.
-    func requeue(_ requests: [ReturnedRequest]) {
+    ///
+    /// - Parameter server: the pool that has lost the link; nil if a router gets the requests, which paces itself.
+    func requeue(_ requests: [ReturnedRequest], lostAt server: UpstreamPool?) {
         // Nothing runs again for a client that has left.
         if hasEnded { return leave() }
         begunSlowPath.begunRetries.add(requests, countingAt: pool)
-        // A lost master is not tried again at once: the pool notifies the client. A router sees to that itself.
-        if pool.hasRoute, pool.cluster == nil, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { processPending() }
+        // A lost master is not tried again at once: the pool notifies the client.
+        if server === pool.server, pool.server.hasRoute, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { processPending() }
     }
 
     /// Returns false while some of the returned requests must wait.
@@ -499,6 +503,17 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         processPending()
         state.refusal = former
         closeWhenSettled()
+    }
+
+    func follow(_ move: ServiceMove) {
+        pool = move.pool
+        guard socket != nil else { return }
+        session.follow(context.services[service].sessionRules)
+        slowPath?.login = nil
+        dispatcher.follow(move, self)
+        router?.move(to: pool)
+        own?.follow(move)
+        proceed()
     }
 
     // MARK: Time

@@ -36,7 +36,9 @@ struct RequestSender {
     func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
         let (count, pool) = (unit.count, pool)
         if client.isAccessOverdue { return refuseIfOverdue(count) }
-        if client.session.expectsLargeReplies, pool.cluster != nil { return route(requests, by: router(), count: count, hasMore: hasMore) }
+        if client.group != nil, client.session.expectsLargeReplies || pool.cluster == nil {
+            return route(requests, by: router(), count: count, hasMore: hasMore)
+        }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
         let answer =
             isRerun && pool.cluster == nil
@@ -132,7 +134,7 @@ struct RequestSender {
 
     private func router() -> Dispatcher.Answer {
         let seen = seen(with: client.session.state)
-        guard let group = pool.cluster, !client.isAccessOverdue else { return .awaitsLink }
+        guard let group = client.group, !client.isAccessOverdue else { return .awaitsLink }
         return client.dispatcher.router(of: group, for: seen)
     }
 

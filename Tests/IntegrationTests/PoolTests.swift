@@ -127,7 +127,7 @@ extension RealServers {
 
             let more = "b: {servers: [\"127.0.0.1:\(fixture.two.port)\"]}"
             #expect(try fixture.reload(configuration(fixture, leadingTo: "b", more: more)).output == "reloaded\n")
-            try Patience.wait("the client to be disconnected") { (try? moves.command("PING")) == nil }
+            #expect(try Self.port(behind: moves) == fixture.two.port)
             try Patience.wait("the new way") { try Self.port(behind: fixture.second()) == fixture.two.port }
             #expect(try stays.command("PING") == .simpleString("PONG"))
 

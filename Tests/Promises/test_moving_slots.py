@@ -402,14 +402,16 @@ def test_first_page_keeps_the_order_of_masters_that_it_began_with(cell):
     gate, slot = cell.own_gate(), Slot(cell, cell.layout.bare)
     client, other = cell.connect(gate), cell.connect(gate)
     before = other.must("SCAN", 0, "COUNT", 10_000)[0]
-    # The master that is asked first holds the page back behind a blocked command.
-    blocker = Slot(cell, cell.home).tag
-    client.send_all([["BLPOP", blocker, 0], ["SCAN", 0, "COUNT", 10_000]])
-    await_blocked(cell.home.master)
+    # The page is held back behind a write at a master that has no part in the move.
+    paused = cell.layout.other.master
+    write = ["SET", Slot(cell, cell.layout.other).tag, 1]
+    paused.direct.must("CLIENT", "PAUSE", 20_000, "WRITE")
+    client.send_all([write, ["SCAN", 0, "COUNT", 10_000]])
+    await_blocked(paused)
     move = slot.begin(cell.home.master)
     try:
         wait_until(lambda: other.must("SCAN", 0, "COUNT", 10_000)[0] != before, "Mastergate has noticed the move")
-        other.must("RPUSH", blocker, 1)
+        paused.direct.must("CLIENT", "UNPAUSE")
         _, (cursor, _) = client.receive(), client.receive()
         reply = client.call("SCAN", cursor)
     finally:

@@ -23,6 +23,7 @@ public enum ClusterReply {
     public static let noRoute = Array("-ERR no route leads this key to a pool; the command was not executed\r\n".utf8)
     static let noReplica = Array("-NOREPLICA no replica can answer, and reads may not go to the master; the command was not executed\r\n".utf8)
     static let aborted = Array("-EXECABORT Transaction discarded because of previous errors.\r\n".utf8)
+    static let abortedByReload = Array("-EXECABORT a reload has led the keys of this transaction apart; nothing of it was executed\r\n".utf8)
     static let transactionTooLarge = Array("-ERR the commands of this transaction take more than 1 GB\r\n".utf8)
     static let notInMulti = Array("-ERR Command not allowed inside a transaction\r\n".utf8)
     static let wholeInMulti = Array("-ERR this command concerns all masters of the cluster, and a transaction runs on one\r\n".utf8)

@@ -77,7 +77,7 @@ extension ClusterSession {
         let name = nameStart..<reader.offset
         // Usually nothing is in the way of any slot.
         let isClear =
-            waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= pending.head
+            !hasFormerPlans && waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= pending.head
             && (mayAskReplica || !awaitsReplicaRead(of: -1))
         for _ in 0..<(count - 1) / step {
             let start = reader.offset

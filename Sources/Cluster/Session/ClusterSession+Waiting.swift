@@ -24,8 +24,11 @@ extension ClusterSession {
 
     /// Takes over a new map.
     public func mapChanged(_ map: ShardMap, now: Int) {
-        if map.commands !== self.map.commands { learned = nil }
-        self.map = map
+        if map.commands !== self.map.commands { learned = learned.map { map.commands.extended(to: $0.table) } }
+        if !exchange(&self.map, with: map).hasRoutes(of: map) {
+            hasFormerPlans = true
+            transactions.routesChanged()
+        }
         unsettledUntil = pending.nextPlace
         for lane in lanes where map.state(of: lane.node)?.isAnswering == false { for awaited in Array(lane.awaited.all) { _ = doWithout(awaited) } }
         pump(now: now)
@@ -42,6 +45,7 @@ extension ClusterSession {
     public func pump(now: Int) {
         self.now = now
         if !unreadyNodes.isEmpty { unreadyNodes = [] }
+        if hasFormerPlans { Replanning(session: self).runIfSettled() }
         transactions.proceed()
         if pending.timedCount > 0 { checkTimes() }
         guard !waiting.isEmpty else { return flush() }
@@ -109,7 +113,7 @@ extension ClusterSession {
 
     /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
     private func awaitsReplies(_ request: WaitingRequest) -> Bool {
-        if request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
+        if hasFormerPlans || request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
         if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) { return true }
         return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
     }
@@ -140,7 +144,6 @@ extension ClusterSession {
             failed(request.record, part: request.part, isLoading ? .masterLoading : map.noMaster(for: request.slot))
             return true
         }
-        if !map.pools.contains(where: { $0.index == map.pool(ofSlot: request.slot) }), !request.request.isEmpty { return startElsewhere(request) }
         guard now >= request.notBefore else { return false }
         if transactions.answersForWatch(record) { return true }
         if case .every(let route, let pools) = request.target {
@@ -215,20 +218,6 @@ extension ClusterSession {
             if isAsking { prepare(lane.node, by: ClusterReply.asking) }
             lane.append(question.span, ReplyLane.Awaited(place: ReplyLane.discarded, part: -1, slot: -1, asksStreamEnd: true))
         }
-    }
-
-    /// Sends a request whose pool is gone to the one that has its key now.
-    private func startElsewhere(_ request: WaitingRequest) -> Bool {
-        let bytes = request.request.span
-        guard let frame = RequestScanner.wholeRequest(bytes, limits: RESPLimits()) else { return false }
-        let traits = commands.table.traits(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
-        guard case .slot(let slot) = Plan(keysOf: bytes, traits, map, commands) else {
-            complete(request.record, ClusterReply.noRoute, part: request.part)
-            return true
-        }
-        var moved = request
-        (moved.slot, moved.target) = (slot, .owner)
-        return start(moved)
     }
 
     /// Answers a request with the error by which `node` refuses the client. Returns false if it does not.

@@ -41,6 +41,8 @@ public final class ClusterSession {
     public var dice = Dice()
     /// Up to this place, requests of one slot may be in flight to two nodes.
     var unsettledUntil = 0
+    /// Whether the routes have changed, and the requests that wait are still planned by the former ones (``Replanning``).
+    public internal(set) var hasFormerPlans = false
     /// Slots of which a node has refused a request since the last reply. One request at a time finds out who serves them.
     var refusedSlots: Set<Int> = []
     /// The same for the slot of each ``RefusedScript``.
@@ -249,7 +251,7 @@ public final class ClusterSession {
     /// Returns whether an earlier request of `slot` could be overtaken at `node`.
     func mustWait(_ slot: Int, for node: ClusterMap.Node, isRead: Bool) -> Bool {
         if !waiting.isEmpty, waiting.contains(where: { $0.slot == slot || $0.isForAll }) { return true }
-        if isAloneInFlight || isProbed(slot) || !isRead && awaitsReplicaRead(of: slot) { return true }
+        if hasFormerPlans || isAloneInFlight || isProbed(slot) || !isRead && awaitsReplicaRead(of: slot) { return true }
         return unsettledUntil > pending.head && isInFlight(slot, elsewhereThan: node)
     }
 

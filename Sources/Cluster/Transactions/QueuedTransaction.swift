@@ -59,6 +59,14 @@ struct QueuedTransaction {
         singleKeyCommands.reserveCapacity(16)
     }
 
+    /// Queues `commands` again, by other rules.
+    init(multi: [UInt8], commands: [UInt8], _ rules: Rules) {
+        self.init(multi: multi)
+        KeptRequest.forEach(in: commands.span, countMax: .max) { bytes in
+            if let request = Request(kept: bytes, rules.commands) { _ = add(bytes, request, rules) }
+        }
+    }
+
     mutating func abort() { isAborted = true }
 
     mutating func add(_ bytes: Span<UInt8>, _ request: Request, _ rules: Rules) -> Verdict {

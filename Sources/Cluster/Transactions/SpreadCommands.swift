@@ -10,7 +10,7 @@ import Routing
 struct SpreadCommands {
     private static let (multi, discard) = (OwnCommand.encode("MULTI"), OwnCommand.encode("DISCARD"))
 
-    private let transaction: QueuedTransaction
+    var transaction: QueuedTransaction
     private let trial: GatheredAnswer
     /// The parts of the trial that answer MULTI.
     private var openings: [Int] = []
@@ -18,7 +18,7 @@ struct SpreadCommands {
     /// Sends the trial. Returns nil if the transaction is of another kind, or if anything is in the way.
     init?(_ transaction: QueuedTransaction, _ session: ClusterSession) {
         let commands = transaction.singleKeyCommands
-        guard commands.count == transaction.placements.count, session.waiting.isEmpty,
+        guard commands.count == transaction.placements.count, session.waiting.isEmpty, !session.hasFormerPlans,
             !session.isAloneInFlight, Set(commands.lazy.map(\.slot)).count == commands.count
         else { return nil }
         var nodes: [ClusterMap.Node] = []
@@ -54,7 +54,10 @@ struct SpreadCommands {
         let (commands, requests) = (transaction.singleKeyCommands, transaction.commands)
         // If a node has refused MULTI, it has run the commands.
         if openings.contains(where: trial.isError) { return session.fail(session.expect(), .unknown) }
-        guard trial.isSuccess, trial.heldBytes == commands.count * ClusterReply.queued.count + openings.count * 2 * ClusterReply.ok.count else {
+        if transaction.isAborted { return session.answer(ClusterReply.abortedByReload) }
+        guard commands.count == transaction.placements.count, Set(commands.map(\.slot)).count == commands.count, trial.isSuccess,
+            trial.heldBytes == commands.count * ClusterReply.queued.count + openings.count * 2 * ClusterReply.ok.count
+        else {
             return SplitTransaction(transaction, nil, session).start(SubmitOptions())
         }
         let record = session.expect(SubmitOptions())

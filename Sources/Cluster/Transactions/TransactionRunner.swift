@@ -119,6 +119,26 @@ final class TransactionRunner {
     /// Runs the transaction that was being tried out, if its trial has ended.
     func proceed() { if spreading?.isTried == true { spreading.take()?.run(in: session) } }
 
+    /// Plans the transactions again that have no place yet. Watched keys may be in another pool now.
+    func routesChanged() {
+        for watch in watches { watch.isLost = true }
+        if let queued = open, !queued.isAborted { open = QueuedTransaction(multi: queued.multi, commands: queued.commands, rules) }
+        if let queued = spreading?.transaction { spreading?.transaction = QueuedTransaction(multi: queued.multi, commands: queued.commands, rules) }
+    }
+
+    /// Does the same for one that waits. Returns its slot; nil if it is answered instead.
+    func replan(_ record: PendingRequest) -> Int? {
+        guard let sent = record.transaction else { return nil }
+        let queued = QueuedTransaction(multi: sent.multi, commands: sent.commands, rules)
+        guard !queued.isAborted, !queued.isSplit, queued.followers.isEmpty else {
+            finish(record, sent.isTrial ? ClusterReply.queued : ClusterReply.abortedByReload)
+            return nil
+        }
+        record.transaction?.slot = queued.slot ?? -1
+        record.transaction?.namedSlot = nil
+        return record.transaction?.slot
+    }
+
     // MARK: On their way
 
     func submit(_ transaction: SentTransaction, as record: PendingRequest, after precondition: Precondition? = nil) {

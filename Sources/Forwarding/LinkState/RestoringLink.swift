@@ -14,11 +14,14 @@ public final class RestoringLink {
     private(set) var state: LinkState
     private var framer = ReplyFramer()
     private var partial: [UInt8] = []
+    private var queuedCount: Int
 
-    public init(_ lost: LinkState) {
+    /// - Parameter transaction: the requests of an open transaction, which are queued again.
+    public init(_ lost: LinkState, transaction: [UInt8] = []) {
+        queuedCount = KeptRequest.all(in: transaction.span).count
         state = lost
         state.linkWasLost()
-        requests = state.takeRequests()
+        requests = state.takeRequests() + transaction
     }
 
     /// Bytes of an incomplete reply.
@@ -27,16 +30,20 @@ public final class RestoringLink {
     /// Reads bytes from the link, and appends the messages among them to `messages`.
     public func received(_ bytes: UnsafeRawBufferPointer, messages: inout [UInt8]) -> Outcome {
         var start = 0
-        while !state.isSettled {
+        while !state.isSettled || queuedCount > 0 {
             guard start < bytes.count else { return .restoring }
             switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: start) {
             case .malformed, .reply(UInt8(ascii: "-"), _): return .refused
             case .incomplete:
                 partial += bytes[start...]
                 return .restoring
-            case .reply(_, let end):
+            case .reply(let marker, let end):
                 let reply = exchange(&partial, with: []) + bytes[start..<end]
-                if state.received(reply.span) == .message { messages += reply }
+                if state.isSettled, marker == UInt8(ascii: "+") {
+                    queuedCount -= 1
+                } else if state.received(reply.span) == .message {
+                    messages += reply
+                }
                 start = end
             }
         }

@@ -65,10 +65,15 @@ struct SentRequests: ~Copyable {
 
     /// The first request; nil if it was not kept.
     var firstRequest: [UInt8]? {
-        guard let first = entries.first, first.isKept else { return nil }
         var request: [UInt8] = []
-        bytes.withSpan { request.append($0, in: 0..<min(first.byteCount, $0.count)) }
-        return request
+        return appendFirst(to: &request) ? request : nil
+    }
+
+    /// Returns false if the first request was not kept.
+    func appendFirst(to output: inout [UInt8]) -> Bool {
+        guard let first = entries.first, first.isKept else { return false }
+        bytes.withSpan { output.append($0, in: 0..<min(first.byteCount, $0.count)) }
+        return true
     }
 
     /// Notes that the first request was answered.

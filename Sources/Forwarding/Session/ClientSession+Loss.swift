@@ -23,7 +23,10 @@ extension ClientSession {
     ///   - unsentBytes: how many of the last bytes given to the link never reached the kernel.
     ///   - replyHasBegun: whether the client has received part of the first request's reply.
     ///   - firstRanNot: whether the server said that it did not run the first request.
-    public mutating func ownLinkLost(unsentBytes: Int, replyHasBegun: Bool, firstRanNot: Bool = false) -> [ReturnedRequest]? {
+    ///   - isForReload: whether the link is given up on purpose, so that an open transaction goes on elsewhere.
+    public mutating func ownLinkLost(unsentBytes: Int, replyHasBegun: Bool, firstRanNot: Bool = false, isForReload: Bool = false)
+        -> [ReturnedRequest]?
+    {
         guard let box = pinBox else { return [] }
         hasLostScans = true
         let isStreaming = box.session.isStreaming
@@ -37,10 +40,10 @@ extension ClientSession {
         var begun: SentRequests.Entry?
         if isStreaming { begun = sent.popLast()?.entry }
         var transaction = aftermath?.transaction ?? .none
-        guard
-            let returned = LostLink(box, protocolVersion: state.protocolVersion, rules)
-                .verdicts(sent, firstRanNot: firstRanNot, lostTransaction: &transaction)
-        else { return nil }
+        let lostLink = LostLink(box, protocolVersion: state.protocolVersion, rules)
+        let resent = isForReload && !isStreaming ? lostLink.continuingTransaction(sent) : nil
+        if resent != nil { transaction = .open(.aborted) }
+        guard let returned = resent ?? lostLink.verdicts(sent, firstRanNot: firstRanNot, lostTransaction: &transaction) else { return nil }
         let aftermath = self.aftermath ?? Aftermath()
         aftermath.transaction = transaction
         if begun != nil {
@@ -51,7 +54,8 @@ extension ClientSession {
             }
         }
         let wanted = box.wantedState
-        if !wanted.isEmpty {
+        if resent != nil { aftermath.queued = box.queued }
+        if !wanted.isEmpty || resent != nil {
             aftermath.restoration = wanted
             aftermath.tracking = wanted.options.tracking.isEmpty ? nil : box.tracking
         }
@@ -99,6 +103,7 @@ extension ClientSession {
     mutating func replyAfterLoss(to request: ClientRequest) -> [UInt8]? {
         guard let aftermath else { return nil }
         defer { if aftermath.isOver { self.aftermath = nil } }
+        aftermath.queued = []
         return aftermath.transaction.answer(request.kind, argumentCount: request.argumentCount, protocolVersion: state.protocolVersion)
     }
 
@@ -165,7 +170,18 @@ extension ClientSession {
     public func beginRestoration() -> RestoringLink? {
         guard let aftermath, var wanted = aftermath.restoration, aftermath.tracking?.followListener(rules.knownLinkIDs) != false else { return nil }
         wanted.options.tracking = aftermath.tracking?.requests ?? []
-        return RestoringLink(wanted)
+        return RestoringLink(wanted, transaction: aftermath.queued)
+    }
+
+    /// Returns the state for a router to restore, which knows the listener to invalidations by its number.
+    public mutating func takeRestoration() -> (state: LinkState, transaction: [UInt8])? {
+        guard var wanted = aftermath?.restoration.take() else { return nil }
+        if let listener = aftermath?.tracking.take()?.listener {
+            wanted.options.tracking = wanted.options.tracking.map { TrackingRequest.redirected($0, to: listener.value) }
+        }
+        let transaction = aftermath?.takeQueued() ?? []
+        if aftermath?.isOver == true { aftermath = nil }
+        return (wanted, transaction)
     }
 
     /// Notes that the state was restored. Returns what to send to the client.
@@ -173,7 +189,8 @@ extension ClientSession {
         guard let box = pinBox else { return [] }
         box.link = restoration.state
         box.tracking = aftermath?.tracking.take()
-        box.session.restored(restoration.state)
+        box.queued = aftermath?.takeQueued() ?? []
+        box.session.restored(restoration.state, isInTransaction: !box.queued.isEmpty)
         aftermath?.restoration = nil
         if aftermath?.isOver == true { aftermath = nil }
         if listensToInvalidations { noteLinkIDKnown() }
@@ -195,6 +212,14 @@ private struct LostLink {
         self.protocolVersion = protocolVersion
         self.rules = rules
         now = box.nowMilliseconds
+    }
+
+    /// Returns the verdicts if the open transaction can be queued again: all of it is kept, and nothing of it has run or failed.
+    func continuingTransaction(_ sent: [Sent]) -> [ReturnedRequest]? {
+        guard box.session.isInTransaction, !box.session.isWatching, !box.lacksQueued, !box.hasError,
+            sent.allSatisfy({ $0.request != nil && (!$0.wasHandedOver || $0.entry.kind != .exec && $0.entry.kind != .discard) })
+        else { return nil }
+        return sent.compactMap(\.request).map(ReturnedRequest.resend)
     }
 
     func verdicts(_ sent: [Sent], firstRanNot: Bool, lostTransaction: inout LostTransaction) -> [ReturnedRequest]? {

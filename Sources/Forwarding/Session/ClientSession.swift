@@ -21,7 +21,7 @@ public struct ClientSession: ~Copyable {
     public static let routedInPiecesBytes = 8 << 20
     private static let collectedBytesMax = 1 << 30
 
-    let rules: SessionRules
+    private(set) var rules: SessionRules
     var detour = Detour.none
     public internal(set) var library: ClientLibrary?
     public var state = SessionState()
@@ -97,7 +97,7 @@ public struct ClientSession: ~Copyable {
     }
 
     /// Memory held for unanswered requests and subscriptions on the own link, in bytes.
-    public var keptBytes: Int { pinBox.map { $0.sent.keptBytes + $0.link.keptBytes } ?? 0 }
+    public var keptBytes: Int { pinBox.map { $0.sent.keptBytes + $0.link.keptBytes + $0.queued.count } ?? 0 }
 
     /// The smallest input buffer that every request can be processed with, in bytes.
     public var inputBytesMin: Int {
@@ -109,6 +109,13 @@ public struct ClientSession: ~Copyable {
     public var needsLinkForTransaction: Bool { unsharedKind == .multi || unsharedKind == .watch }
 
     // MARK: Events
+
+    /// Takes over the rules of a service that has moved. A client that has logged in stays so.
+    public mutating func follow(_ next: SessionRules) {
+        rules = next
+        largeCountdown = 0
+        if next.authentication == nil { isAuthenticated = true }
+    }
 
     /// Notes that `count` requests were sent over the shared link.
     public mutating func shared(_ count: Int) { inFlight += count }

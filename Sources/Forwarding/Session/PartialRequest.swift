@@ -34,6 +34,9 @@ final class PinnedBox {
     var tracking: TrackingRequest?
     /// The error in a request that was partly sent to Redis. It is reported once everything before it is answered.
     var failure: RequestError?
+    /// The answered requests of the open transaction, and whether any of them is missing.
+    var queued: [UInt8] = []
+    var lacksQueued = false
     /// Whether any reply was an error.
     var hasError = false
 
@@ -55,6 +58,12 @@ final class PinnedBox {
         tracking = nil
         failure = nil
         hasError = false
+        forgetQueued()
+    }
+
+    private func forgetQueued() {
+        lacksQueued = false
+        if !queued.isEmpty { queued.removeAll(keepingCapacity: queued.count <= 4096) }
     }
 }
 
@@ -82,6 +91,11 @@ extension PinnedBox {
 
     /// Notes that the first request was answered.
     func firstAnswered() {
+        if !session.isInTransaction {
+            forgetQueued()
+        } else if queued.count > bytesMax || !sent.appendFirst(to: &queued) {
+            lacksQueued = true
+        }
         sent.removeFirst()
         if !confirmed.isEmpty { confirmed = [] }
     }

@@ -143,7 +143,9 @@ struct PinnedSession: ~Copyable {
     }
 
     /// Notes that the state of a lost link was restored on this one.
-    mutating func restored(_ state: LinkState) {
+    mutating func restored(_ state: LinkState, isInTransaction: Bool) {
+        transaction = isInTransaction ? .open(pause: nil) : .none
+        asksForTransaction = isInTransaction
         subscriptions = SubscriptionCounts()
         for topic in state.topics { subscriptions[topic.kind] += 1 }
         set(.tracking, !state.options.tracking.isEmpty)

@@ -117,7 +117,7 @@ public struct SharedLinkSession: ~Copyable {
     public var awaitsOnlyBlockingCommand: Bool {
         guard ledger.count == 1, framer.isBetweenReplies, beginning.isEmpty else { return false }
         let kind = nextKind
-        return kind == .blocking || kind == .blocksWhenTold
+        return kind == .blocking || kind == .blocksWhenTold || kind == .readBlocksWhenTold
     }
 
     // MARK: Replies

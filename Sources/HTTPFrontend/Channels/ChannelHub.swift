@@ -68,6 +68,8 @@ final class ChannelHub {
 
     var listenerCount: Int { listeners.count }
 
+    func move(to pool: UpstreamPool) { subscriber.link.move(to: pool) }
+
     /// Subscribes `listener` to `topics`. ``ChannelListener/subscribed(to:)`` confirms each of them, possibly before this returns.
     func add(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
         change(Change(listener: id(of: listener), topics: topics[...], isAddition: true))

@@ -15,7 +15,7 @@ final class HTTPStream: ChannelListener {
         /// In the order requested, repetitions included.
         case channels(ChannelHub, [ChannelTopic])
         /// The same, with a history, on the first loop.
-        case archive(ArchiveListener.Key)
+        case archive(ArchiveListener.Key, [ChannelTopic])
         /// MONITOR, or repeated XREAD.
         case link(PersistentLink)
     }
@@ -65,6 +65,17 @@ final class HTTPStream: ChannelListener {
         }
     }
 
+    /// Follows a reload. A hub does so for all its listeners.
+    func follow(_ move: ServiceMove) {
+        switch source {
+        case .link(let link): link.move(to: move.pool)
+        case .archive(let key, let topics) where move.pool !== move.formerPool:
+            connection.http.archives.onFirstLoop? { $0.remove(key) }
+            listenByArchive(topics)
+        case .archive, .channels, nil: break
+        }
+    }
+
     // MARK: Channels
 
     private func listen(_ isPattern: Bool, _ identity: Int) {
@@ -73,7 +84,7 @@ final class HTTPStream: ChannelListener {
         if context.settings.http.gateway.channelHistoryCount > 0, events.isServerSent, connection.http.archives.onFirstLoop != nil {
             return listenByArchive(topics)
         }
-        let hub = connection.http.hubs.next(at: connection.pool, identity: identity)
+        let hub = connection.http.hubs.next(for: connection, identity: identity)
         (source, missing) = (.channels(hub, topics), Set(topics))
         hub.add(self, topics)
     }
@@ -104,7 +115,7 @@ final class HTTPStream: ChannelListener {
         send(output)
     }
 
-    func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) { if !hasBegun { refuse(with: error) } }
+    func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) { if hasBegun { subscriptionsLost() } else { refuse(with: error) } }
 
     func published(_ messages: MessageRun, by hub: ChannelHub) { if hasBegun { send(hub.rendering(.stream(events), messages, rules)) } }
 
@@ -119,16 +130,17 @@ final class HTTPStream: ChannelListener {
 
     private func listenByArchive(_ topics: [ChannelTopic]) {
         let key = ArchiveListener.Key(loop: context.index, owner: connection.owner)
-        source = .archive(key)
-        let listener = ArchiveListener(key: key, post: context.post, topics: topics, lastEventID: command.lastEventID, events: Handoff(events))
+        source = .archive(key, topics)
+        let listener = ArchiveListener(
+            key: key, post: context.post, topics: topics, lastEventID: eventID ?? command.lastEventID, events: Handoff(events))
         let (pool, user) = (connection.pool.index, command.presentation.redisUser)
         connection.http.archives.onFirstLoop? { $0.add(listener, pool: pool, as: user) }
     }
 
     /// Begins the response. `bytes` start with what the client has missed.
     func archiveBegan(_ bytes: [UInt8], _ id: [UInt8]) {
-        guard case .archive = source, !hasBegun else { return }
-        sendHead()
+        guard case .archive = source else { return }
+        if !hasBegun { sendHead() }
         archiveSent(bytes, id)
     }
 
@@ -260,7 +272,7 @@ final class HTTPStream: ChannelListener {
         (nextSlice, requestNext) = (nil, nil)
         switch source.take() {
         case .channels(let hub, let topics): hub.forget(self, topics)
-        case .archive(let key): connection.http.archives.onFirstLoop? { $0.remove(key) }
+        case .archive(let key, _): connection.http.archives.onFirstLoop? { $0.remove(key) }
         case .link(let link): link.stop()
         case nil: break
         }

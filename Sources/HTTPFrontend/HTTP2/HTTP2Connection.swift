@@ -22,7 +22,7 @@ final class HTTP2Connection: StreamSocketDelegate {
 
     let http: HTTPLoopState
     let service: Int
-    let pool: UpstreamPool
+    private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     private let socket: StreamSocket
     private let session: HTTP2Session
@@ -248,6 +248,7 @@ final class HTTP2Connection: StreamSocketDelegate {
 
 extension HTTP2Connection: FrontConnection {
     var front: Front? { .http }
+    func follow(_ move: ServiceMove) { pool = move.pool }
     var bufferedBytes: Int { socket.unsentBytes }
     var heldBytes: Int { socket.unsentBytes + session.waitingBytes + streams.values.reduce(0) { $0 + $1.heldBytes } }
 

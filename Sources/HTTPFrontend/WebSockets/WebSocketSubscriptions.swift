@@ -48,7 +48,7 @@ final class WebSocketSubscriptions: ChannelListener {
         if subscription.isSubscribe, hub == nil {
             var identity = 0
             if let isDone = connection.sender.waitOrRefusal(forListening: command.presentation, &identity) { return isDone }
-            (hub, hubUser) = (connection.http.hubs.next(at: connection.pool, identity: identity), user)
+            (hub, hubUser) = (connection.http.hubs.next(for: connection, identity: identity), user)
         }
         let named = RequestArguments.all(of: command.arguments.span).dropFirst().map { ChannelTopic(isPattern: subscription.isPattern, name: $0) }
         connection.context.counters.countHTTPCommands(1)
@@ -123,6 +123,8 @@ final class WebSocketSubscriptions: ChannelListener {
 
     /// Refuses the whole pending subscription.
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) {
+        // The client would wait in vain for a topic that the next link was refused.
+        if topics[topic] != nil { return connection.leave() }
         guard let pending, pending.isSubscribe, pending.missing.contains(topic) else { return }
         hub?.remove(self, pending.topics.filter { topics[$0] == nil })
         send(error, pending.shown)

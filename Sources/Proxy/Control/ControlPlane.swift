@@ -142,6 +142,7 @@ final class ControlPlane {
         func planned(_ service: Settings.Service?) -> LoopPlan.Service {
             let wanted = service.map { settings.pools[$0.pool].name }
             return LoopPlan.Service(
+                name: service?.name,
                 pool: wanted.flatMap { places[$0] } ?? 0, credentials: service?.credentials,
                 cache: service?.cache.map(CachedKeys.init))
         }

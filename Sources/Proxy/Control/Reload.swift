@@ -64,6 +64,7 @@ final class Reload {
     private func holdPools(for candidate: Configuration.Candidate) {
         held = control.pools.losingLinks(by: candidate.loaded.settings)
         for pool in held { pool.context.routes.hold(.reload) }
+        tellWorkers(replaced: held)
         if !held.isEmpty { log.notice("commands wait for the reload", metadata: ["pools": "\(held.map(\.name).joined(separator: ","))"]) }
         // The commands that wait meanwhile need the rest of their time for the new master to be found.
         let limit = min(ControlPlane.quietLimitMilliseconds, control.settings.failover.holdMilliseconds / 2)
@@ -77,6 +78,11 @@ final class Reload {
                 apply(candidate)
             }
         }
+    }
+
+    private func tellWorkers(replaced: [WatchedPool]) {
+        let indices = replaced.map(\.context.pool)
+        for worker in control.workerMailboxes { worker.post { $0.reloadReplaces(indices) } }
     }
 
     private func apply(_ candidate: Configuration.Candidate) {
@@ -95,6 +101,7 @@ final class Reload {
         // The watches publish maps and cut links at the end of the turn, and that must come first.
         control.loop.atTurnEnd { [self] in
             for pool in held { pool.context.routes.release(.reload) }
+            tellWorkers(replaced: [])
             awaitPausedMasters()
         }
     }

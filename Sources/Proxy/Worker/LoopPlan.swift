@@ -32,6 +32,7 @@ struct LoopPlan: Sendable {
     }
 
     struct Service: Sendable {
+        let name: String?
         /// Index into ``pools``.
         let pool: Int
         /// The credentials that clients of this service need; nil for those that apply to all services.

@@ -37,6 +37,7 @@ final class Worker {
     private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
     private var sweepCount = 0
+    private var portServices: [LoopPlan.Service] = []
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
     private var doubtCounts: [Int] = []
     private var drained: (@Sendable () -> Void)?
@@ -77,9 +78,9 @@ final class Worker {
 
     // MARK: Pools and services
 
-    /// Applies the current pools and services. Clients of a service that now has another master are disconnected between two
-    /// commands, and reconnect to the new one.
+    /// Applies the current pools and services. Connected clients follow their service.
     private func apply(_ plan: LoopPlan) {
+        let formerMaps = context.services.map { $0.pool.cluster?.map }
         let linksMax = budget.linksMax(masters: plan.pools.count { !$0.isGone && $0.kind != .node(.standby) })
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
@@ -123,8 +124,30 @@ final class Worker {
         } make: { [unowned self] in
             makeService(plan, named: $0)
         }
-        let moved = former.indices.filter { former[$0].pool !== context.services[$0].pool || gone.contains($0) }
-        for client in clients where moved.contains(client.service) || plan.pools[client.pool.index].isGone { client.drain() }
+        // Clients that were let in by one service's password must not reach the data behind another one's.
+        for (index, (before, after)) in zip(exchange(&portServices, with: plan.services), plan.services).enumerated() {
+            if before.name != after.name, before.credentials != after.credentials, before.pool != after.pool { gone.append(index) }
+        }
+        var moves: [Int: ServiceMove] = [:]
+        for (index, before) in former.enumerated() where !gone.contains(index) {
+            let pool = context.services[index].pool
+            guard pool !== before.pool || pool.cluster?.map !== formerMaps[index] else { continue }
+            moves[index] = ServiceMove(from: before.pool, formerMaps[index] ?? before.pool.group.map, to: pool)
+        }
+        moveClients(moves, draining: gone)
+    }
+
+    private func moveClients(_ moves: [Int: ServiceMove], draining gone: [Int]) {
+        for (service, move) in moves {
+            if move.pool !== move.formerPool { move.pool.scripts.adopt(move.formerPool.scripts) }
+            http.follow(move, of: service)
+        }
+        for client in clients {
+            if gone.contains(client.service) { client.drain() }
+            guard let move = moves[client.service], client.pool === move.formerPool else { continue }
+            if client.front != nil { context.moveClient(from: move.formerPool, to: move.pool) }
+            client.follow(move)
+        }
     }
 
     private func makeService(_ plan: LoopPlan, named number: Int) -> LoopService? {
@@ -148,6 +171,9 @@ final class Worker {
                 context.pools[service.pool].shortScripts, run: context.run),
             cache: service.cache, chosenName: chosenName)
     }
+
+    /// Notes the pools whose links a reload is about to cut.
+    func reloadReplaces(_ pools: [Int]) { for pool in context.pools { pool.isBeingReplaced = pools.contains(pool.index) } }
 
     /// Adds the pools of new nodes.
     func nodesChanged(_ plan: LoopPlan) { apply(plan) }

@@ -57,6 +57,21 @@ public final class ShardMap: Sendable {
     /// Whether every cluster has told its masters.
     public var isKnown: Bool { pools.allSatisfy { $0.cluster?.masters.isEmpty != true } }
 
+    /// Returns whether both have the same routes to the same pools, whatever their masters are.
+    public func hasRoutes(of other: ShardMap) -> Bool {
+        (routes === other.routes || routes == other.routes) && pools.elementsEqual(other.pools) { $0.index == $1.index }
+    }
+
+    /// Returns whether both lead each key of `request` to the same pool and mirrors, by the same name.
+    public func treats(_ request: Span<UInt8>, like other: ShardMap) -> Bool {
+        commands.keys(of: request)?.allSatisfy { treatment(of: request.extracting($0)) == other.treatment(of: request.extracting($0)) } ?? false
+    }
+
+    private func treatment(of key: Span<UInt8>) -> (pool: Int?, name: [UInt8], mirrors: [KeyRoutes.Mirror]) {
+        guard let routes else { return (pools.first?.index, [UInt8](key), []) }
+        return (routes.pool(of: key), routes.serverName(of: key), routes.route(of: key)?.mirrors ?? [])
+    }
+
     // MARK: Slots
 
     @inline(__always) public static func slot(_ hashSlot: Int = 0, inPool pool: Int) -> Int { pool &<< hashBits | hashSlot }

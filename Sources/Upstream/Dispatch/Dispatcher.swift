@@ -108,10 +108,7 @@ public struct Dispatcher {
             default: break
             }
         }
-        let router =
-            known
-            ?? (pool.context.clients[client.owner] as? any RouterClient).map { Router(group, for: $0, client: client.owner) }
-        guard let router, client.inFlight == 0 || router.hasRoom else { return .awaitsReplies }
+        guard let router = known ?? group.router(for: client.owner), client.inFlight == 0 || router.hasRoom else { return .awaitsReplies }
         change(to: nil, client.owner)
         flags[.isAloneAtRouter] = false
         if !isAdopted { router.adopt(client.state) }
@@ -127,14 +124,15 @@ public struct Dispatcher {
     /// Returns the shared link of `pool` itself.
     public mutating func sharedLink(at pool: UpstreamPool, for client: Client) -> Answer {
         let isNewcomer = pool.context.isNewcomer(client)
-        if let link, link.isForNewcomers == isNewcomer, link.serves(client) { return link.hasRoom ? .ready(link) : .full(link) }
+        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.serves(client) { return link.hasRoom ? .ready(link) : .full(link) }
         return anotherSharedLink(at: pool, client, isNewcomer: isNewcomer)
     }
 
     /// Returns whether a plain read could be sent now, which shows that Redis serves the client and that the master is not in doubt.
     public mutating func mayRead(at pool: UpstreamPool, for client: Client) -> Bool {
-        if let group = pool.cluster { return pool.hasRoute && client.identity >= 0 && group.context.routers[client.owner]?.state.isEmpty != false }
-        if let link, link.serves(client), pool.hasRoute { return true }
+        guard pool.context.routers[client.owner]?.state.isEmpty != false else { return false }
+        if pool.cluster != nil { return pool.hasRoute && client.identity >= 0 }
+        if let link, link.pool === pool, link.serves(client), pool.hasRoute { return true }
         return switch sharedLink(at: pool, for: client) {
         case .ready, .full: true
         default: false
@@ -172,7 +170,7 @@ public struct Dispatcher {
         if use.isRerun, pool.access.hasChanged(for: client.identity) { return .accessChanged }
         // If Redis refuses a shared link of this kind, it will refuse this one as well.
         if let refusal = Answer(refusal: pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot))) { return refusal }
-        if link.map({ $0.use == use && !$0.isGone && $0.carries(client) }) != true {
+        if link.map({ $0.pool === pool && $0.use == use && !$0.isGone && $0.carries(client) }) != true {
             change(to: nil, client.owner)
             link = pool.dedicatedLinks.link(use, carrying: client.state)
         }
@@ -233,6 +231,15 @@ public struct Dispatcher {
     public mutating func detach() -> SharedLink? {
         flags = Flags()
         return link.take()
+    }
+
+    /// Follows a reload that has given the client's service another pool or other routes. What is in flight is answered where it is.
+    public mutating func follow(_ move: ServiceMove, _ waiter: any MasterWaiter) {
+        link?.recall(from: move.formerMap, to: move.pool.group.map)
+        guard wait != .none else { return }
+        move.formerPool.waiters.remove(waiter)
+        move.pool.waiters.add(waiter)
+        waitingSince = ShortStamp(move.pool.loop.nowMilliseconds)
     }
 
     /// Makes the servers wait for a client that does not read.

@@ -8,7 +8,7 @@ import RESP
 ///     (stopped) ──start──▶ waiting ──a link is settled──▶ greeted ──lost, or its server is no master──▶ waiting
 ///                             └──no master for the hold time──▶ given up
 public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter {
-    private unowned let pool: UpstreamPool
+    private unowned var pool: UpstreamPool
     private unowned let context: LoopContext
     /// What the next link must have.
     var state: SessionState
@@ -62,6 +62,24 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         stopWaiting()
         link.take()?.release()
         router.take()?.close()
+    }
+
+    /// Goes on with a settled link that is between two replies.
+    func adopt(_ settled: UpstreamLink) {
+        stop()
+        isWanted = true
+        link = settled
+        settled.lend(to: self)
+        settled.resumeReading()
+    }
+
+    /// Follows a service that a reload has moved.
+    public func move(to next: UpstreamPool) {
+        stopWaiting()
+        pool = next
+        router?.move(to: next)
+        if let link, link.pool !== next.server { link.fence() }
+        masterMayBeReachable()
     }
 
     /// Sends `bytes` if the link is settled. Otherwise the greeting must contain them.
@@ -138,7 +156,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
             return received(message)
         }
         // Even if the denial is not believed, this link waits for a usable server.
-        context.masterDenied(pool, isReadOnly: NotMasterReply.isReadOnly(message))
+        context.masterDenied(link?.pool ?? pool, isReadOnly: NotMasterReply.isReadOnly(message))
         abandon("the server is no master")
     }
 

@@ -4,6 +4,7 @@ import EventLoop
 import Forwarding
 import Observability
 import RESP
+import Routing
 
 /// The sender of requests on a ``SharedLink``.
 public protocol SharedLinkUser: AnyObject {
@@ -149,7 +150,15 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if translation == .cursor { link?.identifyServer() }
     }
 
-    public var hasOnlyBlockingCommand: Bool { session.awaitsOnlyBlockingCommand }
+    public var hasOnlyBlockingCommand: Bool { (isOwn || isDedicated) && session.awaitsOnlyBlockingCommand }
+
+    /// Takes back what has not run, after a reload has replaced the `former` map.
+    func recall(from former: ShardMap, to map: ShardMap) {
+        var hasMoved = false
+        if isDedicated, mayBeBlocked { session.ledger.forEachRequest(countMax: 1) { hasMoved = !map.treats($1, like: former) } }
+        if let link { pool.recall.add(link, endsBlocking: hasMoved) }
+    }
+
     /// Whether the next reply may be long in coming.
     var mayBeBlocked: Bool { session.mayBeBlocked }
     public var isGone: Bool { link == nil }

@@ -25,6 +25,8 @@ package protocol FrontConnection: SharedLinkUser {
     var heldBytes: Int { get }
     /// Disconnects the client, because it holds the most memory and none is left.
     func evict()
+    /// The client's service has moved.
+    func follow(_ move: ServiceMove)
     /// The gateway's rules have changed.
     func gatewayRulesChanged()
     /// Nil for a part of the proxy, and once the connection has ended.
@@ -56,6 +58,7 @@ extension FrontConnection {
     public var bufferedBytes: Int { 0 }
     public var userName: String { "" }
     public func drain() {}
+    public func follow(_ move: ServiceMove) {}
     public func gatewayRulesChanged() {}
     package var carrier: RequestLedger.Owner? { nil }
     package var origin: ClientOrigin? { nil }

@@ -39,7 +39,7 @@ public final class MasterScripts {
     }
 
     /// Loads what `other` knows into a master that has none of it.
-    func adopt(_ other: MasterScripts) {
+    public func adopt(_ other: MasterScripts) {
         for script in other.cache.scripts { _ = cache.insert(script) }
         for master in pool.cluster?.members ?? [] { master.scripts.adopt(self) }
         serverMayBeEmpty()

@@ -34,8 +34,10 @@ final class Unblocking: UpstreamLinkOwner {
         messenger.lend(to: self)
         messenger.resumeForLastCommands()
         for (_, id) in links { messenger.send(CommandWriter.encode("CLIENT", "UNBLOCK", String(id), "ERROR")) }
-        deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds) { [unowned self] in end() }
+        deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds + messenger.pool.pace.usualReplyMilliseconds) { [unowned self] in end() }
     }
+
+    var isOver: Bool { deadline == nil }
 
     /// Cuts the remaining links.
     func end() {

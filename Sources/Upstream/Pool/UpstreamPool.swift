@@ -72,6 +72,8 @@ public final class UpstreamPool {
 
     /// The TLS settings for links; nil for plain TCP.
     public var tls: TLSClientContext? { didSet { promotions.drop() } }
+    /// Whether a reload is about to cut its links.
+    public var isBeingReplaced = false
     /// Where links may go, and whether anything may be sent.
     private var gate = RouteGate<MasterRoute>()
     /// The master's state, as last reported by the control loop.
@@ -88,6 +90,9 @@ public final class UpstreamPool {
     public private(set) lazy var promotions = PromotionConnections(self)
     public private(set) lazy var waiters = MasterWaiters(self)
     public private(set) lazy var confirmation = WriteConfirmation(self)
+    public private(set) lazy var recall = LinkRecall(self)
+    /// ``cluster``, or else a group of this pool alone, for routers that a reload has brought here with their clients' state.
+    public private(set) lazy var group = cluster ?? ServerGroup(alone: self)
     private(set) lazy var pace = ServerPace(self)
     var roundTrip = RoundTripTime()
     /// Nil unless the watch wants to know how far acknowledged writes go.
@@ -341,6 +346,7 @@ public final class UpstreamPool {
         pace.sweep(now: now)
         shortScripts.travelMicroseconds = pace.usualReplyMicroseconds
         confirmation.sweep(now: now)
+        recall.proceed()
         sharedLinks.sweep(now: now)
         idle.sweep(now: now)
         access.refresh(now: now)

@@ -67,6 +67,8 @@ final class InvalidationRelay {
         guard let number = ClientNumber(target) else { return }
         _ = router.context.tell(number.loop) { other in
             if let receiver = other.routers.router(numbered: number, pool: pool) { return receiver.invalidate(keys) }
+            // A client that is still pinned cannot be told, so the end of its connection must.
+            other.client(number, pool: pool)?.kill()
             _ = other.tell(here) { $0.router(owner)?.connection?.activeTracking?.redirectionEnded(target) }
         }
     }

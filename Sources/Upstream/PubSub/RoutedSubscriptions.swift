@@ -69,6 +69,18 @@ final class RoutedSubscriptions {
         change(topics, isNew: false, changed: topics, place: place)
     }
 
+    /// Takes over the subscriptions of the client's own link. If that link is given and still needed, no message is lost.
+    func restore(_ state: LinkState, on link: UpstreamLink?) {
+        begin()
+        for topic in state.topics { table.insert(topic) }
+        if let link {
+            let listener = listener(at: link.pool.index, in: link.pool.index)
+            listener.state = state
+            listener.link.adopt(link)
+        }
+        mapChanged()
+    }
+
     private func begin() {
         if stateOfListeners != router.links.state || places.isOutdated(for: router.session) { stop() }
         stateOfListeners = router.links.state

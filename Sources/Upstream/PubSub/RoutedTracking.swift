@@ -137,6 +137,13 @@ final class RoutedTracking {
 
     // MARK: Gaps
 
+    /// Goes on with the tracking that the client had on its own link.
+    func restore(_ requests: [[[UInt8]]]) {
+        accepted = requests
+        redirect(to: requests.last.flatMap(TrackingRequest.target))
+        linkWasLost(hasTracked: true)
+    }
+
     /// Notes that a master has another link for the messages.
     func trackAnew() {
         router.links.optionsChanged()
@@ -148,7 +155,7 @@ final class RoutedTracking {
         needsRetry = isOn
         guard isOn else { return }
         let map = router.session.map
-        let hasOtherRoutes = map.routes != former.routes
+        let hasOtherRoutes = !map.hasRoutes(of: former)
         if hasOtherRoutes { router.links.optionsChanged() }
         if hasOtherRoutes || readSlots.haveMoved(from: former, to: map) { invalidate(TrackingRequest.allKeys) }
     }

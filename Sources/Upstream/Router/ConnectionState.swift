@@ -15,7 +15,9 @@ final class ConnectionState {
     /// CLIENT NO-EVICT and NO-TOUCH.
     private var flags = LinkOptions()
     /// Whether CLIENT ID has told the client its number, so that others may redirect their invalidations to it.
-    private(set) var isNumberKnown = false
+    var isNumberKnown: Bool { numberedAt != nil }
+    /// The pool whose clients can name it.
+    private var numberedAt: Int?
     /// Finishes a request that waits for the masters. Returns whether it has.
     private var unfinished: (() -> Bool)?
     private var unfinishedSince = 0
@@ -43,13 +45,16 @@ final class ConnectionState {
     var needsRetry: Bool { unfinished != nil || tracking.needsRetry }
     private var isOnlyListening: Bool { !subscriptions.counts.isEmpty && router.session.protocolVersion == 2 }
 
+    private var hasState: Bool { subscriptions.isActive || monitor.isOn || tracking.isOn || !flags.isEmpty }
+
     var state: Binding.Held {
-        let isOther = subscriptions.isActive || monitor.isOn || tracking.isOn || !flags.isEmpty || unfinished != nil
+        let isOther = hasState || unfinished != nil && clientCommand == nil
         return (isOnlyListening ? Binding.Held.onlyListening : []).union(silence != .none ? .silent : []).union(isOther ? .other : [])
     }
 
     func describe(_ client: inout ListedClient) {
-        guard !state.isEmpty else { return }
+        // The client may have its state on its own link instead.
+        guard hasState else { return }
         client.isNotEvicted = flags.isNotEvicted
         client.isNotTouching = flags.isNotTouching
         client.subscriptions = subscriptions.counts
@@ -103,7 +108,7 @@ final class ConnectionState {
         // A server ignores a second one, without a reply.
         case .monitor: if monitor.isOn { session.answer([]) } else { monitor.start(answering: session.expect()) }
         case .clientID:
-            if !exchange(&isNumberKnown, with: true) { router.context.noteLinkID(router.number.value, as: router.number, pool: router.pool.index) }
+            publishNumber(at: router.pool.server.index)
             session.answer(Array(":\(router.number.value)\r\n".utf8))
         case .clientReply:
             guard let next = silence.after(arguments) else { return false }
@@ -164,7 +169,23 @@ final class ConnectionState {
         return output
     }
 
+    private func publishNumber(at pool: Int?) {
+        guard pool != numberedAt else { return }
+        if let former = exchange(&numberedAt, with: pool) { router.context.forgetLinkID(router.number.value, as: router.number, pool: former) }
+        if let pool { router.context.noteLinkID(router.number.value, as: router.number, pool: pool) }
+    }
+
     // MARK: Events
+
+    /// See ``Router/restore(_:on:)``.
+    func restore(_ state: LinkState, on link: UpstreamLink?) {
+        flags.isNotEvicted = state.options.isNotEvicted
+        flags.isNotTouching = state.options.isNotTouching
+        subscriptions.restore(state, on: link)
+        if state.options.isMonitoring { monitor.start(answering: nil) }
+        if !state.options.tracking.isEmpty { tracking.restore(state.options.tracking) }
+        if !flags.isEmpty || tracking.isOn { router.links.useOwn(leavingTraces: true) }
+    }
 
     /// Tells the client which keys have changed: an array of them, or null for all.
     func invalidate(_ keys: [UInt8]) {
@@ -192,6 +213,7 @@ final class ConnectionState {
     }
 
     func mapChanged(from former: ShardMap) {
+        if isNumberKnown { publishNumber(at: router.pool.server.index) }
         tracking.mapChanged(from: former)
         subscriptions.mapChanged()
         monitor.mapChanged()
@@ -204,6 +226,6 @@ final class ConnectionState {
         subscriptions.stop()
         monitor.stop()
         tracking.stopRelay()
-        if isNumberKnown { router.context.forgetLinkID(router.number.value, as: router.number, pool: router.pool.index) }
+        publishNumber(at: nil)
     }
 }

@@ -22,6 +22,8 @@ public final class Router: MasterWaiter {
         public var hasMore = false
         /// Whether their replies should hold up no other client.
         public var needsOwnLinks = false
+        /// Whether the client has had their replies before.
+        fileprivate var isSilent = false
         /// What to change in the reply to the only request.
         public var translation: ReplyTranslation?
 
@@ -39,7 +41,7 @@ public final class Router: MasterWaiter {
     /// How long a router without state is kept for the next request of a frontend.
     private static let idleMilliseconds = 2000
 
-    let group: ServerGroup
+    private(set) var group: ServerGroup
     let context: LoopContext
     var pool: UpstreamPool { group.pool }
     /// The client of a frontend for which it works; nil if it works for the proxy itself.
@@ -63,6 +65,8 @@ public final class Router: MasterWaiter {
     private var busySince = 0
     /// The row of the last command in the table; nil if it is not listed.
     private var lastRow: Int?
+    /// The last command that may block, as the client has sent it.
+    private var blockingRequest: [UInt8] = []
     private var retryTimer: LoopTimer?
 
     init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?) {
@@ -104,7 +108,8 @@ public final class Router: MasterWaiter {
     var lastAnswerWasError: Bool { output.lastWasError }
     var receiver: (any RouterClient)? { output.receiver }
 
-    private var isHeldUp: Bool { isEnding || streamed != nil || session.holdsUpRequests || connection?.holdsUpRequests == true }
+    /// Nothing is sent behind a blocking command: Redis would not run it yet, and the command could not be taken back alone.
+    private var isHeldUp: Bool { isEnding || isBlocking || streamed != nil || session.holdsUpRequests || connection?.holdsUpRequests == true }
 
     /// Sets the user, database and protocol of the next requests. Nothing may be in flight if they change.
     public func adopt(_ state: SessionState) { links.adopt(state.shared) }
@@ -200,7 +205,7 @@ public final class Router: MasterWaiter {
 
     /// Returns false if the request must wait: until the masters have described its command, or have the client's subscriptions again.
     private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
-        guard connection?.delays(bytes, classified) != true else { return false }
+        guard manner.isSilent || connection?.delays(bytes, classified) != true else { return false }
         // A cursor counts the masters.
         if classified.kind == .scan, !group.map.isKnown, !pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - busySince) {
             return false
@@ -209,8 +214,9 @@ public final class Router: MasterWaiter {
         let verdict = lookup.verdict(on: &request, bytes, for: self)
         guard verdict != .awaited else { return false }
         let kind = request.kind
-        output.expect(bytes, request, isSilent: connection?.silences(bytes, request) == true, isQueued: session.isInTransaction)
+        output.expect(bytes, request, isSilent: manner.isSilent || connection?.silences(bytes, request) == true, isQueued: session.isInTransaction)
         lastRow = request.row
+        if isBlocking { blockingRequest = [UInt8](bytes) }
         if !manner.isRepeat {
             pool.tally.count(kind)
             if let row = request.row { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
@@ -386,23 +392,60 @@ public final class Router: MasterWaiter {
     /// Sends what was submitted, and comes back to what could not be sent.
     func sent() {
         session.flush()
-        if session.isWaiting || !postponed.isEmpty || connection?.needsRetry == true || streamed?.needsRetry == true { proceedLater() }
+        if session.isWaiting || !postponed.isEmpty && !isBlocking || connection?.needsRetry == true || streamed?.needsRetry == true { proceedLater() }
         if isEnding, session.unansweredCount == 0 { output.disconnect() }
     }
 
     /// Continues after replies have arrived.
     func repliesArrived() {
         guard !isClosed else { return endUnlessMirrorsWait() }
-        if session.isWaiting || isHeldUp { proceed() }
+        if session.isWaiting || session.hasFormerPlans || isHeldUp || !postponed.isEmpty { proceed() }
         if session.isIdle, state.isEmpty { links.releaseOwn() }
     }
 
     func mapChanged(_ map: ShardMap) {
         guard !isClosed else { return }
         let former = session.map
+        if !map.hasRoutes(of: former) {
+            let blocked = blockingRequest
+            links.recall(endsBlocking: isBlocking && !map.treats(blocked.span, like: former))
+            streamed?.routesChanged()
+        }
         session.mapChanged(map, now: context.loop.nowMilliseconds)
         connection?.mapChanged(from: former)
         proceed()
+    }
+
+    /// Goes on with the servers of another pool, with all that it holds.
+    public func move(to pool: UpstreamPool) {
+        guard pool !== self.pool else { return }
+        group.ended(self)
+        group = pool.group
+        group.add(self)
+        links.move(to: pool)
+        output.pool = pool
+        mapChanged(group.map)
+    }
+
+    /// Takes over the state that the client had on its own link.
+    ///
+    /// - Parameter link: that link, if it still stands and has nothing but subscriptions.
+    public func restore(_ state: LinkState, on link: UpstreamLink?) {
+        connection = connection ?? ConnectionState(self)
+        connection?.restore(state, on: link)
+        proceed()
+    }
+
+    /// Queues the transaction that was open on that link. Returns the number of its requests, whose replies are empty.
+    public func queueAgain(_ transaction: [UInt8]) -> Int {
+        let run = RequestRun()
+        run.read(transaction.span, context.kinds)
+        var manner = Manner()
+        manner.isRepeat = true
+        manner.hasMore = true
+        manner.isSilent = true
+        submit(transaction.span, run, manner)
+        return run.requests.count
     }
 
     public func masterMayBeReachable() {

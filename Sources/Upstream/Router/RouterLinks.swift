@@ -24,7 +24,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         var isTracking: Bool { !options.tracking.isEmpty }
     }
 
-    let pool: UpstreamPool
+    private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     private let context: LoopContext
     /// The group keeps the router until after ``end()``.
@@ -65,6 +65,16 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     private var session: ClusterSession { router.session }
     private var tracking: RoutedTracking? { router.connection?.activeTracking }
+
+    func move(to pool: UpstreamPool) {
+        endRerun()
+        self.pool = pool
+    }
+
+    /// Takes back what has not run; see ``LinkRecall``.
+    func recall(endsBlocking: Bool) {
+        for entry in entries { if let link = entry.link.link { link.pool.recall.add(link, endsBlocking: endsBlocking && entry.isOwn) } }
+    }
 
     // MARK: Which links
 
@@ -198,8 +208,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
         let link = entries[index].link
-        guard entries[index].isOwn ? !link.isGone : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
-        if link.isReady, link.hasRoom {
+        guard entries[index].isOwn ? link.link?.isUnblocking == false : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
+        if link.isReady, link.hasRoom, link.pool.hasRoute {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
             return router.connection == nil || giveOptions(toEntry: index)
         }
@@ -273,7 +283,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
         guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
         let server = link.pool
-        server.tally.sentRun(count, reads: mayWrite ? 0 : count)
+        if server !== pool { server.tally.sentRun(count, reads: mayWrite ? 0 : count) }
         if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
         link.submit(requests, count: count, isTransaction: false, onlyReads: !mayWrite, for: owner)
     }

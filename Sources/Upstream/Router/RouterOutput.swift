@@ -53,7 +53,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         var effects: [() -> Void] = []
     }
 
-    private let pool: UpstreamPool
+    var pool: UpstreamPool
     private(set) var receiver: (any RouterClient)?
     private var bytes = ByteBuffer()
     /// Each with the offset in ``bytes`` at which it happens.

@@ -38,7 +38,17 @@ public final class ServerGroup: MasterWaiter {
         map = ShardMap(.empty, pool: pool.index)
     }
 
+    convenience init(alone pool: UpstreamPool) {
+        self.init(pool, pool.context)
+        map = ShardMap(RoutingRules(KeyRoutes([KeyRoutes.Route(prefix: [], pool: pool.index, removesPrefix: false)])))
+    }
+
     // MARK: Routers
+
+    /// Returns the router of a frontend's client, and makes one if there is none.
+    public func router(for client: RequestLedger.Owner) -> Router? {
+        context.routers[client] ?? (context.clients[client] as? any RouterClient).map { Router(self, for: $0, client: client) }
+    }
 
     /// Who keeps the state of a client whose router holds none.
     var binding: Binding {

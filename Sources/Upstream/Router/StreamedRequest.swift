@@ -29,7 +29,9 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// The place of its answer in the session.
     private let place: Int
     private unowned let router: Router
-    private let beginning: RequestBeginning
+    private var beginning: RequestBeginning
+    /// The bytes that tell its keys, to be planned again after a reload.
+    private let opening: (bytes: [UInt8], request: Request)
     /// See ``RequestBeginning/head``; nil once it is sent.
     private var head: (bytes: [UInt8], replacedCount: Int)?
     private var phase = Phase.connecting
@@ -60,7 +62,23 @@ final class StreamedRequest: UpstreamLinkOwner {
         if request.kind == .eval { router.group.evaluates([UInt8](bytes.extracting(frame.second))) }
         if request.kind.callsScript { router.loadScripts(for: bytes, request) }
         (self.router, self.beginning, head) = (router, beginning, beginning.head)
+        opening = ([UInt8](bytes.extracting(0..<min(bytes.count, Self.sliceBytes))), request)
         place = router.session.expect()
+    }
+
+    /// Plans the request again, unless it is being sent.
+    func routesChanged() {
+        switch phase {
+        case .sending: if let link { link.pool.recall.add(link, endsBlocking: false) }
+        case .over: break
+        case .connecting, .locating:
+            let bytes = opening.bytes
+            guard let next = RequestBeginning(bytes.span, opening.request, router.group.map) else { return end(.failed(.cutShort)) }
+            beginning = next
+            head = next.head
+            link?.fence()
+            redirection = nil
+        }
     }
 
     /// Answers it if the whole request is read and its fate is known. Returns whether it has.

@@ -50,7 +50,7 @@ OPEN_TRANSACTION = r"(WATCH|MULTI)"
 OF_CONNECTION = r"in MULTI: (AUTH|HELLO|SELECT|CLIENT|[PS]?(UN)?SUBSCRIBE)"
 NOT_IN_TRANSACTION = "-ERR (this command concerns the client's connection|Command not allowed inside a transaction)"
 OF_ALL_MASTERS = r"in MULTI: (KEYS|SCAN|DBSIZE|RANDOMKEY|FLUSH|SCRIPT|PUBSUB|WAIT)"
-NOT_ON_ONE_MASTER = "-ERR this command (concerns all|would change more)"
+NOT_ON_ONE_MASTER = "-ERR this command (concerns all|concerns several|would change more)"
 REFUSED = "-(NOPERM|ERR unknown|ERR wrong number)"
 
 ALLOWED = [
@@ -68,8 +68,7 @@ ALLOWED = [
     Inherent("a page of a scan comes from one master", SHARDED, "SCAN 0", r"\*\[\$[1-9]", r"\*", pipelined_only=True, same_state=True),
     Inherent("the proxy knows SETINFO on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", "-ERR unknown subcommand", same_state=True),
     Inherent("a login replaces the links that have tracked", ROUTED, "messages", "invalidate all", "nothing", history="TRACKING ON.*AUTH"),
-    Fault("a wrong password gets no reply from Redis 8.8", PLAIN, "(HELLO 3 )?AUTH", "silence", "-WRONGPASS", history="SETINFO"),
-    Fault("a forbidden command is QUEUED", ("hash_tag",), "in MULTI", r"\+QUEUED", "-NOPERM", same_state=True),
+    Inherent("a pattern belongs to the pool of its keys", POOLS, "in MULTI", "-CROSSROUTE", history="KEYS"),
     Fault("a nested MULTI or WATCH does not abort as on Valkey 9", ROUTED, "in MULTI: (MULTI|WATCH)", "-ERR (MULTI|WATCH)", "-ERR Command"),
     Fault("MSET's pairs are checked before the user's rights", ROUTED, "MSET", "-ERR wrong number", "-NOPERM", same_state=True),
     Fault(
