@@ -15,7 +15,7 @@ public struct ChangingLogin: Sendable {
 
     /// What to show now.
     public private(set) var shown: Login
-    private var configured: Login
+    public private(set) var configured: Login
     private var other: Login?
     private var switchedAt: Int?
 
@@ -28,6 +28,14 @@ public struct ChangingLogin: Sendable {
         (shown, configured, switchedAt) = (login, login, nil)
     }
 
+    /// Notes what a server has said to `login` on a connection that was logged in already, so that new connections show what works.
+    public mutating func tried(_ login: Login, isAccepted: Bool) {
+        guard login == configured, isAccepted != (shown == login), let next = other else { return }
+        other = shown
+        shown = next
+        switchedAt = nil
+    }
+
     /// Notes that a server has refused `login`. Returns whether it is worth trying again at once, with what is shown now.
     public mutating func refused(_ login: Login, now: Int) -> Bool {
         guard login == shown else { return true }
@@ -38,6 +46,9 @@ public struct ChangingLogin: Sendable {
 }
 
 extension ChangingLogin.Login {
+    /// Returns whether it is another password for the user of `former`.
+    public func renews(_ former: Self) -> Bool { user == former.user && password != nil && former.password != nil && password != former.password }
+
     /// - Parameter credentials: nil to show nothing.
     public init(_ credentials: Credentials?) {
         self.init(user: credentials?.user.map { Array($0.utf8) }, password: credentials?.password.revealedBytes)

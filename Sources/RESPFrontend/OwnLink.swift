@@ -53,7 +53,9 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     var isReady: Bool { link?.isReady == true }
-    var takesRequests: Bool { isReady && replies.restoration == nil && (!isPaused && !isOutdated || client.session.isMidRequest) }
+    var takesRequests: Bool {
+        isReady && replies.restoration == nil && (!isPaused && !isOutdated && link?.isDrainingForLogin != true || client.session.isMidRequest)
+    }
     /// Whether the client's service is paused, although its master may not be.
     var isPaused: Bool { pool !== client.pool && !client.pool.hasRoute }
     var blockedLink: UpstreamLink? { client.session.isBlocking ? link : nil }
@@ -288,6 +290,14 @@ final class OwnLink: UpstreamLinkOwner {
         let blockedBefore = context.loop.nowMilliseconds - UpstreamLink.blockedAfterMilliseconds
         return client.session.owedOnOwnLink(heldBytes: link.heldBackBytes, blockedBefore: blockedBefore)
     }
+
+    var loginChance: LoginChance {
+        guard replies.restoration == nil, !client.session.needsRestoration, !isOutdated else { return .notNow }
+        return client.session.loginChance(isBetweenReplies: client.session.isMonitoring ? replies.partialBytes == 0 : replies.isClean)
+    }
+
+    func linkTakesRequestsAgain() { client.proceed() }
+    func replace(_ link: UpstreamLink) { if pool.settings.keepsClients { giveUp() } }
 
     // MARK: Replies
 

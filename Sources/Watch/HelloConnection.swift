@@ -44,7 +44,9 @@ final class HelloConnection: ReconnectingStreamDelegate {
         stream.send(session.opened(user: login.user, password: login.password))
         pingTimer = LoopTimer(context.loop, milliseconds: Self.pingMilliseconds, repeating: true) { [unowned self] in
             stream.checkSilence()
-            if isRefused, stream.isOpen, login != context.redisLogin.shown { return stream.reconnect() }
+            // A subscriber cannot send AUTH, and sentinels repeat the hellos that it misses.
+            let isOutdated = isRefused || context.redisLogin.configured.renews(login)
+            if isOutdated, stream.isOpen, login != context.redisLogin.shown { return stream.reconnect() }
             if !isRefused { stream.send(session.ping()) }
         }
     }

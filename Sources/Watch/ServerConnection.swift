@@ -1,11 +1,12 @@
 import Access
 import Bytes
 import EventLoop
+import Forwarding
 import RESP
 import Sentinel
 
 /// A control connection to one Redis server, on which the same questions are asked again and again.
-final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDelegate {
+final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDelegate, RenewingConnection {
     /// The result of one round of questions.
     enum Answer {
         /// - Parameter askedAt: when the round began, in monotonic milliseconds.
@@ -16,6 +17,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
 
     private enum Awaited {
         case login
+        case renewal(ChangingLogin.Login)
         case answer(Questions.Question)
     }
 
@@ -31,6 +33,8 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     private var awaited: [Awaited] = []
     /// What was shown on the present connection.
     private(set) var login = ChangingLogin.Login(nil)
+    private var isLoggedIn = false
+    private var isRenewalDue = false
     private var deadline: LoopTimer?
     /// When the unanswered round began, in monotonic milliseconds; nil if there is none.
     private(set) var askedAt: Int?
@@ -51,6 +55,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         stream = ReconnectingStream(
             context, to: address.map { .address($0) } ?? .name(endpoint, isUrgent: true), peer: "server", backoff: nil,
             options: { [unowned self] in context.redisConnectOptions(serverName: serverName) }, delegate: self)
+        context.logins.add(self)
     }
 
     /// Begins a round, and connects first if necessary. Does nothing while a round is unanswered.
@@ -61,6 +66,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
             // If this timer is the first to notice a sleep, the connection may be gone by now.
             self?.stream?.fail(TroubleCause.silence, isTimeout: true)
         }
+        sendRenewalIfDue()
         if stream.isOpen { send(questions.begin(isConnectionNew: false)) } else { stream.connect() }
     }
 
@@ -105,7 +111,32 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         }
     }
 
+    private var hasFormerPassword: Bool { isLoggedIn && stream?.isOpen == true && context.redisLogin.configured.renews(login) }
+
+    func renewLogin() -> Bool {
+        isRenewalDue = hasFormerPassword
+        sendRenewalIfDue()
+        return hasFormerPassword
+    }
+
+    /// A server that has other replies to send may give none to an AUTH that it refuses.
+    private func sendRenewalIfDue() {
+        guard awaited.isEmpty, exchange(&isRenewalDue, with: false), hasFormerPassword else { return }
+        let next = context.redisLogin.configured
+        awaited.append(.renewal(next))
+        stream?.send(OwnCommand.encode("AUTH", [next.user, next.password].compactMap { $0 }))
+    }
+
+    private func renewalAnswered(_ reply: ReplyValue, to next: ChangingLogin.Login) {
+        let isAccepted = reply.errorText == nil
+        if isAccepted { login = next }
+        context.redisLogin.tried(next, isAccepted: isAccepted)
+        if hasFormerPassword { context.logins.renewLater() }
+    }
+
     private func loginAnswered(_ reply: ReplyValue) {
+        isLoggedIn = reply.errorText == nil
+        if hasFormerPassword { context.logins.renewLater() }
         guard case .error(let text) = reply else { return }
         if context.redisRefused(login, text) {
             stream?.reconnect()
@@ -123,6 +154,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     func streamOpened(_ stream: ReconnectingStream) {
         replies = ReplyStream(bytesMax: Questions.replyBytesMax)
         awaited = []
+        isLoggedIn = false
         if let address = stream.localAddress { context.events.watchSpeaks(from: "\(address)") }
         login = context.redisLogin.shown
         if let password = login.password {
@@ -141,6 +173,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
                 guard !awaited.isEmpty else { continue }
                 switch awaited.removeFirst() {
                 case .login: loginAnswered(reply)
+                case .renewal(let next): renewalAnswered(reply, to: next)
                 case .answer(let question): take(questions.received(reply, to: question))
                 }
                 if !stream.isOpen { return }

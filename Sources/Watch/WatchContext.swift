@@ -52,6 +52,8 @@ package final class WatchContext {
     package internal(set) var settings: Settings {
         didSet {
             redisLogin.change(to: Self.redisLogin(settings))
+            // By the end of the turn, a reload has closed the connections to former servers, which must not see the new password.
+            if redisLogin.configured != Self.redisLogin(oldValue) { loop.atTurnEnd { [logins] in logins.renew() } }
             sentinelLogin.change(to: .init(settings.sentinel.credentials))
             // A link confirms writes for all its life, or never. The loops get the settings at the end of this turn.
             let (writes, former) = (settings.redis.writes, oldValue.redis.writes)
@@ -61,7 +63,8 @@ package final class WatchContext {
         }
     }
     /// What the watch's own connections show.
-    private(set) var redisLogin: ChangingLogin
+    var redisLogin: ChangingLogin
+    private(set) lazy var logins = WatchLogins(loop)
     private(set) var sentinelLogin: ChangingLogin
     package internal(set) var tls: UpstreamTLSContexts
 

@@ -86,16 +86,4 @@ private func request(_ line: String) -> [UInt8] {
         #expect(kinds("auth") == [nil, nil, nil, nil, nil])
         #expect(FaultPlan([.init(.error, frequency: 0, delayMilliseconds: 0, commands: [])]) == nil)
     }
-
-    @Test(
-        "a mirror gets what a blocking command has done",
-        arguments: [
-            ("BLPOP a b 0", "*2\r\n$1\r\nb\r\n$1\r\nv\r\n", "LPOP b"), ("BLPOP a b 0", "*-1\r\n", nil), ("BLPOP a b 0", "-ERR no\r\n", nil),
-            ("BLMOVE a b LEFT RIGHT 0", "$1\r\nv\r\n", "LMOVE a b LEFT RIGHT"), ("BRPOPLPUSH a b 0", "$-1\r\n", nil),
-            ("BZMPOP 0 1 a MIN COUNT 5", "*2\r\n$1\r\na\r\n*2\r\n*2\r\n$1\r\nx\r\n$1\r\n1\r\n*2\r\n$1\r\ny\r\n$1\r\n2\r\n", "ZMPOP 1 a MIN COUNT 2"),
-        ] as [(String, String, String?)])
-    func effects(line: String, reply: String, expected: String?) {
-        let effect = BlockingEffect(line.split(separator: " ").map { Array($0.utf8) })
-        #expect(effect?.request(for: Array(reply.utf8)) == expected.map(request))
-    }
 }

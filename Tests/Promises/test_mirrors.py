@@ -141,3 +141,55 @@ def test_mirror_gets_its_part_of_a_transaction(cell, place):
     client.must("SET", f"user:{cell.name}:done", 1)
     wait_until(lambda: cell.stored(f"user:{cell.name}:done", cell.layout.mirror), "the mirror has the next write")
     expect_equal(cell.stored(keys[0], cell.layout.mirror), "1", "the mirrored key")
+
+
+def await_copies(cell, gate):
+    expect(not is_error(reply := gate.command("PAUSE")), f"the pause: {reply}")
+    return cell.home.master.direct, cell.layout.mirror.master.direct
+
+
+@promise(CALM, RESP, where=lambda layout: layout.has_mirror, manner=["alone", "queued"])
+def test_mirror_gets_the_effect_of_what_ran(cell, manner):
+    gate = cell.own_gate({"routes": [{"prefix": "x:", "remove_prefix": True, "pool": "home", "mirrors": [{"pool": "copy"}]}, {"pool": "home"}]})
+    client, stream, members = cell.connect(gate), cell.key("stream"), cell.key("set")
+    lines = [f"SADD x:{members} " + " ".join(map(str, range(50))), f"SPOP x:{members}", f"SPOP x:{members} 20", f"XADD x:{stream} NOMKSTREAM * f 0"]
+    lines += [f"XADD x:{stream} MAXLEN = 5 * f *"] * 7 + [f"XGROUP CREATE x:{stream} BLOCK 0"]
+    lines += [f"XREADGROUP GROUP BLOCK BLOCK BLOCK 0 COUNT 3 BLOCK 0 STREAMS x:{stream} >", f"XAUTOCLAIM x:{stream} BLOCK heir 0 0 COUNT 2"]
+    lines += [f"XREADGROUP GROUP BLOCK heir STREAMS x:{stream} 0", f"XREADGROUP GROUP BLOCK heir NOACK COUNT 1 STREAMS x:{stream} >"]
+    cell.layout.mirror.master.direct.must("CLIENT", "PAUSE", 200)
+    replies = (client.pipeline if manner == "alone" else client.transaction)(*(line.split() for line in lines))
+    assert not any(map(is_error, replies)), replies
+    home, mirror = await_copies(cell, gate)
+    for question in (["SORT", members], ["XRANGE", stream, "-", "+"], ["XINFO", "GROUPS", stream], ["XPENDING", stream, "BLOCK"]):
+        expect_equal(mirror.call(*question), home.must(*question), question[0])
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout.has_mirror, scripts=["allowed", "refused"])
+def test_mirror_keeps_the_entries_of_concurrent_producers(cell, scripts):
+    gate = cell.own_gate({"threads": 2})
+    producers = [cell.connect(gate) for _ in range(4)]
+    cell.layout.mirror.master.direct.must("ACL", "SETUSER", "default", "+eval" if scripts == "allowed" else "-eval")
+    try:
+        for number in range(200):
+            for name, producer in enumerate(producers):
+                producer.send("XADD", cell.key(), "*", name, number)
+            assert not any(is_error(producer.receive()) for producer in producers)
+        entries = await_copies(cell, gate)[1].must("XRANGE", cell.key(), "-", "+")
+    finally:
+        cell.layout.mirror.master.direct.must("ACL", "SETUSER", "default", "+eval")
+    for name in "0123":
+        expect_equal([int(fields[1]) for _, fields in entries if fields[0] == name], list(range(200)), "the entries of a producer")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout.has_mirror)
+def test_copies_for_a_silent_mirror_count_as_dropped(cell):
+    gate, mirror = cell.own_gate({"redis.command_timeout": "2s"}), cell.layout.mirror
+    client = cell.connect(gate)
+    wait_until(lambda: client.must("SET", cell.key(), 1) and cell.stored(cell.key(), mirror), "the mirror gets copies")
+    mirror.master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
+    try:
+        client.must("SET", cell.key(), 2)
+        dropped = re.compile(r'^mastergate_mirrored_commands_total\S*"dropped"\S* [1-9]', re.M)
+        expect(eventually(lambda: dropped.search(gate.admin("GET", "/metrics"))), "no copy counts as dropped")
+    finally:
+        mirror.master.direct.must("CLIENT", "UNPAUSE")

@@ -62,7 +62,7 @@ public struct MirrorCopy {
         let results = isTransaction ? ReplyMerge.elements(reply).map { Array($0) } : [reply]
         var deliveries: [Delivery] = []
         for (command, result) in zip(commands, results) {
-            for piece in command.effect(after: result)?.pieces(routes) ?? [] {
+            for piece in command.effect(after: result, routes) {
                 for mirror in piece.mirrors(routes, neighbour: firstKey) where isChosen(mirror) {
                     if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
                         deliveries[index].requests.append(piece.forServers(routes))
@@ -72,7 +72,7 @@ public struct MirrorCopy {
                 }
             }
         }
-        guard isTransaction else { return deliveries }
+        guard isTransaction || commands[0].needsTransaction else { return deliveries }
         return deliveries.map {
             Delivery(mirror: $0.mirror, requests: [CommandWriter.encode("MULTI")] + $0.requests + [CommandWriter.encode("EXEC")])
         }

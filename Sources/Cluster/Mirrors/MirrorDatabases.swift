@@ -19,7 +19,12 @@ public struct MirrorDatabases<Copy> {
     public private(set) var waitingBytes = 0
     public private(set) var isAsking = false
 
+    public var waitingCount: Int { waiting.count }
+
     public init() {}
+
+    /// The copy whose turn is next.
+    public var first: Copy? { waiting.first?.copy }
 
     public mutating func add(_ copy: Copy, database: Int, byteCount: Int) {
         waiting.append((copy, database, byteCount))

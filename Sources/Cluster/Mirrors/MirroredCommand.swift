@@ -13,12 +13,15 @@ struct MirroredCommand {
     private let request: [UInt8]
     private let table: CommandRoutes
     private let row: Int?
+    /// Nil if the command is copied as it is.
+    private let knownEffect: CommandEffect?
 
     init?(_ request: [UInt8], _ table: CommandRoutes) {
         guard let frame = RequestScanner.wholeRequest(request.span, limits: .checkedBefore) else { return nil }
         self.request = request
         self.table = table
         name = Array(request[frame.name])
+        knownEffect = CommandEffect(name: name)
         row = table.table.place(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
     }
 
@@ -28,17 +31,21 @@ struct MirroredCommand {
     private func isOne(of names: [StaticString]) -> Bool { names.contains { ASCII.equalsIgnoringCase(name, $0) } }
 
     var isRead: Bool { traits.isReadOnly }
-    var mayBlock: Bool { traits.flags.contains(.blocking) && (dependsOnReply || withoutBlocking != nil) }
-    var dependsOnReply: Bool {
-        let name = name
-        return BlockingEffect.isKnown(name.span)
+    /// Whether the server says that it may block, and no command is known that does the same at once. In a transaction nothing blocks.
+    var needsTransaction: Bool { knownEffect == nil && traits.flags.contains(.blocking) }
+    var dependsOnReply: Bool { knownEffect?.dependsOnReply == true }
+
+    private var words: [[UInt8]] {
+        let request = request
+        return RequestArguments.all(of: request.span)
     }
 
     func isComparable(protocolVersion: Int) -> Bool {
         let request = request
         // Modules give other values in RESP3 than the mirror gives in RESP2.
         let hasOtherValues = protocolVersion == 3 && name.contains(UInt8(ascii: "."))
-        return !hasOtherValues && !isDivisible && !mayBlock && !ReplyComparison.hasIncomparableOption(request.span)
+        let isChanged = dependsOnReply || needsTransaction || knownEffect == .streamRead && StreamRead(words)?.blocks != false
+        return !hasOtherValues && !isDivisible && !isChanged && !ReplyComparison.hasIncomparableOption(request.span)
     }
 
     var firstKey: [UInt8]? {
@@ -69,29 +76,22 @@ struct MirroredCommand {
         return mirrors
     }
 
-    /// Returns the command that does at a mirror what this one has done; nil if it has done nothing. A script may write and then fail.
-    func effect(after reply: [UInt8]) -> MirroredCommand? {
-        if ReplyMerge.isError(reply) { return callsScript && ErrorOrigin.isOfScript(reply) ? self : nil }
-        guard mayBlock else { return self }
-        let request = request
-        return (withoutBlocking ?? BlockingEffect(RequestArguments.all(of: request.span))?.request(for: reply)).flatMap { MirroredCommand($0, table) }
-    }
-
-    /// XREAD or XREADGROUP without BLOCK; nil for any other request.
-    private var withoutBlocking: [UInt8]? {
-        guard isOne(of: ["XREAD", "XREADGROUP"]) else { return nil }
-        let request = request
-        var arguments = RequestArguments.all(of: request.span)
-        guard let place = arguments.firstIndex(where: { CommandWord.equals($0, "BLOCK") }), place + 1 < arguments.count else { return nil }
-        arguments.removeSubrange(place...(place + 1))
-        return CommandWriter.encode(arguments)
+    /// Returns the commands that do at the mirrors what this one has done. A script may write and then fail.
+    func effect(after reply: [UInt8], _ routes: KeyRoutes) -> [MirroredCommand] {
+        if ReplyMerge.isError(reply) { return callsScript && ErrorOrigin.isOfScript(reply) ? [self] : [] }
+        guard knownEffect != nil || needsTransaction else { return pieces(routes) }
+        var reader = ReplyReader()
+        let value = knownEffect == .streamRead ? .null : ReplyValue(reply.span, reader: &reader) ?? .null
+        // A blocking command that has timed out has taken nothing.
+        guard let knownEffect else { return value == .null ? [] : [self] }
+        let commands = knownEffect.commands(for: words, after: value).compactMap { MirroredCommand(CommandWriter.encode($0), table) }
+        return commands.flatMap { $0.pieces(routes) }
     }
 
     /// Returns one command for each route if it can be divided.
-    func pieces(_ routes: KeyRoutes) -> [MirroredCommand] {
+    private func pieces(_ routes: KeyRoutes) -> [MirroredCommand] {
         guard isDivisible, routes.hasPrefixes else { return [self] }
-        let request = request
-        let split = CommandSplit(RequestArguments.all(of: request.span), step: traits.keyStep) { routes.place(of: $0) }
+        let split = CommandSplit(words, step: traits.keyStep) { routes.place(of: $0) }
         return split.parts.compactMap { MirroredCommand($0.request, table) }
     }
 

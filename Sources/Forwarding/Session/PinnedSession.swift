@@ -30,7 +30,7 @@ struct PinnedSession: ~Copyable {
     private(set) var isWatching = false
     /// MULTI was sent, and EXEC or DISCARD was not. Redis's replies decide; until they arrive, this tells whether a blocking
     /// command is likely to block.
-    private var asksForTransaction = false
+    private(set) var asksForTransaction = false
     /// Active subscriptions, by kind.
     private(set) var subscriptions = SubscriptionCounts()
     /// The last command gets no reply, so it is unknown when it has run.

@@ -55,10 +55,15 @@ extension ControlPlane {
         guard let name else { return pauseAll(until: deadline, done) }
         pools.pauses.pause(name)
         guard let pool = pools.current.first(where: { $0.name == name }) else { return done(0) }
-        guard !pool.settings.routes.isEmpty else { return awaitReplies(from: [pool], until: deadline, done) }
+        guard !pool.settings.routes.isEmpty else {
+            // Their other routes may keep the mirrors busy, so copies are waited for, but not reported.
+            let mirroring = pools.current.filter { $0.settings.routes.contains { $0.pool == name && !$0.mirrors.isEmpty } }
+            return awaitReplies(from: [pool], until: deadline) { [self] owed in awaitReplies(from: mirroring, until: deadline) { _ in done(owed) } }
+        }
         // Routes share their links with other services, so only their clients know what is in flight.
         let inFlight: Polls.Count = { [self] counted in collectCounters(ofPool: pool.context.pool) { counted($0.inFlightWhileHeld) } }
-        polls.awaitZero(until: deadline, of: inFlight, done)
+        polls.awaitZero(until: deadline, of: inFlight) { [self] owed in awaitReplies(from: [pool], until: deadline) { copies in done(owed + copies) }
+        }
     }
 
     /// Mirrors are paused last, so that they get the copies of the commands in flight.

@@ -58,6 +58,7 @@ final class ChangeListener {
             isListening = false
             ended()
         }
+        link.chanceToLogIn = { [unowned self] in isAwaited ? .afterReplies : .now() }
         link.gaveUp = { [unowned self] in isStarted = false }
     }
 

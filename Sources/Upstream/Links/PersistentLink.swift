@@ -34,6 +34,10 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     var loginRefused: () -> Void = {}
     /// Called when there was no master for too long. Nothing more arrives before the next ``start()``.
     public var gaveUp: () -> Void = {}
+    /// Tells whether the link can log in again. If its user counts no replies, it is replaced.
+    var chanceToLogIn: () -> LoginChance = { .onNewLink }
+    /// Returns the number of replies that a pause waits for.
+    var owedCount: () -> Int = { 0 }
 
     public init(_ pool: UpstreamPool, _ context: LoopContext, state: SessionState = SessionState()) {
         self.pool = pool
@@ -49,6 +53,8 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
 
     /// Bytes that the server has not taken yet.
     var unsentBytes: Int { link?.unsentBytes ?? router?.backlogBytes ?? 0 }
+
+    var isDrainingForLogin: Bool { link?.isDrainingForLogin == true }
 
     /// Opens a link if there is none.
     public func start() {
@@ -128,6 +134,14 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public func linkBecameReady(_ link: UpstreamLink) { if link === self.link { greet() } }
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) { read(bytes) }
 
+    public func owedReplyCount(on link: UpstreamLink) -> Int { link.heldBackBytes > 0 ? 0 : owedCount() }
+    public var loginChance: LoginChance { partial.isEmpty ? chanceToLogIn() : .notNow }
+
+    public func replace(_ link: UpstreamLink) {
+        link.fence()
+        masterMayBeReachable()
+    }
+
     private func read(_ bytes: UnsafeRawBufferPointer) {
         defer { readingEnded() }
         let (span, source) = (bytes.bindMemory(to: UInt8.self).span, (link: link, router: router))
@@ -160,7 +174,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         abandon("the server is no master")
     }
 
-    private func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects() } }
+    func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects() } }
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         guard link === self.link else { return }

@@ -152,6 +152,19 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     public var hasOnlyBlockingCommand: Bool { (isOwn || isDedicated) && session.awaitsOnlyBlockingCommand }
 
+    public var loginChance: LoginChance {
+        guard !isRetired else { return .notNow }
+        if session.isBetweenReplies { return .now() }
+        guard isOwn || isDedicated else { return .onNewLink }
+        guard mayBeBlocked else { return .afterReplies }
+        return waiter?.session.isWatching == true ? .notNow : .afterUnblocking
+    }
+
+    public func replace(_ link: UpstreamLink) {
+        spend()
+        retire()
+    }
+
     /// Takes back what has not run, after a reload has replaced the `former` map.
     func recall(from former: ShardMap, to map: ShardMap) {
         var hasMoved = false

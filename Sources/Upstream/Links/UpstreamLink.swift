@@ -63,7 +63,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     let startedAt: Int
     /// When the link was last used. Set by the pool.
     var idleSince = 0
-    private var owner: (any UpstreamLinkOwner)?
+    private(set) var owner: (any UpstreamLinkOwner)?
     public let pool: UpstreamPool
     private var session = UpstreamSession()
     private let handshake: UpstreamHandshake
@@ -91,6 +91,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         self.owner = owner
         self.handshake = handshake
         carried = state
+        ownLogin = .init(user: handshake.user, password: handshake.password)
         trail = pool.settings.checksLinks ? LinkTrail() : nil
         generation = route.generation
         startedAt = pool.loop.nowMilliseconds
@@ -112,7 +113,18 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     /// The proxy's own user and password, as they were shown on it.
-    var ownLogin: ChangingLogin.Login { .init(user: handshake.user, password: handshake.password) }
+    var ownLogin: ChangingLogin.Login
+    /// Nil unless it is to show a new password.
+    var renewal: LinkRenewal?
+    /// Whether the owner should send nothing for a moment, so that the link can log in again. The pool's waiters are notified afterwards.
+    public var isDrainingForLogin: Bool { renewal?.holdsRequests(on: self) == true }
+
+    var loginChance: LoginChance {
+        guard isReady, !isHeld, !isUnblocking, carried.identity == 0, repliesToDiscard == 0, wait == nil, renewal?.isSent != true else {
+            return .notNow
+        }
+        return owner?.loginChance ?? .notNow
+    }
 
     /// Bytes waiting to be sent; after the end, those that never reached the kernel.
     public var unsentBytes: Int { confirmed?.unsentBytes(socketBytes: socketBytes) ?? socketBytes }
@@ -341,6 +353,11 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Handles what the server has sent, once it need not be held any longer.
     @inline(__always) func receivedReplies(_ bytes: UnsafeRawBufferPointer) {
+        if let renewal { renewal.received(bytes, on: self) } else { read(bytes) }
+    }
+
+    /// Handles all replies but those to a ``LinkRenewal``.
+    @inline(__always) func read(_ bytes: UnsafeRawBufferPointer) {
         switch phase {
         case .settling: settle(bytes)
         case .ready, .preparing: if repliesToDiscard == 0 { deliver(bytes) } else { discardReplies(bytes) }
@@ -402,7 +419,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? {
-        isReady && repliesToDiscard == 0 && wait == nil && streamEnds?.ends.awaitsAnswer != true && confirmed?.isBypassed != false
+        isReady && renewal == nil && repliesToDiscard == 0 && wait == nil && streamEnds?.ends.awaitsAnswer != true && confirmed?.isBypassed != false
             ? owner?.spliceTarget(of: self) : nil
     }
 

@@ -21,6 +21,12 @@ public protocol UpstreamLinkOwner: AnyObject {
     var hasOnlyBlockingCommand: Bool { get }
     /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
     func owedReplyCount(on link: UpstreamLink) -> Int
+    /// Whether the link can log in again after a change of the password.
+    var loginChance: LoginChance { get }
+    /// Goes on with another link, after `LoginChance.onNewLink`.
+    func replace(_ link: UpstreamLink)
+    /// ``UpstreamLink/isDrainingForLogin`` has ended.
+    func linkTakesRequestsAgain()
 }
 
 extension UpstreamLinkOwner {
@@ -30,6 +36,9 @@ extension UpstreamLinkOwner {
     public func linkIsEnding(_ link: UpstreamLink) {}
     public var hasOnlyBlockingCommand: Bool { false }
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
+    public var loginChance: LoginChance { .notNow }
+    public func linkTakesRequestsAgain() {}
+    public func replace(_ link: UpstreamLink) {}
 }
 
 /// Why a link ended.

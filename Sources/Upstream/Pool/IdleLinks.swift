@@ -68,6 +68,9 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Removes and returns a link for a question of the pool itself.
     func takeAny() -> UpstreamLink? { links.lastIndex { !$0.isHeld && $0.isReady }.map { links.remove(at: $0) } }
 
+    /// Removes and returns a link of the proxy's own user on which no reply is awaited.
+    func takeQuiet() -> UpstreamLink? { links.lastIndex { $0.loginChance == .now() }.map { links.remove(at: $0) } }
+
     /// Removes and returns a link for the last commands to a former master, even if sending is held.
     func takeMessenger() -> UpstreamLink? {
         links.lastIndex { $0.isReady && $0.unsentBytes == 0 && $0.carried.identity == 0 }.map { links.remove(at: $0) }
@@ -164,6 +167,8 @@ public final class IdleLinks: UpstreamLinkOwner {
             links.remove(at: surplus).release()
         }
     }
+
+    public var loginChance: LoginChance { .now() }
 
     public func linkBecameReady(_ link: UpstreamLink) {
         settling = nil

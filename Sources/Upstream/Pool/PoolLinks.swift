@@ -110,6 +110,7 @@ public final class PoolLinks {
     func settled(_ link: UpstreamLink) {
         term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
         pool.scripts.load()
+        pool.renewal.linkSettled(link)
         (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)
         (isLost, areRefused, isServerFull) = (false, false, false)
         pool.waiters.wakeLater()

@@ -20,6 +20,7 @@ public final class UpstreamPool {
     public var settings: UpstreamSettings {
         didSet {
             users.login.change(to: settings.login)
+            if settings.login != oldValue.login { renewal.loginChanged() }
             links.settingsChanged()
             limitShortScripts()
             sharedLinks.forgetRefusals()
@@ -93,6 +94,7 @@ public final class UpstreamPool {
     public private(set) lazy var recall = LinkRecall(self)
     /// ``cluster``, or else a group of this pool alone, for routers that a reload has brought here with their clients' state.
     public private(set) lazy var group = cluster ?? ServerGroup(alone: self)
+    private(set) lazy var renewal = LoginRenewal(self)
     private(set) lazy var pace = ServerPace(self)
     var roundTrip = RoundTripTime()
     /// Nil unless the watch wants to know how far acknowledged writes go.
@@ -191,7 +193,7 @@ public final class UpstreamPool {
     var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!links.isLost || sharedLinks.acceptingCount > 0) }
 
     /// The replies that a pause or a reload waits for.
-    public var owedReplyCount: Int { links.all.values.reduce(0) { $0 + $1.owedReplyCount } }
+    public var owedReplyCount: Int { links.all.values.reduce(cluster?.owedCopyCount ?? 0) { $0 + $1.owedReplyCount } }
 
     /// Counters since the start.
     package var counters = PoolCounters()
@@ -347,6 +349,8 @@ public final class UpstreamPool {
         shortScripts.travelMicroseconds = pace.usualReplyMicroseconds
         confirmation.sweep(now: now)
         recall.proceed()
+        renewal.sweep(now: now)
+        cluster?.sweepMirrors(now: now)
         sharedLinks.sweep(now: now)
         idle.sweep(now: now)
         access.refresh(now: now)

@@ -58,6 +58,7 @@ final class InvalidationRelay {
         }
         listener.received = { [unowned self] in _ = tracking.take($0, from: node) }
         listener.lost = { [unowned self] in tracking.linkWasLost(hasTracked: exchange(&hasListened, with: false)) }
+        listener.chanceToLogIn = { .now() }
         listener.start()
     }
 

@@ -18,6 +18,10 @@ public final class SubscriberLink {
             if event != .message { flush() }
             received(event, reply)
         }
+        link.chanceToLogIn = { [weak self] in
+            guard let self, state.isSettled else { return .notNow }
+            return .now(suspending: link.state.protocolVersion == 2 ? state.topics : [])
+        }
         link.lost = { [weak self] in
             self?.state.linkWasLost()
             self?.lost()

@@ -12,6 +12,9 @@ import RESP
 final class MirrorLink {
     private typealias Copy = (requests: [UInt8], count: Int, database: Int, comparison: ReplyComparison?)
 
+    /// Whether the mirror runs the script of ``StreamAddition``. It is asked before the first call, which would be lost otherwise.
+    private enum Scripting { case unknown, asked, allowed, refused }
+
     private let pool: UpstreamPool
     private let context: LoopContext
     private let link: PersistentLink
@@ -32,6 +35,11 @@ final class MirrorLink {
     /// Number of awaited replies, and of those that the queue will have.
     private var awaitedCount = 0
     private var queuedReplyCount = 0
+    /// How many of the awaited replies are for copies, at most.
+    private var unansweredCount = 0
+    /// When a sweep first found the next reply missing.
+    private var silentSince: Int?
+    private var scripting = Scripting.unknown
     /// More replies are not compared at a time.
     private static let comparisonsMax = 10_000
 
@@ -48,22 +56,21 @@ final class MirrorLink {
         }
         link.greeting = { [unowned self] in
             pool.counters.mirrored += queuedCount
+            unansweredCount = queuedCount
             awaitedCount = queuedReplyCount + scripts.scripts.count
             (queuedCount, queuedReplyCount) = (0, 0)
             return scripts.requests + exchange(&queue, with: [])
         }
-        link.received = { [unowned self] reply in
-            if reply.count > 0, reply[0] == UInt8(ascii: "-") { pool.counters.mirrorErrors += 1 }
-            awaitedCount -= 1
-            if comparisonCount > 0 { compare(reply) }
-            guard databases.isAsking, awaitedCount == 0 else { return }
-            databases.answered(isAccepted: !reply.begins(with: "-"), now: context.loop.nowMilliseconds)
-            proceed()
-        }
+        link.received = { [unowned self] in received($0) }
+        link.owedCount = { [unowned self] in awaitedCount }
+        link.chanceToLogIn = { [unowned self] in awaitedCount == 0 ? .now() : .afterReplies }
         // What was sent and not answered may be lost. The next link begins in database 0.
         link.lost = { [unowned self] in
             (comparisons, comparisonCount, awaitedCount) = (FirstInFirstOut(), 0, 0)
+            pool.counters.mirrorDropped += exchange(&unansweredCount, with: 0)
+            silentSince = nil
             guard queue.isEmpty else { return }
+            scripting = .unknown
             database = 0
             databases.linkWasLost()
             proceed()
@@ -71,7 +78,37 @@ final class MirrorLink {
         link.gaveUp = { [unowned self] in
             pool.counters.mirrorDropped += queuedCount + databases.removeAll().reduce(0) { $0 + $1.count }
             (queue, queuedCount, queuedReplyCount, database, isWanted) = ([], 0, 0, 0, false)
+            scripting = .unknown
         }
+    }
+
+    /// About how many copies are on their way. Those for a mirror that is gone or paused are not worth waiting for.
+    var owedCount: Int { pool.isServing ? awaitedCount + queuedCount + databases.waitingCount : 0 }
+
+    private func received(_ reply: Span<UInt8>) {
+        let isError = reply.begins(with: "-")
+        // The router to a cluster answers in place of a node that is gone.
+        let isLost = isError && (reply.begins(with: "-NOMASTER") || reply.begins(with: "-UNKNOWN"))
+        awaitedCount -= 1
+        unansweredCount = max(0, min(unansweredCount, awaitedCount))
+        silentSince = nil
+        if comparisonCount > 0 { compare(reply) }
+        if scripting == .asked, awaitedCount == 0 {
+            scripting = reply.begins(with: "-NOPERM") || reply.begins(with: "-ERR") ? .refused : .allowed
+            return proceed()
+        }
+        if isLost { pool.counters.mirrorDropped += 1 } else if isError { pool.counters.mirrorErrors += 1 }
+        guard databases.isAsking, awaitedCount == 0 else { return }
+        databases.answered(isAccepted: !isError, now: context.loop.nowMilliseconds)
+        proceed()
+    }
+
+    /// Gives up on a mirror that has stopped answering. It may go on reading, so that the buffer never fills.
+    func sweep(now: Int) {
+        proceed()
+        silentSince = awaitedCount > 0 && pool.hasRoute ? silentSince ?? now : nil
+        let limit = pool.settings.redis.commandTimeoutMilliseconds
+        if limit > 0, let silentSince, now - silentSince > limit { link.abandon("no reply for \(limit) ms") }
     }
 
     /// Sends `count` whole requests about `database`, or drops them.
@@ -86,10 +123,20 @@ final class MirrorLink {
         proceed()
     }
 
+    /// Returns whether the next copy must wait for the mirror to tell whether it runs scripts.
+    private func asksAboutScripts() -> Bool {
+        if scripting == .unknown, !databases.isAsking, let next = databases.first, StreamAddition.isAmong(next.requests) {
+            scripting = .asked
+            sendAll(StreamAddition.question, count: 0, database: database ?? 0, nil, ownCount: 1)
+        }
+        return scripting == .asked
+    }
+
     private func proceed() {
-        while let step = databases.next(now: context.loop.nowMilliseconds) {
+        while !link.isDrainingForLogin, !asksAboutScripts(), let step = databases.next(now: context.loop.nowMilliseconds) {
             switch step {
-            case .send(let copy):
+            case .send(var copy):
+                if scripting == .refused, StreamAddition.isAmong(copy.requests) { copy.requests = StreamAddition.asWritten(copy.requests) }
                 let (kept, droppedCount) = dropsScripts ? withoutScripts(copy.requests) : (copy.requests, 0)
                 if droppedCount < copy.count { sendAll(kept, count: copy.count - droppedCount, database: copy.database, copy.comparison) }
             case .drop(let copy): pool.counters.mirrorDropped += copy.count
@@ -103,18 +150,22 @@ final class MirrorLink {
 
     private func withoutScripts(_ requests: [UInt8]) -> (requests: [UInt8], droppedCount: Int) {
         let all = KeptRequest.all(in: requests.span)
-        let kept = all.filter { !KeptRequest.kind(of: $0.span, context.kinds).callsScript }
+        let kept = all.filter {
+            !KeptRequest.kind(of: $0.span, context.kinds).callsScript || $0 == StreamAddition.question || StreamAddition.isAmong($0)
+        }
         pool.counters.mirrorDropped += all.count - kept.count
         return (Array(kept.joined()), all.count - kept.count)
     }
 
-    private func sendAll(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
+    /// - Parameter ownCount: how many of the requests are no copies.
+    private func sendAll(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?, ownCount: Int = 0) {
         if count == 1 { noteScript(requests.span) }
         let select = database == self.database ? [] : CommandWriter.encode("SELECT", String(database))
-        let replyCount = count + (select.isEmpty ? 0 : 1)
+        let replyCount = count + ownCount + (select.isEmpty ? 0 : 1)
         self.database = database
         if link.isReady {
             pool.counters.mirrored += count
+            unansweredCount += count
             expect(replyCount, comparison)
             if !select.isEmpty { link.send(select) }
             return requests.isEmpty ? () : link.send(requests)

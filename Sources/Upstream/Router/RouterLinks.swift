@@ -209,7 +209,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
         let link = entries[index].link
         guard entries[index].isOwn ? link.link?.isUnblocking == false : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
-        if link.isReady, link.hasRoom, link.pool.hasRoute {
+        if link.isReady, link.hasRoom, link.pool.hasRoute, !entries[index].isOwn || link.link?.isDrainingForLogin != true {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
             return router.connection == nil || giveOptions(toEntry: index)
         }

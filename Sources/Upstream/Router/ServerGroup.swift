@@ -209,6 +209,11 @@ public final class ServerGroup: MasterWaiter {
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }
 
+    /// The copies that are on their way to its mirrors.
+    var owedCopyCount: Int { mirrors.values.flatMap(\.values).reduce(0) { $0 + $1.owedCount } }
+
+    func sweepMirrors(now: Int) { for links in mirrors.values { for link in links.values { link.sweep(now: now) } } }
+
     /// Returns a text that stays the same as long as the cursors of a scan keep their meaning.
     ///
     /// - Parameter key: the key whose elements are scanned; nil for a scan of all keys.
