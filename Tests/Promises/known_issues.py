@@ -23,8 +23,6 @@ class Issue:
     hangs: bool = False
     # Whether it fails with Valkey too.
     valkey: bool = True
-    # If not, the cells run only with --runxfail: for a fault that takes long to show, or does not show in each of them.
-    runs: bool = True
 
 
 ISSUES = []

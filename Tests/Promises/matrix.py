@@ -94,7 +94,7 @@ def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
                 case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
                 marks = [pytest.mark.xdist_group(case.group)]
                 if case.issue:
-                    marks.append(pytest.mark.xfail(reason=case.issue.reason, raises=Broken, strict=True, run=case.issue.runs))
+                    marks.append(pytest.mark.xfail(reason=case.issue.reason, raises=Broken, strict=True))
                 parameters.append(pytest.param(case, id=case.name, marks=marks))
 
         @pytest.mark.parametrize("case", parameters)
@@ -209,7 +209,7 @@ class Scene:
         self.workspace = workspace
         self.program = program
         self.topology = case.topology
-        self.cases = [case for case in cases if run_xfail or not case.issue or case.issue.runs]
+        self.cases = list(cases)
         self.run_xfail = run_xfail
         self.gates = {}
         self.sides = []
