@@ -48,6 +48,7 @@ extension ClusterLinks {
     var isMonitored: Bool { false }
     var restartsScans: Bool { false }
     func splitsTransactions(inPool pool: Int) -> Bool { false }
+    var abortsNestedTransactions: Bool { false }
     var writesShortScores: Bool? { nil }
     func useOwnLinks() {}
     func setupWasRefused(by node: ClusterMap.Node) {}

@@ -54,6 +54,8 @@ public protocol ClusterLinks: AnyObject {
     var restartsScans: Bool { get }
     /// Returns whether a transaction with keys of several slots of a cluster runs as one for each slot.
     func splitsTransactions(inPool pool: Int) -> Bool
+    /// Whether a MULTI or WATCH within a transaction aborts it, as it does since Valkey 8.
+    var abortsNestedTransactions: Bool { get }
     /// Whether the servers write a score with as few digits as tell it, as they do since Redis 7.2; nil if that is not known.
     var writesShortScores: Bool? { get }
     /// `node` was not there when the others were given a script.

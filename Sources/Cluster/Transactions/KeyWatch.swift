@@ -10,10 +10,24 @@ final class KeyWatch {
     var isLost = false
     /// The place of the EXEC that relies on it; -1 once the client has given it up.
     var endPlace = Int.max
+    /// Whether the commands were accepted whose trials have ended the watching; nil if there were none.
+    private(set) var trials: Precondition?
+    private var trialsLeft = 0
 
     init(slot: Int) { self.slot = slot }
 
     var isGivenUp: Bool { endPlace < 0 }
+
+    func trialBegan() {
+        trialsLeft += 1
+        if trials?.state != .failed { trials = Precondition() }
+    }
+
+    func trialEnded(_ answer: GatheredAnswer) {
+        trialsLeft -= 1
+        if !answer.isSuccess { trials?.state = .failed }
+        if trialsLeft == 0, trials?.state == .open { trials?.state = .met(at: answer.node) }
+    }
 
     /// Notes that a WATCH is sent over this link.
     func sent(to node: ClusterMap.Node, linkNumber: Int) {

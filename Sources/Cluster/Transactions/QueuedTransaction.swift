@@ -28,7 +28,7 @@ struct QueuedTransaction {
 
     enum Verdict: Equatable {
         case queued(Placement)
-        /// It is queued, but its name or its number of arguments is not that of the table. A server knows the right reply.
+        /// It is queued, although by the table it is unknown, misplaced, or has a wrong number of arguments. A server knows the right reply.
         case doubtful(Placement)
         /// It gets this error, and EXEC will fail.
         case refused([UInt8])
@@ -85,6 +85,7 @@ struct QueuedTransaction {
         let (route, traits) = rules.commands.route(at: request.row)
         let fits = traits.accepts(argumentCount: request.frame.argumentCount)
         guard traits.isKnown, fits || route.followsKeys && request.frame.argumentCount > abs(traits.arity) else { return .doubtful(.anywhere) }
+        if request.kind == .multi || request.kind == .watch { return .doubtful(.anywhere) }
         if let refusal = Self.refusalOfConnectionCommand(bytes, request, database: rules.database) { return .refused(refusal) }
         var placement = Placement.anywhere
         switch Self.plan(bytes, request, rules) {

@@ -62,6 +62,7 @@ final class TransactionRunner {
         switch TransactionStep(request.kind, argumentCount: request.frame.argumentCount) {
         case .queue: queue(bytes, request, hasMoreInput: options.hasMoreInput)
         case .execute: if let queued = open.take() { execute(queued, by: [UInt8](bytes), options) }
+        case .refuse where session.links.abortsNestedTransactions: queue(bytes, request, hasMoreInput: options.hasMoreInput)
         case .refuse(let reply): session.answer(reply)
         case .discard(let reply):
             open = nil
@@ -86,7 +87,13 @@ final class TransactionRunner {
         case .queued(.anywhere): trialSlot = open?.slot ?? -1
         }
         guard let trialSlot else { return session.answer(ClusterReply.queued) }
-        submit(.trial(of: [UInt8](bytes), slot: trialSlot, for: openedAt), as: session.expect(SubmitOptions()))
+        let record = session.expect(SubmitOptions())
+        // No server will get the EXEC, so the trial decides between null and EXECABORT.
+        if let watch, trialMaster == session.map.owner(of: watch.slot) {
+            watch.trialBegan()
+            record.observer = watch.trialEnded
+        }
+        submit(.trial(of: [UInt8](bytes), slot: trialSlot, for: openedAt), as: record)
     }
 
     private func execute(_ queued: QueuedTransaction, by exec: [UInt8], _ options: SubmitOptions) {
@@ -107,7 +114,8 @@ final class TransactionRunner {
         let record = session.expect(options)
         let outcome = queued.followers.isEmpty ? nil : Precondition()
         if let outcome { record.observer = { outcome.state = $0.isResult ? .met(at: $0.node) : .failed } }
-        submit(SentTransaction(slot: queued.slot ?? -1, multi: queued.multi, commands: queued.commands, ending: exec, watch: watch), as: record)
+        let sent = SentTransaction(slot: queued.slot ?? -1, multi: queued.multi, commands: queued.commands, ending: exec, watch: watch)
+        submit(sent, as: record, after: watch?.trials)
         for (request, pools) in queued.followers {
             var follower = WaitingRequest(session.expectSilently(), request, .every(.everyServing(except: nil), pools: pools))
             follower.precondition = outcome

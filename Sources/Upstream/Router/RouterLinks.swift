@@ -325,6 +325,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var restartsScans: Bool { context.settings.failover.restartsScans }
     /// What is sent for no client is a mirror's copy, which would be lost otherwise.
     func splitsTransactions(inPool pool: Int) -> Bool { server(pool)?.settings.redis.splitsTransactions == true || router.client == nil }
+    var abortsNestedTransactions: Bool { router.group.servers.contains(where: \.greetings.abortsNestedTransactions) }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted() { router.group.mapIsDoubted() }
