@@ -31,8 +31,13 @@ struct ConnectionCommands {
     }
 
     private func finish(with reply: [UInt8]) -> StepResult {
-        client.stopWaiting()
         client.router?.adopt(client.session.state)
+        client.router?.forgetCaching()
+        return give(reply)
+    }
+
+    private func give(_ reply: [UInt8]) -> StepResult {
+        client.stopWaiting()
         client.answer(reply)
         return .done
     }
@@ -82,7 +87,13 @@ struct ConnectionCommands {
             with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value), presentsCluster: presentsCluster))
     }
 
-    func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? finish(with: reply) : .waits }
+    func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? give(reply) : .waits }
+
+    /// Answers CLIENT ID without a link to the master: libraries ask for it before their first read.
+    func tellNumber() -> StepResult {
+        client.knowsNumber = true
+        return give(Array(":\(client.number.value)\r\n".utf8))
+    }
 
     /// Answers a question about the cluster that the port says it is, with the configured address or the one that the client has connected to.
     func describeCluster(_ arguments: [[UInt8]]) -> StepResult {
@@ -94,11 +105,23 @@ struct ConnectionCommands {
 
     // MARK: Logins
 
+    /// Returns nil if the client's user has the right.
+    func checkRights(_ question: RightsQuestion) -> StepResult? {
+        switch pool.group.rights.verdict(on: question, as: client.session.state.identity) {
+        case .permitted: nil
+        case _ where client.session.inFlight > 0: .waits
+        case .forbidden(let text): give(Array("-\(text)\r\n".utf8))
+        case .unknown: sender.refuseIfOverdue(1)
+        }
+    }
+
     /// Lets a master check a login behind routes or a cluster.
     ///
     /// - Parameter version: that of a HELLO; nil for AUTH.
-    func logIn(_ user: [UInt8]?, _ password: [UInt8], version: Int?, name: [UInt8]?) -> StepResult {
-        let (state, arguments) = (client.begunSlowPath, [Array("AUTH".utf8)] + (user.map { [$0] } ?? []) + [password])
+    func logIn(_ user: [UInt8]?, _ password: [UInt8], version: Int?, name: [UInt8]?, by request: Span<UInt8>) -> StepResult {
+        let state = client.begunSlowPath
+        let isInline = request[0] != UInt8(ascii: "*")
+        let arguments = isInline ? [Array("AUTH".utf8), user, password].compactMap { $0 } : RequestArguments.all(of: request)
         if let group = client.group, state.login?.arguments != arguments {
             state.login = MasterQuestion(arguments, to: group, as: nil) { [weak client] in client?.proceed() }
         }

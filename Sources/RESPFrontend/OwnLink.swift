@@ -407,6 +407,7 @@ final class OwnLink: UpstreamLinkOwner {
             report(reply, marker: marker, after: earlierBytes)
             if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
             var replacement = isWhole && client.session.awaitsInformation ? presentingCluster(reply) : nil
+            if isWhole, replacement == nil, client.pool.cluster != nil { replacement = client.session.withListenerNumber(reply) }
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
             case .settled:

@@ -279,6 +279,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case .routePiece(let end, let isLast):
             router?.pass(piece: upTo(end), isLast: isLast)
             return (end, .done)
+        case .checkRights(let question, let end):
+            if let result = commands.checkRights(question) { return (end, result) }
+            return carryOut(session.nextPermitted(bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: owner)), bytes, from: start)
+        case .needLink(let end?) where session.needsLinkForID && group?.isServedByReplicas == true: return (end, commands.tellNumber())
         case .needLink(let end): return (end ?? start, sender.useOwnLink(endsHere: end != nil))
         case .forward(let end): return (end, own?.forward(upTo(end), atOnce: true) ?? .done)
         case .forwardRewritten(let request, let end): return (end, request.withUnsafeBytes { own?.forward($0, atOnce: false) } ?? .done)
@@ -287,7 +291,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case .select(let database, let end): return (end, commands.select(database))
         case .greet(let version, let name, let end): return (end, commands.greet(version, name))
         case .logIn(let user, let password, let version, let name, let end):
-            return (end, commands.logIn(user, password, version: version, name: name))
+            return (end, commands.logIn(user, password, version: version, name: name, by: upTo(end).bindMemory(to: UInt8.self).span))
         case .answer(let reply, let end): return (end, commands.answer(reply, to: upTo(end).bindMemory(to: UInt8.self).span))
         case .describeCluster(let arguments, let end): return (end, commands.describeCluster(arguments))
         case .name(let reply, let end): return (end, commands.showName(thenAnswer: reply))

@@ -105,7 +105,7 @@ struct ClientRun: Equatable {
             steps: while true {
                 let rest = Array(input[start..<end])
                 switch session.next(rest.span, from: 0) {
-                case .route, .routeBeginning, .routePiece, .logIn: preconditionFailure("There is one master")
+                case .route, .routeBeginning, .routePiece, .checkRights, .logIn: preconditionFailure("There is one master")
                 case .needInput: break steps
                 case .wait:
                     let before = session.awaitedCount

@@ -45,7 +45,7 @@ struct LinkWorld: ~Copyable {
     /// Carries out one step. Returns the number of bytes handled, or nil if the client is gone.
     private mutating func step(_ bytes: [UInt8]) -> Int? {
         switch session.next(bytes.span, from: 0) {
-        case .route, .routeBeginning, .routePiece, .logIn: preconditionFailure("There is one master")
+        case .route, .routeBeginning, .routePiece, .checkRights, .logIn: preconditionFailure("There is one master")
         case .needInput, .wait: return 0
         case .skip(let end), .describeCluster(_, let end): return end
         case .share(let end, let count, _):

@@ -12,7 +12,7 @@ from clients import RESP2, is_error
 from gate import Gate
 from matrix import PADDING, Broken, Starved, expect, expect_equal, needs_version, promise
 from processes import HOST, Workspace, backed_up, eventually, wait_until
-from servers import Sentinel, Server
+from servers import WRITER, Sentinel, Server
 from shards import Shard
 from stages import CALM
 from topologies import Cluster, Layout, OneServer, Routed
@@ -164,6 +164,22 @@ def test_reads_leave_a_master_that_is_called_down(cell):
             expect_equal(cell.connect(rig.gate).call("GET", rig.key), "ours", "the reply")
             rig.expect_readiness(503, "does not answer")
         client.must("PING")
+
+
+@alone()
+def test_client_sets_up_its_connection_and_reads_while_the_master_is_dead(cell):
+    needs_version(7, 0, feature="EVAL_RO")
+    with Rig(cell) as rig:
+        home = rig.start("fixed")
+        rig.serve(IMPATIENT | {"redis.read_policy": "prefer_master"})
+        home.settle()
+        wait_until(lambda: f"replicas={home.replicas[0].address}" in rig.gate.log(), "the replica may answer reads")
+        home.master.kill()
+        client = cell.connect(rig.gate)
+        for command in [f"HELLO 2 AUTH {' '.join(WRITER)}", "CLIENT SETNAME shop", "CLIENT SETINFO LIB-VER 1", "CLIENT ID", "SELECT 1", "SELECT 0"]:
+            client.must(*command.split())
+        expect_equal(client.call("GET", rig.key), "ours", "the read")
+        expect_equal(client.call("EVAL_RO", "return redis.call('GET', KEYS[1])", 1, rig.key), "ours", "the script")
 
 
 @alone()

@@ -278,7 +278,7 @@ final class SimulatedProxy {
                 guard share(client, Array(bytes[offset..<end]), count) else { return offset }
                 offset = end
             case .callScript: preconditionFailure("The simulated clients call no scripts")
-            case .route, .routeBeginning, .routePiece, .logIn: preconditionFailure("The simulated proxy has one master")
+            case .route, .routeBeginning, .routePiece, .checkRights, .logIn: preconditionFailure("The simulated proxy has one master")
             case .shareTransaction(let end, let count, _):
                 guard share(client, Array(bytes[offset..<end]), count, isTransaction: true) else { return offset }
                 offset = end

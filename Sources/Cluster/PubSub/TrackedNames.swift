@@ -47,7 +47,7 @@ public struct TrackedNames {
         return CommandWriter.encode(names)
     }
 
-    private static func prefixes(of request: [[UInt8]]) -> [[UInt8]] {
+    static func prefixes(of request: [[UInt8]]) -> [[UInt8]] {
         request.indices.dropLast().filter { CommandWord.equals(request[$0], "PREFIX") }.map { request[$0 + 1] }
     }
 }

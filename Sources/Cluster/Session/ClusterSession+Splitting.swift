@@ -9,6 +9,8 @@ extension ClusterSession {
     func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, for record: PendingRequest, part: Int = -1) {
         let arguments = RequestArguments.all(of: request)
         guard (arguments.count - 1) % traits.keyStep == 0 else {
+            // A node of a cluster would complain about the slots first.
+            guard map.hasClusters else { return wait(WaitingRequest(record, [UInt8](request), .oneMaster, part: part)) }
             return complete(record, LocalReply.wrongCount(String(decoding: arguments[0].map(ASCII.lowercased), as: UTF8.self)), part: part)
         }
         let pieces = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts

@@ -10,6 +10,7 @@ public struct ListedClient: Sendable {
     /// Number of commands in its open transaction; nil outside of one.
     public var queuedCount: Int?
     public var (isMonitor, isBlocked, isTracking) = (false, false, false)
+    public var tracksBroadcast = false
     public var isNotEvicted = false
     public var isNotTouching = false
     /// Nil if the servers do not know CLIENT SETINFO.
@@ -27,8 +28,8 @@ public struct ListedClient: Sendable {
     /// Its line, with all fields of Redis 7.0, because libraries expect them. Those about the server's own buffers are 0.
     public var line: String {
         let flags = [
-            (isMonitor, "O"), (isSubscribed, "P"), (queuedCount != nil, "x"), (isBlocked, "b"), (isTracking, "t"), (isNotEvicted, "e"),
-            (isNotTouching, "T"),
+            (isMonitor, "O"), (isSubscribed, "P"), (queuedCount != nil, "x"), (isBlocked, "b"), (isTracking, "t"), (tracksBroadcast, "B"),
+            (isNotEvicted, "e"), (isNotTouching, "T"),
         ].filter(\.0).map(\.1)
         let libraryFields = library.map { " lib-name=\($0.name) lib-ver=\($0.version)" } ?? ""
         return """

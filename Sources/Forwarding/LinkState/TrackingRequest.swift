@@ -23,6 +23,15 @@ public struct TrackingRequest: Equatable {
     /// The requests that turn the same tracking on. The last one says where the invalidations go.
     var requests: [[[UInt8]]] { earlier + [arguments] }
 
+    /// The id at Redis of the listener's link.
+    var linkID: Int? { Self.target(of: arguments) }
+    var isBroadcast: Bool { Self.has("BCAST", in: arguments) }
+
+    /// Returns whether `option` is among the `arguments`, other than as a prefix.
+    public static func has(_ option: StaticString, in arguments: [[UInt8]]) -> Bool {
+        zip(arguments, arguments.dropFirst()).contains { CommandWord.equals($1, option) && !CommandWord.equals($0, "PREFIX") }
+    }
+
     public static func withoutRedirection(_ arguments: [[UInt8]]) -> [[UInt8]] {
         guard target(of: arguments) != nil, let place = place(in: arguments) else { return arguments }
         return Array(arguments[..<(place - 1)] + arguments[(place + 1)...])

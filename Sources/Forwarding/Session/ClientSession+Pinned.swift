@@ -67,6 +67,7 @@ extension ClientSession {
         client.queuedCount = box.session.isInTransaction ? box.session.queuedCount : nil
         client.isMonitor = box.session.isMonitoring
         client.isTracking = box.session.options.contains(.tracking)
+        client.tracksBroadcast = client.isTracking && box.tracking?.isBroadcast == true
         client.isNotEvicted = box.session.options.contains(.noEvict)
         client.isNotTouching = box.session.options.contains(.noTouch)
         client.redirection = listener?.value
@@ -83,6 +84,12 @@ extension ClientSession {
 
     /// Whether the next reply on the own link is that to INFO.
     public var awaitsInformation: Bool { pinBox?.session.awaited.first == .information }
+
+    /// Returns the next reply on the own link as a ``RedirectionReply``; nil if it is none.
+    public func withListenerNumber(_ reply: Span<UInt8>) -> [UInt8]? {
+        guard let box = pinBox, let listener = box.tracking?.listener, let linkID = box.tracking?.linkID else { return nil }
+        return RedirectionReply.renumbered(reply, to: box.sent.firstRequest, linkID: linkID, listener: listener)
+    }
 
     /// Returns whether the own link takes another request. A long pipeline goes on only while its requests can be kept for a failover.
     private func hasRoom(_ box: PinnedBox, awaitedMax: Int) -> Bool {

@@ -30,6 +30,8 @@ extension ClientSession {
         case routePiece(end: Int, isLast: Bool)
         /// Let a master check this login, behind routes or a cluster. With a `version` it is a HELLO, which goes on as ``greet(version:name:end:)``.
         case logIn(user: [UInt8]?, password: [UInt8], version: Int?, name: [UInt8]?, end: Int)
+        /// Find out whether the client's user may send the request up to `end`. If so, go on with ``nextPermitted(_:from:_:)``.
+        case checkRights(RightsQuestion, end: Int)
         /// Take a link for the client alone, then call ``pinned(now:)``. `end` is the end of the request that needs it; nil if
         /// that is incomplete.
         case needLink(end: Int?)

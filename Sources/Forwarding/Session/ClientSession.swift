@@ -108,6 +108,9 @@ public struct ClientSession: ~Copyable {
     /// Whether the command that needs a link begins a transaction, or watches keys for one.
     public var needsLinkForTransaction: Bool { unsharedKind == .multi || unsharedKind == .watch }
 
+    /// Whether it is a CLIENT ID that was planned.
+    public var needsLinkForID: Bool { unsharedKind == .clientID && rules.run.requests.first?.frame.argumentCount == 2 }
+
     // MARK: Events
 
     /// Takes over the rules of a service that has moved. A client that has logged in stays so.
@@ -235,6 +238,11 @@ public struct ClientSession: ~Copyable {
         return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, binding)
     }
 
+    /// Returns what to do with the request at `start`, after its ``Step/checkRights(_:end:)``.
+    public mutating func nextPermitted(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> Step {
+        nextUnusual(bytes, from: start, nil, binding, isPermitted: true)
+    }
+
     /// Handles a whole request that is no plain read or write.
     private mutating func nextUnshareable(_ request: Request, _ bytes: Span<UInt8>, from start: Int, countMax: Int, _ binding: Binding) -> Step {
         let (kind, end) = (request.kind, start &+ request.frame.byteCount)
@@ -258,7 +266,9 @@ public struct ClientSession: ~Copyable {
     /// Handles everything else.
     ///
     /// - Parameter known: the request at `start`, if it has already been parsed.
-    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?, _ binding: Binding) -> Step {
+    private mutating func nextUnusual(_ bytes: Span<UInt8>, from start: Int, _ known: RequestFrame?, _ binding: Binding, isPermitted: Bool = false)
+        -> Step
+    {
         let rest = bytes.extracting(start..<bytes.count)
         switch known.map(RequestScanner.Outcome.complete) ?? scan(rest) {
         case .incomplete: return incomplete(rest, from: start, binding)
@@ -277,6 +287,9 @@ public struct ClientSession: ~Copyable {
             if aftermath != nil {
                 if inFlight > 0 { return .wait }
                 if let reply = replyAfterLoss(to: request) { return .answer(reply, end: end) }
+            }
+            if binding.isPlanned, state.identity > 0, !isPermitted, let question = RightsQuestion(request, binding) {
+                return .checkRights(question, end: end)
             }
             if binding.isPlanned { noteForPlan(request, frame, rest) }
             if request.kind.isShareable(blocks: request.blocks, serverIsPaused: serverIsPaused), largeCountdown == 0 {

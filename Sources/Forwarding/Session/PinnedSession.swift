@@ -270,8 +270,10 @@ struct PinnedSession: ~Copyable {
         if replyReading == .all, mayTell, let effect = subscriptionReply(edges) { return effect }
         guard marker != UInt8(ascii: ">") else { return .none }
         guard let expectation = awaited.first else {
-            // A reply without a request: something sent was not what it seemed.
-            (following, isSpent) = (.unread(isEnding: false), true)
+            // A reply without a request: something sent was not what it seemed, or CLIENT REPLY was refused.
+            following = .unread(isEnding: false)
+            isSpent = true
+            silence = .none
             return .none
         }
         let settlement = awaited.removeFirst()

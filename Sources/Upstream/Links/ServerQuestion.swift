@@ -13,8 +13,11 @@ final class ServerQuestion: UpstreamLinkOwner {
     var isConfirmed = true
     private var replies = ReplyStream(bytesMax: 64 << 10)
 
-    init(_ requests: [UInt8], count: Int = 1, done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void) {
-        (self.requests, repliesLeft, self.done) = (count == 1 ? OwnCommand.respelled(requests) : requests, count, done)
+    /// - Parameter isOfClient: whether a client has sent it so, and MONITOR should show it.
+    init(_ requests: [UInt8], count: Int = 1, isOfClient: Bool = false, done: @escaping ((link: UpstreamLink, answer: ReplyValue)?) -> Void) {
+        self.requests = count == 1 && !isOfClient ? OwnCommand.respelled(requests) : requests
+        repliesLeft = count
+        self.done = done
     }
 
     /// Asks on a link that is ready.

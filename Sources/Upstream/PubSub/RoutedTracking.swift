@@ -28,12 +28,13 @@ final class RoutedTracking {
     init(_ router: Router) { self.router = router }
 
     var isOn: Bool { !accepted.isEmpty }
+    var isBroadcast: Bool { has("BCAST") }
     /// The number of the client that gets the invalidations; nil for the client itself.
     var target: Int? { relay?.target }
     /// Translates the names of changed keys; nil where that is not needed.
     private var names: TrackedNames? { TrackedNames(router.group.map.routes, accepted) }
 
-    private func has(_ word: StaticString) -> Bool { accepted.contains { $0.contains { CommandWord.equals($0, word) } } }
+    private func has(_ word: StaticString) -> Bool { accepted.contains { TrackingRequest.has(word, in: $0) } }
 
     // MARK: Requests
 
@@ -42,19 +43,22 @@ final class RoutedTracking {
         let (links, session, masters) = (router.links, router.session, router.session.masters.present)
         guard session.unansweredCount == 0 else { return false }
         if let (former, asked) = former.take() {
-            guard router.lastAnswerWasError else { return true }
+            guard router.lastAnswerWasError else {
+                if !isOn { caching = nil }
+                return true
+            }
             accepted = former
             redirect(to: former.last.flatMap(TrackingRequest.target))
             noteTracking(at: asked)
             return true
         }
-        let isOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
-        redirect(to: isOn ? TrackingRequest.target(of: arguments) : nil)
+        let turnsOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
+        redirect(to: turnsOn ? TrackingRequest.target(of: arguments) : nil)
         links.useOwn(leavingTraces: true)
         guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady(at: masters) != false else { return false }
         session.submit(masters.map { ($0, CommandWriter.encode(request(arguments, for: $0) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
         former = (accepted, masters)
-        accepted = isOn ? accepted.filter { $0 != arguments } + [arguments] : []
+        accepted = turnsOn ? accepted.filter { $0 != arguments } + [arguments] : []
         noteTracking(at: masters)
         needsRetry = isOn && masters.count < router.group.map.masters.count
         return false
@@ -83,12 +87,22 @@ final class RoutedTracking {
         return requests
     }
 
-    /// Handles CLIENT GETREDIR, and CLIENT CACHING, which is about the next command, wherever that goes. Returns false for any other request,
-    /// and for one that a server would refuse.
+    /// Returns the CLIENT CACHING that goes with `request`. Redis keeps it beyond any CLIENT command, so it would stay behind on that link.
+    func caching(for request: Request) -> [UInt8]? {
+        guard let caching, request.row.flatMap(CommandTable.standard.name)?.hasPrefix("client|") != true else { return nil }
+        return caching
+    }
+
+    /// Handles CLIENT CACHING, which is about the next command, wherever that goes, and questions about what no server knows. Returns false
+    /// for any other request, and for one that a server would refuse.
     func takes(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
         guard isOn, request.kind != .read, let name = request.row.flatMap(CommandTable.standard.name) else { return false }
         if name == "client|getredir", request.frame.argumentCount == 2, let target {
             router.session.answer(Array(":\(target)\r\n".utf8))
+            return true
+        }
+        if name == "client|trackinginfo", request.frame.argumentCount == 2, caching != nil || target != nil || names != nil && isBroadcast {
+            router.session.answer(TrackingReport.reply(accepted, hasCaching: caching != nil, protocolVersion: router.session.protocolVersion))
             return true
         }
         guard name == "client|caching", request.frame.argumentCount == 3 else { return false }
@@ -102,7 +116,7 @@ final class RoutedTracking {
     /// Notes a command that may make a master track its keys.
     func noteKeys(of request: Span<UInt8>) {
         let map = router.session.map
-        guard map.hasClusters, !has("BCAST") else { return }
+        guard map.hasClusters, !isBroadcast else { return }
         for key in router.session.commands.keys(of: request) ?? [] { readSlots.read(map.slot(of: request.extracting(key))) }
     }
 
@@ -172,7 +186,7 @@ final class RoutedTracking {
         relay?.follow()
         needsRetry = isOn && !router.group.map.masters.allSatisfy { router.links.canSend(to: $0) }
         // A broadcast also stands for what the client has read over other connections meanwhile.
-        if !needsRetry, exchange(&hasGap, with: false), has("BCAST") { invalidate(TrackingRequest.allKeys) }
+        if !needsRetry, exchange(&hasGap, with: false), isBroadcast { invalidate(TrackingRequest.allKeys) }
     }
 
     func stopRelay() { relay = nil }

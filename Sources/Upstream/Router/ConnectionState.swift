@@ -59,7 +59,9 @@ final class ConnectionState {
         client.isNotTouching = flags.isNotTouching
         client.subscriptions = subscriptions.counts
         client.isMonitor = monitor.isOn
-        (client.isTracking, client.redirection) = (tracking.isOn, tracking.target)
+        client.isTracking = tracking.isOn
+        client.tracksBroadcast = tracking.isBroadcast
+        client.redirection = tracking.target
     }
 
     // MARK: Requests
@@ -94,6 +96,7 @@ final class ConnectionState {
     func take(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
         let session = router.session
         if let reply = !subscriptions.counts.isEmpty ? replyWhileSubscribed(bytes, request) : nil {
+            tracking.caching = nil
             session.answer(reply)
             return true
         }
@@ -101,6 +104,7 @@ final class ConnectionState {
         let arguments = RequestArguments.all(of: bytes)
         let says = { (word: StaticString) in CommandWord.equals(arguments.last ?? [], word) }
         if let (kind, isNew) = SubscriptionKind.change(by: request.kind) {
+            tracking.caching = nil
             (isNew ? subscriptions.subscribe : subscriptions.unsubscribe)(kind, Array(arguments.dropFirst()), session.expect())
             return true
         }
@@ -158,8 +162,11 @@ final class ConnectionState {
         guard SubscriptionKind.change(by: request.kind) == nil, let row = request.row, let name = CommandTable.standard.name(at: row),
             CommandTable.standard[row].accepts(argumentCount: request.frame.argumentCount)
         else { return nil }
+        if CommandTable.standard.isContainer(row), request.frame.argumentCount > 1 { return nil }
         guard name == "ping" else {
-            let text = "-ERR Can't execute '\(name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context\r\n"
+            let code = request.kind == .exec ? "EXECABORT Transaction discarded because of:" : "ERR"
+            let text =
+                "-\(code) Can't execute '\(name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context\r\n"
             return isOnlyListening ? Array(text.utf8) : nil
         }
         guard request.frame.argumentCount <= 2 else { return nil }

@@ -8,6 +8,8 @@ public final class MasterQuestion {
     /// As whom it is asked; nil for a login, whose link nobody uses afterwards.
     private let state: SessionState?
     private let answered: () -> Void
+    /// Whether another pool may consent in place of a late master, as it may to a login, which each link repeats.
+    var isGrantedByAnyPool = false
     private var answer: ReplyValue?
     /// When each server was asked, by its pool's index, in monotonic milliseconds. A server whose link was lost is not listed.
     private var askedAt: [Int: Int] = [:]
@@ -30,15 +32,14 @@ public final class MasterQuestion {
 
     /// - Parameter mayRefuse: whether an error of `server` is the answer.
     private func ask(_ server: UpstreamPool, mayRefuse: Bool) {
-        // Another pool may accept a login, which each link repeats. It cannot grant the right to a command.
-        guard askedAt[server.index] == nil, mayRefuse || state == nil else { return }
+        guard askedAt[server.index] == nil, mayRefuse || state == nil || isGrantedByAnyPool else { return }
         let forLogin = SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
         let there = state ?? forLogin
         if state != nil, let refusal = server.acceptance(of: there, slot: 0).refusal {
-            answer = .error(refusal)
+            if mayRefuse { answer = .error(refusal) }
             return
         }
-        let question = ServerQuestion(CommandWriter.encode(arguments)) { [weak self, isLogin = state == nil] result in
+        let question = ServerQuestion(CommandWriter.encode(arguments), isOfClient: state == nil) { [weak self, isLogin = state == nil] result in
             if let link = result?.link { if isLogin { link.discard() } else { server.idle.takeBack(link) } }
             self?.received(result?.answer, from: server, mayRefuse: mayRefuse)
         }

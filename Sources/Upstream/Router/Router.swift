@@ -120,6 +120,9 @@ public final class Router: MasterWaiter {
         return connection?.takeSilence() != true
     }
 
+    /// Notes that the frontend has answered the command that a CLIENT CACHING was meant for.
+    public func forgetCaching() { connection?.activeTracking?.caching = nil }
+
     /// Whether the client wants no reply to its next command only.
     public var skipsNextReply: Bool { connection?.silence == .nextCommand }
 
@@ -273,7 +276,7 @@ public final class Router: MasterWaiter {
         var options = given
         let tracking = connection?.activeTracking
         tracking?.noteKeys(of: bytes)
-        options.companion = tracking?.caching
+        options.companion = tracking?.caching(for: request)
         links.choose(for: bytes, request, isQueued: session.isInTransaction)
         session.submit(bytes, request, options, now: context.loop.nowMilliseconds)
         if options.companion != nil, !session.isInTransaction { tracking?.caching = nil }

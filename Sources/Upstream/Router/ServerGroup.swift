@@ -19,6 +19,7 @@ public final class ServerGroup: MasterWaiter {
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
     var routeTally = RouteTally()
+    public private(set) lazy var rights = UserRights(self)
     /// By the keys of their links' owners, until they have ended.
     private var routers: [UInt64: Router] = [:]
     /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
@@ -108,6 +109,9 @@ public final class ServerGroup: MasterWaiter {
         let replicas = (late.readChoices?.replicas ?? []).map(\.node).filter(context.pools.indices.contains).map { context.pools[$0] }
         return (servers + replicas).first { $0 !== late && $0.isAnswering && !$0.pace.isLate }
     }
+
+    /// Whether its only master is gone, and replicas answer reads.
+    public var isServedByReplicas: Bool { map.soleMaster != nil && !pool.server.isAnswering && substitute(for: pool.server) != nil }
 
     /// Returns the policy for requests to one of its pools, or to any for nil.
     func recovery(ofPool index: Int?) -> RecoveryPolicy {
