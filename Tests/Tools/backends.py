@@ -8,16 +8,17 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Promises"))
 
 from processes import Ports, Workspace  # noqa: E402
-from topologies import TOPOLOGIES  # noqa: E402
+from topologies import TOPOLOGIES, Layout, OneServer  # noqa: E402
 
 NAMES = [topology.name for topology in TOPOLOGIES if topology.name != "fleet"]
 
 
 class Backend:
-    def __init__(self, name: str, folder: str, replicas: int, configuration: tuple[str, ...] = ()) -> None:
+    def __init__(self, name: str, folder: str, replicas: int, configuration: tuple[str, ...] = (), has_sentinels: bool = True) -> None:
         topology = next(topology for topology in TOPOLOGIES if topology.name == name)
         self.workspace = Workspace(Path(folder), Ports())
-        self.layout = topology.layout(self.workspace, replicas, configuration=configuration)
+        layout = OneServer if topology.layout is Layout and not has_sentinels else topology.layout
+        self.layout = layout(self.workspace, replicas, configuration=configuration)
         for shard in self.layout.shards:
             shard.settle()
             shard.master.direct.must("FLUSHALL")

@@ -2,12 +2,14 @@
 """Runs Redis's own test suite against a real redis-server with Mastergate in front of it.
 
 The suite is the one of the redis source package of Debian 12, in its external-server mode: it starts no server itself
-and leaves out what needs one. A plain redis-server passes 1803 tests of it (--direct shows that); behind Mastergate all but the one named below must pass.
+and leaves out what needs one. A plain redis-server passes 1803 tests of it (--direct shows that); behind Mastergate all but those named below must pass.
 Exits with 1 when a test fails or when fewer than that ran, with 2 when the run could not be made.
 
     python3 Tests/Tools/conformance.py                             # about three minutes
     python3 Tests/Tools/conformance.py --single unit/type/list     # one file of the suite
     python3 Tests/Tools/conformance.py --topology master_reads     # a topology of the promise matrix; this one has read_policy: prefer_master
+
+Use a release build. A debug build checks its links with CLIENT INFO, which two tests of SLOWLOG and one of LATENCY count.
 
 With several masters or a mirror, the suite also meets what Tests/Promises/judge/allowed.py lists. It begins each file with FLUSHALL, which
 several pools and hash_tag refuse, so there that step goes to the masters directly.
@@ -39,7 +41,11 @@ SHARED_CONNECTIONS = [
 ]
 # Left out with a proxy that shares connections: it kills every connection of the server and then wants to count three,
 # one for each of its clients; behind Mastergate three clients may have one connection between them, or ten lying ready.
-SELECTION_BEHIND_PROXY = ['--skiptest', 'CLIENT KILL SKIPME YES/NO will kill all clients']
+COUNTED_CONNECTIONS = ['CLIENT KILL SKIPME YES/NO will kill all clients']
+# Left out wherever Mastergate lists its own clients, as behind a read policy: two expect the size of the server's query buffer,
+# and one ends a replica by CLIENT KILL TYPE slave.
+OWN_CLIENT_LIST = ['CLIENT LIST', 'CLIENT INFO', 'Connecting as a replica']
+PLAIN_TOPOLOGIES = ['single', 'sentinels', 'cache']
 # These count the entries of SLOWLOG at a threshold of 0, or allow the server 100 KB more memory. So they run in a second pass, behind a
 # Mastergate that neither probes the server nor opens spare connections meanwhile.
 UNDISTURBED = ['unit/slowlog', 'unit/tracking']
@@ -190,6 +196,12 @@ def passes(options):
     return [(each('--single', units), flags) for units, flags in ((usual, []), (quiet, QUIET)) if units]
 
 
+def left_out(options, other):
+    """The names of the tests that do not run behind Mastergate."""
+    names = SHARED_CONNECTIONS if other else COUNTED_CONNECTIONS
+    return names if options.topology in PLAIN_TOPOLOGIES else sorted({*names, *OWN_CLIENT_LIST})
+
+
 def empty_directly(source, backend):
     """Lets the suite empty the masters before each file without asking Mastergate."""
     path = os.path.join(source, 'tests', 'support', 'server.tcl')
@@ -216,7 +228,9 @@ def run_suite(options, other, units, flags, folder, log, started, cleanup):
     else:
         # The suite counts replicas, so there is one only where it is read from.
         replicas = int(options.topology == 'replica_reads')
-        backend = backends.Backend(options.topology, folder, replicas, ('enable-protected-configs yes', 'enable-module-command yes'))
+        # Sentinels publish into the replication stream that the suite compares, and undo its REPLICAOF.
+        backend = backends.Backend(options.topology, folder, replicas, ('enable-protected-configs yes', 'enable-module-command yes'),
+                                   has_sentinels=options.topology != 'master_reads')
         cleanup.callback(backend.close)
         where = backend.flags
         # An unexpected error ends one test, not the run.
@@ -233,9 +247,8 @@ def run_suite(options, other, units, flags, folder, log, started, cleanup):
         await_answer(port, proxy, 'mastergate')
     words = ['./runtest', '--host', '127.0.0.1', '--port', str(port), '--baseport', str(suite_ports()), '--portcount', '500'] + SELECTION
     if not options.direct:
-        for name in SHARED_CONNECTIONS if other else []:
+        for name in left_out(options, other):
             words += ['--skiptest', name]
-        words += SELECTION_BEHIND_PROXY if not other else []
     words += units + mode
     with open(log, 'wb') as output:
         suite = start(words, output, cwd=source)
@@ -281,9 +294,9 @@ def main():
     new = [line for line in failed if title(line) not in map(title, known)]
     if passed_directly is not None:
         print('behind Mastergate %d tests fail that pass without it' % len(new))
-        expected = passed_directly - len(SHARED_CONNECTIONS) - len(failed)
+        expected = passed_directly - len(left_out(options, other)) - len(failed)
     else:
-        expected = TESTS_MIN if options.direct else TESTS_MIN - len(SELECTION_BEHIND_PROXY) // 2
+        expected = TESTS_MIN if options.direct else TESTS_MIN - len(left_out(options, other))
     if other and options.direct:
         expected = 1
     is_enough = passed > 0 if options.single else passed >= expected
