@@ -8,6 +8,20 @@ struct ServerRequest {
     /// Nil if the client gets the reply as it is.
     let rewrite: ReplyRewrite?
 
+    /// Renames the only key of a request, its first argument, without looking the command up again. Returns nil if the key keeps its name.
+    init?(_ request: Span<UInt8>, onlyKeyOf frame: RequestFrame, _ routes: KeyRoutes?) {
+        let key = request.extracting(frame.second)
+        guard routes?.renamesKeys == true, let route = routes?.route(of: key), route.renamesKeys else { return nil }
+        let lineEndBytes = 2
+        var renamed: [UInt8] = []
+        renamed.reserveCapacity(request.count + 2 * route.hashTag.count)
+        renamed.append(request, in: 0..<(frame.name.upperBound + lineEndBytes))
+        route.serverName(of: key).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &renamed) }
+        renamed.append(request, in: (frame.second.upperBound + lineEndBytes)..<request.count)
+        bytes = renamed
+        rewrite = nil
+    }
+
     /// Returns nil if neither the request nor its reply changes.
     init?(_ request: Span<UInt8>, pool: Int, _ routes: KeyRoutes?, _ commands: CommandRoutes, protocolVersion: Int) {
         var reader = ReplyReader()

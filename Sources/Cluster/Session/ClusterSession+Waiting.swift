@@ -208,8 +208,10 @@ extension ClusterSession {
         let bytes = record.page?.request ?? request.request
         // Of a request to all masters, the mirrors get one copy.
         let isMirrored = !record.isSilent && record.watch == nil && record.refusedScript == nil && (record.addressees == nil || request.part == 0)
-        let clientForm = record.page == nil ? nil : request.request
-        return applyRoutes(to: bytes.span, pool: map.pool(ofSlot: request.slot), awaited, isMirrored: isMirrored, clientForm: clientForm) ?? bytes
+        let clientForm = request.request
+        let sent = rewritten(bytes.span, pool: map.pool(ofSlot: request.slot))
+        noteSent(clientForm.span, as: sent, awaited, isMirrored: isMirrored)
+        return sent?.bytes ?? bytes
     }
 
     private func askStreamEnds(ahead request: [UInt8], for record: PendingRequest, at lane: ReplyLane, isAsking: Bool) {

@@ -115,7 +115,7 @@ public final class ClusterSession {
         switch plan {
         case .slot(let slot):
             noteCluster(ofSlot: slot)
-            if sendAtOnce(request, slot: slot, isVerbatim: isVerbatim && hasOneKey, options) { return }
+            if sendAtOnce(request, slot: slot, isVerbatim: isVerbatim && hasOneKey, onlyKeyOf: hasOneKey ? known.frame : nil, options) { return }
         case .split(_, let merge):
             if map.routes != nil { noteCluster(ofSlot: map.slot(of: request.extracting(known.frame.second))) }
             if isVerbatim, splitAtOnce(request, commands.table[row], .by(merge), options) { return }
@@ -210,31 +210,36 @@ public final class ClusterSession {
     }
 
     /// Sends a request of one slot if nothing is in its way. Returns whether it has.
-    func sendAtOnce(_ request: Span<UInt8>, slot: Int, isVerbatim: Bool, _ options: SubmitOptions) -> Bool {
+    ///
+    /// - Parameter frame: that of a request whose first argument is its only key; otherwise nil.
+    func sendAtOnce(_ request: Span<UInt8>, slot: Int, isVerbatim: Bool, onlyKeyOf frame: RequestFrame? = nil, _ options: SubmitOptions) -> Bool {
         let isRead = options.mayAskReplica
         guard options.areUsual, let node = server(of: slot, isRead: isRead), !mustWait(slot, for: node, isRead: isRead), links.canSend(to: node)
         else { return false }
         let index = laneIndex(of: node)
         let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
         pending.append(lane: index)
-        guard !isVerbatim, let rewritten = applyRoutes(to: request, pool: map.pool(ofSlot: slot), awaited, isMirrored: true) else {
-            lanes[index].append(request, awaited)
-            return true
+        if !isVerbatim {
+            let sent = frame.map { ServerRequest(request, onlyKeyOf: $0, map.routes) } ?? rewritten(request, pool: map.pool(ofSlot: slot))
+            noteSent(request, as: sent, awaited, isMirrored: true)
+            if let bytes = sent?.bytes {
+                lanes[index].append(bytes.span, awaited)
+                return true
+            }
         }
-        lanes[index].append(rewritten.span, awaited)
+        lanes[index].append(request, awaited)
         return true
     }
 
-    /// Applies the routes in force to a request that is sent now. Returns what the server gets; nil for the request as it is.
+    /// Keeps what the routes in force ask for a request that is sent now.
     ///
-    /// - Parameter clientForm: what the client has sent, if that is not `request`.
-    func applyRoutes(to request: Span<UInt8>, pool: Int, _ awaited: ReplyLane.Awaited, isMirrored: Bool, clientForm: [UInt8]? = nil) -> [UInt8]? {
-        let sent = rewritten(request, pool: pool)
+    /// - Parameter sent: nil if the server gets the request as it is.
+    func noteSent(_ request: Span<UInt8>, as sent: ServerRequest?, _ awaited: ReplyLane.Awaited, isMirrored: Bool) {
         let copy = isMirrored ? copy(of: request, isTransaction: false) : nil
-        guard sent != nil || copy != nil || pending[awaited.place] != nil else { return nil }
-        let original = clientForm ?? (sent == nil ? nil : [UInt8](request))
-        pending.record(at: awaited.place).sent(part: Int(awaited.part), clientForm: original, rewrite: sent?.rewrite, copy: copy)
-        return sent?.bytes
+        guard sent != nil || copy != nil || pending[awaited.place] != nil else { return }
+        let record = pending.record(at: awaited.place)
+        let isChanged = sent != nil || record.page != nil
+        record.sent(part: Int(awaited.part), clientForm: isChanged ? [UInt8](request) : nil, rewrite: sent?.rewrite, copy: copy)
     }
 
     func rewritten(_ request: Span<UInt8>, pool: Int) -> ServerRequest? {
