@@ -57,6 +57,9 @@ def test_refused_resubscription_leaves_nobody_deaf(cell):
     if cell.layout.has_mirror:
         cell.layout.mirror.master.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "~*", "+@all")
     subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "SUBSCRIBE", cell.key())
+    # Behind routes, a refusal by any pool that was heard before must count.
+    if cell.layout.has_shards and cell.layout.has_databases:
+        servers = cell.home.servers
     change_user("resetchannels", "&__redis__:*")
     wait_until(lambda: is_told() or is_refused(), "the resubscription is refused")
     change_user("allchannels")

@@ -12,6 +12,8 @@ import Routing
 final class InvalidationRelay {
     /// The number of the client that the messages are for.
     let target: Int
+    /// Whether the tracking began on the client's own link.
+    var isRestored = false
     private unowned let tracking: RoutedTracking
     private var router: Router { tracking.router }
     private var listeners: [ClusterMap.Node: PersistentLink] = [:]
@@ -66,10 +68,10 @@ final class InvalidationRelay {
     func pass(on keys: [UInt8]) {
         let (pool, here, owner, target) = (router.pool.index, router.context.index, router.links.owner, target)
         guard let number = ClientNumber(target) else { return }
-        _ = router.context.tell(number.loop) { other in
+        _ = router.context.tell(number.loop) { [isRestored] other in
             if let receiver = other.routers.router(numbered: number, pool: pool) { return receiver.invalidate(keys) }
-            // A client that is still pinned cannot be told, so the end of its connection must.
-            other.client(number, pool: pool)?.kill()
+            // A listener that has come from an own link without a subscription has no router. The end of its connection tells it to forget.
+            if isRestored { other.client(number, pool: pool)?.kill() }
             _ = other.tell(here) { $0.router(owner)?.connection?.activeTracking?.redirectionEnded(target) }
         }
     }

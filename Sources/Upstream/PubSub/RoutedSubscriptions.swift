@@ -34,6 +34,9 @@ final class RoutedSubscriptions {
     /// Since when subscriptions may be missing at their masters, and at which; nil if all stand.
     private var doubt: (since: Int, needs: Set<[Node]>)?
     private var retry: LoopTimer?
+    /// The pools that have confirmed a subscription, and for some topics the further pools that have refused them from the start.
+    private var heardPools: Set<Int> = []
+    private var refusingPools: [ChannelTopic: Set<Int>] = [:]
     /// Since when the links are kept without a subscription, and the client's state that they have.
     private var unusedSince = 0
     private var stateOfListeners = SessionState()
@@ -76,6 +79,7 @@ final class RoutedSubscriptions {
         if let link {
             let listener = listener(at: link.pool.index, in: link.pool.index)
             listener.state = state
+            heardPools.insert(link.pool.index)
             listener.link.adopt(link)
         }
         mapChanged()
@@ -130,11 +134,16 @@ final class RoutedSubscriptions {
         var later = request.isNew ? request.changed : []
         var output: [UInt8] = []
         for topic in request.topics {
-            if request.isNew { later.remove(topic) } else { table.remove(topic) }
+            if request.isNew { later.remove(topic) } else { forget(topic) }
             output += confirmation(topic.kind, topic.name, isNew: request.isNew, count: table.count(like: topic.kind) - later.count)
         }
         endRequest()
         router.session.complete(request.place, output)
+    }
+
+    private func forget(_ topic: ChannelTopic) {
+        table.remove(topic)
+        refusingPools[topic] = nil
     }
 
     private func endRequest() {
@@ -145,7 +154,7 @@ final class RoutedSubscriptions {
 
     /// Undoes what the masters have taken of a request. Redis takes all of its topics, or none.
     private func abandon(_ request: Request) {
-        if request.isNew { for topic in request.changed { table.remove(topic) } }
+        if request.isNew { for topic in request.changed { forget(topic) } }
         endRequest()
         mapChanged()
     }
@@ -172,7 +181,8 @@ final class RoutedSubscriptions {
             moveHomes()
             answerIfConfirmed()
         }
-        listener.link.loginRefused = { [unowned self] in if stateOfListeners.identity != 0 { disconnectIfNeeded(node, for: table.inOrder) } }
+        listener.link.loginRefused = { [unowned self] in if stateOfListeners.identity != 0 { disconnectIfDeaf(at: node, in: pool, to: table.inOrder) }
+        }
         return listener
     }
 
@@ -229,6 +239,8 @@ final class RoutedSubscriptions {
         table = SubscriptionTable(table.routes)
         places = TopicPlaces()
         request = nil
+        heardPools = []
+        refusingPools = [:]
         doubt = nil
         retry = nil
     }
@@ -238,29 +250,36 @@ final class RoutedSubscriptions {
     private func received(_ event: LinkState.Event, _ reply: Span<UInt8>, from node: Node, in pool: Int) {
         switch event {
         case .message: return pass(reply, from: node, in: pool)
-        case .refused(let heard) where Redirection(reply) == nil: refused(table.topics(heardAs: heard, in: pool), by: node, reply)
+        case .refused(let heard) where Redirection(reply) == nil: refused(table.topics(heardAs: heard, in: pool), by: node, in: pool, reply)
         case .refused(let heard), .dropped(let heard):
             // The slot of a shard channel has moved, or the cluster is down.
             listeners[node]?.state.serverLost(heard)
             if retry == nil { router.links.mapIsDoubted() }
             retrySoon()
-        case .subscribed, .progress, .optionRefused: break
+        case .subscribed: heardPools.insert(pool)
+        case .progress, .optionRefused: break
         }
         guard isSettled(node) else { return }
         moveHomes()
         answerIfConfirmed()
     }
 
-    private func refused(_ topics: Set<ChannelTopic>, by node: Node, _ error: Span<UInt8>) {
-        guard let request, topics.isSubset(of: request.changed) else { return disconnectIfNeeded(node, for: Array(topics)) }
-        guard topics.contains(where: { places.neededNodes(for: $0).contains(node) }) else { return }
+    private func refused(_ topics: Set<ChannelTopic>, by node: Node, in pool: Int, _ error: Span<UInt8>) {
+        guard let request, topics.isSubset(of: request.changed) else { return disconnectIfDeaf(at: node, in: pool, to: Array(topics)) }
+        guard topics.contains(where: { places.neededNodes(for: $0).contains(node) }) else {
+            for topic in topics { refusingPools[topic, default: []].insert(pool) }
+            return
+        }
         abandon(request)
         router.session.complete(request.place, [UInt8](error))
     }
 
     /// Disconnects a client that would wait for messages in vain, as Redis does when a user loses a channel.
-    private func disconnectIfNeeded(_ node: Node, for topics: [ChannelTopic]) {
-        if topics.contains(where: { places.neededNodes(for: $0).contains(node) }) { router.links.setupWasRefused(by: node) }
+    private func disconnectIfDeaf(at node: Node, in pool: Int, to topics: [ChannelTopic]) {
+        let isDeaf = topics.contains { topic in
+            places.neededNodes(for: topic).contains(node) || heardPools.contains(pool) && refusingPools[topic]?.contains(pool) != true
+        }
+        if isDeaf { router.links.setupWasRefused(by: node) }
     }
 
     private func pass(_ bytes: Span<UInt8>, from node: Node, in pool: Int) {

@@ -155,6 +155,7 @@ final class RoutedTracking {
     func restore(_ requests: [[[UInt8]]]) {
         accepted = requests
         redirect(to: requests.last.flatMap(TrackingRequest.target))
+        relay?.isRestored = true
         linkWasLost(hasTracked: true)
     }
 

@@ -189,6 +189,7 @@ final class ConnectionState {
         flags.isNotEvicted = state.options.isNotEvicted
         flags.isNotTouching = state.options.isNotTouching
         subscriptions.restore(state, on: link)
+        if state.topics.contains(where: { $0.name == TrackingRequest.channel }) { invalidate(TrackingRequest.allKeys) }
         if state.options.isMonitoring { monitor.start(answering: nil) }
         if !state.options.tracking.isEmpty { tracking.restore(state.options.tracking) }
         if !flags.isEmpty || tracking.isOn { router.links.useOwn(leavingTraces: true) }
