@@ -53,6 +53,8 @@ final class MasterWatch: PoolWatch {
     private(set) var sightings = MasterSightings()
     private(set) var prospects = PromotionProspects()
     var holdTime = HoldTime()
+    /// Runs while the route that a reload has left open may be used, although this watch has not found its master yet.
+    private var inheritance: LoopTimer?
     private(set) var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
 
     init(_ context: WatchContext, _ sentinels: SentinelWatcher, masterName: String, poolName: String) {
@@ -76,6 +78,14 @@ final class MasterWatch: PoolWatch {
     func start() {
         context.replication.expectsReplicas = true
         context.replication.follow(self)
+        if context.routes.hasPlace {
+            let settings = context.settings.sentinel
+            inheritance = LoopTimer(context.loop, milliseconds: settings.startWaitMilliseconds + settings.connectTimeoutMilliseconds) {
+                [unowned self] in
+                inheritance = nil
+                troubleChanged()
+            }
+        }
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
             if !isAnswering || silentSince != nil { failovers.troubleLasts(shard: "") }
@@ -87,6 +97,7 @@ final class MasterWatch: PoolWatch {
         planned?.watchEnded()
         context.replication.follow(nil)
         tick = nil
+        inheritance = nil
         closeProbes()
         monitor?.cancel()
         hellos.close()
@@ -379,6 +390,7 @@ final class MasterWatch: PoolWatch {
     }
 
     func closeRoute(_ refusal: HoldPolicy.Refusal) {
+        if case .noMaster = refusal, inheritance != nil { return }
         topology.availability = .unavailable(description(of: refusal))
         context.routes.close()
         publishIfChanged()
