@@ -33,6 +33,12 @@ struct RecoveryPolicyTests {
         #expect(resumed(line, after: ["-NOPERM no\r\n"]) == .unknown)
     }
 
+    @Test("Only the option BLOCK has a timeout")
+    func namesLikeOptions() {
+        let resumed = BlockingRequest.resumed(encoded("XREADGROUP GROUP block 700 BLOCK 900 STREAMS k >"), elapsedMilliseconds: 100)
+        #expect(resumed == encoded("XREADGROUP GROUP block 700 BLOCK 800 STREAMS k >"))
+    }
+
     @Test("The settings decide who is disconnected")
     func closing() {
         let closing = RecoveryPolicy(closesBlocked: true, holdMilliseconds: 1)

@@ -17,13 +17,24 @@ public enum BlockingRequest {
     private static let timeStandsLast: [StaticString] = ["BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BLMOVE", "BRPOPLPUSH"]
     private static let timeStandsFirst: [StaticString] = ["BLMPOP", "BZMPOP"]
 
+    /// Returns the position of the last BLOCK among the options. A group, a consumer or a key may have that name too.
+    private static func blockOption(in arguments: [[UInt8]]) -> Int? {
+        var found: Int?
+        var position = 1
+        while position < arguments.count, !CommandWord.equals(arguments[position], "STREAMS") {
+            if CommandWord.equals(arguments[position], "BLOCK") { found = position }
+            position += CommandWord.equals(arguments[position], "GROUP") ? 3 : 1
+        }
+        return found
+    }
+
     /// Returns `request` with the rest of its timeout after `elapsed` milliseconds. Returns it unchanged if it does not block,
     /// has no timeout, or has an unreadable one.
     public static func resumed(_ request: [UInt8], elapsedMilliseconds elapsed: Int) -> [UInt8] {
         var arguments = RequestArguments.all(of: request.span)
         guard let name = arguments.first, arguments.count > 2 else { return request }
         if ASCII.equalsIgnoringCase(name, "XREAD") || ASCII.equalsIgnoringCase(name, "XREADGROUP") {
-            guard let word = arguments.firstIndex(where: { CommandWord.equals($0.span, "BLOCK") }), word + 1 < arguments.count,
+            guard let word = blockOption(in: arguments), word + 1 < arguments.count,
                 let milliseconds = Decimal.parseIndex(arguments[word + 1]), milliseconds > 0
             else { return request }
             arguments[word + 1] = Array("\(max(millisecondsMin, milliseconds - elapsed))".utf8)
