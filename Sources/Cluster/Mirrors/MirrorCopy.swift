@@ -4,7 +4,7 @@ import Routing
 
 /// What the mirrors get of one request or transaction. It waits for the pool's answer, because a mirror gets only what has run. Each
 /// command goes to the mirrors of its own keys, by the routes under which it was sent.
-public struct MirrorCopy {
+public final class MirrorCopy {
     /// The client, as it was when it sent the request.
     public struct Sender {
         public var database = 0
@@ -17,7 +17,8 @@ public struct MirrorCopy {
     /// Whole requests for one mirror, with the servers' names for keys.
     struct Delivery: Equatable {
         let mirror: KeyRoutes.Mirror
-        var requests: [[UInt8]]
+        var bytes: [UInt8]
+        var count = 1
     }
 
     let sender: Sender
@@ -37,15 +38,18 @@ public struct MirrorCopy {
     init?(
         _ requests: Span<UInt8>, isTransaction: Bool, _ routes: KeyRoutes, _ table: CommandRoutes, _ sender: Sender, protocolVersion: Int, draw: Int
     ) {
-        commands = KeptRequest.all(in: requests).compactMap { MirroredCommand($0, table) }
+        commands =
+            isTransaction
+            ? KeptRequest.all(in: requests).compactMap { MirroredCommand($0, table) } : MirroredCommand([UInt8](requests), table).map { [$0] } ?? []
         firstKey = isTransaction ? commands.lazy.compactMap(\.firstKey).first ?? [] : []
         self.isTransaction = isTransaction
         self.routes = routes
         self.sender = sender
         self.draw = draw
-        let mirrors = commands.flatMap { $0.mirrors(routes, neighbour: firstKey) }.filter(isChosen)
-        guard let first = commands.first, !mirrors.isEmpty else { return nil }
-        if !isTransaction, mirrors.contains(where: \.comparesReplies), first.isComparable(protocolVersion: protocolVersion) {
+        guard let first = commands.first, commands.contains(where: { $0.mirrors(routes, neighbour: firstKey).contains(where: isChosen) }) else {
+            return nil
+        }
+        if !isTransaction, routes.comparesReplies, first.isComparable(protocolVersion: protocolVersion) {
             comparedName = first.name
         }
     }
@@ -59,22 +63,28 @@ public struct MirrorCopy {
 
     /// Returns what has run according to the client's `reply`.
     func deliveries(after reply: [UInt8]) -> [Delivery] {
-        let results = isTransaction ? ReplyMerge.elements(reply).map { Array($0) } : [reply]
         var deliveries: [Delivery] = []
-        for (command, result) in zip(commands, results) {
-            for piece in command.effect(after: result, routes) {
-                for mirror in piece.mirrors(routes, neighbour: firstKey) where isChosen(mirror) {
-                    if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
-                        deliveries[index].requests.append(piece.forServers(routes))
-                    } else {
-                        deliveries.append(Delivery(mirror: mirror, requests: [piece.forServers(routes)]))
-                    }
-                }
-            }
+        if isTransaction {
+            for (command, result) in zip(commands, ReplyMerge.elements(reply)) { add(command, after: Array(result), to: &deliveries) }
+        } else {
+            add(commands[0], after: reply, to: &deliveries)
         }
         guard isTransaction || commands[0].needsTransaction else { return deliveries }
         return deliveries.map {
-            Delivery(mirror: $0.mirror, requests: [CommandWriter.encode("MULTI")] + $0.requests + [CommandWriter.encode("EXEC")])
+            Delivery(mirror: $0.mirror, bytes: CommandWriter.encode("MULTI") + $0.bytes + CommandWriter.encode("EXEC"), count: $0.count + 2)
+        }
+    }
+
+    private func add(_ command: MirroredCommand, after result: [UInt8], to deliveries: inout [Delivery]) {
+        for piece in command.effect(after: result, routes) {
+            for mirror in piece.mirrors(routes, neighbour: firstKey) where isChosen(mirror) {
+                if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
+                    deliveries[index].bytes += piece.forServers(routes)
+                    deliveries[index].count += 1
+                } else {
+                    deliveries.append(Delivery(mirror: mirror, bytes: piece.forServers(routes)))
+                }
+            }
         }
     }
 }

@@ -13,6 +13,8 @@ struct MirroredCommand {
     private let request: [UInt8]
     private let table: CommandRoutes
     private let row: Int?
+    /// Where its first argument is, if that is its only key.
+    private let onlyKey: Range<Int>?
     /// Nil if the command is copied as it is.
     private let knownEffect: CommandEffect?
 
@@ -23,6 +25,7 @@ struct MirroredCommand {
         name = Array(request[frame.name])
         knownEffect = CommandEffect(name: name)
         row = table.table.place(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
+        onlyKey = row.flatMap { table.hasOneKey(at: $0, argumentCount: frame.argumentCount) ? frame.second : nil }
     }
 
     private var traits: CommandTraits { table.route(at: row).traits }
@@ -57,13 +60,14 @@ struct MirroredCommand {
     ///
     /// - Parameter neighbour: the key whose route counts if the command has none.
     func mirrors(_ routes: KeyRoutes, neighbour: [UInt8]) -> [KeyRoutes.Mirror] {
+        let request = request
+        if let onlyKey { return routes.route(of: request.span.extracting(onlyKey))?.mirrors ?? [] }
         guard traits.firstKey > 0 || row.flatMap(table.table.name).map(Self.scriptChanges.contains) != true else {
             return routes.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) }
         }
         guard traits.firstKey > 0 || !traits.flags.isDisjoint(with: [.readOnly, .write]) || callsScript || isOne(of: Self.publishing) else {
             return []
         }
-        let request = request
         guard let keys = table.keys(of: request.span), !keys.isEmpty else {
             return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: neighbour.span)?.mirrors ?? []
         }

@@ -136,13 +136,13 @@ extension ClusterSession {
     /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
     private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
         let reply = answer.reply
-        for (part, copy) in record.copies {
+        record.copies.visit { part, copy in
             let name = part < 0 ? copy.comparedName : []
             for delivery in copy.deliveries(after: reply) {
                 let comparison = delivery.mirror.comparesReplies && !name.isEmpty ? links.comparison(of: name.span, at: delivery.mirror.pool) : nil
                 comparison?.isAcrossProtocols = protocolVersion == 3
                 comparison?.answered(answer.serverReply)
-                links.mirror(Array(delivery.requests.joined()), count: delivery.requests.count, of: copy.sender, to: delivery.mirror.pool, comparison)
+                links.mirror(delivery.bytes, count: delivery.count, of: copy.sender, to: delivery.mirror.pool, comparison)
             }
         }
     }

@@ -117,7 +117,7 @@ public final class ClusterSession {
             noteCluster(ofSlot: slot)
             if sendAtOnce(request, slot: slot, isVerbatim: isVerbatim && hasOneKey, onlyKeyOf: hasOneKey ? known.frame : nil, options) { return }
         case .split(_, let merge):
-            if map.routes != nil { noteCluster(ofSlot: map.slot(of: request.extracting(known.frame.second))) }
+            if map.isRouted { noteCluster(ofSlot: map.slot(of: request.extracting(known.frame.second))) }
             if isVerbatim, splitAtOnce(request, commands.table[row], .by(merge), options) { return }
         case .acrossSlots(let pool): noteCluster(ofSlot: ShardMap.slot(inPool: pool))
         case .refused: break
@@ -152,7 +152,7 @@ public final class ClusterSession {
     }
 
     @inline(__always) func noteCluster(ofSlot slot: Int) {
-        if map.hasClusters, map.routes != nil, map.cluster(ofSlot: slot) != nil { answers.lastRequestRuns(inPool: map.pool(ofSlot: slot)) }
+        if map.hasClusters, map.isRouted, map.cluster(ofSlot: slot) != nil { answers.lastRequestRuns(inPool: map.pool(ofSlot: slot)) }
     }
 
     /// Handles a request that every master must know, each in its own form. The answer is the first error, or the first reply.

@@ -28,9 +28,9 @@ final class PendingRequest {
     // MARK: How it was sent
 
     /// The parts that the servers got in another form, as the client has sent them.
-    private var clientForms: [Int: [UInt8]] = [:]
+    private var clientForms = ByPart<[UInt8]>()
     /// What the mirrors get of each part if it runs.
-    private(set) var copies: [Int: MirrorCopy] = [:]
+    private(set) var copies = ByPart<MirrorCopy>()
     /// What they must know of a reply that is too large to gather.
     var outline: ReplyOutline?
     var streamEnds: StreamEnds?
@@ -70,13 +70,13 @@ final class PendingRequest {
         if let clientForm { clientForms[part] = clientForm }
         if let copy { copies[part] = copy }
         if rewrite != nil || copy != nil { gather() }
-        answer?.rewrites[max(0, part)] = rewrite
+        if rewrite != nil || answer?.rewrites.isEmpty == false { answer?.rewrites[max(0, part)] = rewrite }
     }
 
     /// Forgets how a part was sent that has not run. Returns it with the client's names, to be planned again.
     @discardableResult func takeBack(_ returned: [UInt8], part: Int) -> [UInt8] {
         copies[part] = nil
-        guard let original = clientForms.removeValue(forKey: part) else { return returned }
+        guard let original = clientForms[part].take() else { return returned }
         // A blocking command returns with the rest of its timeout.
         return options.mayBlock ? RoutedKeys.withKeys(of: original, in: returned) : original
     }
@@ -87,7 +87,7 @@ final class PendingRequest {
     /// Whether anything but the client needs the whole reply.
     var needsWholeReply: Bool {
         isSilent || isTimed || observer != nil || refusedScript != nil || transaction?.isTrial == true
-            || copies.values.contains(where: \.needsWholeReply)
+            || copies.contains(where: \.needsWholeReply)
     }
 }
 

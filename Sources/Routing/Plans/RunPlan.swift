@@ -41,11 +41,11 @@ public struct RunPlan {
     /// - Parameter row: the command's row in the table of the map's commands; nil for any command.
     public init?(key: Span<UInt8>, row: Int?, _ map: ShardMap) {
         let way = Self.way(of: key, map)
-        guard let master = map.routes == nil ? map.owner(of: way) : map.routes?.pool(at: way) else { return nil }
-        if map.routes != nil, map.cluster(ofPool: master) != nil { return nil }
+        guard let master = map.isRouted ? map.routes?.pool(at: way) : map.owner(of: way) else { return nil }
+        if map.hasClusters, map.isRouted, map.cluster(ofPool: master) != nil { return nil }
         (self.way, self.master) = (way, master)
         (onlyReads, replicaReads) = Self.effect(of: row, map)
-        if replicaReads != .none, map.routes == nil, map.isMoving(way) { replicaReads = .none }
+        if replicaReads != .none, !map.isRouted, map.isMoving(way) { replicaReads = .none }
         judge(map)
     }
 

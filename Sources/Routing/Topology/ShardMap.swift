@@ -22,7 +22,10 @@ public final class ShardMap: Sendable {
     public let masters: [Node]
     /// Nil for a Redis Cluster alone.
     public let routes: KeyRoutes?
+    /// Whether there are ``routes``, without counting a reference to them.
+    public let isRouted: Bool
     public let faults: FaultPlan?
+    public let hasFaults: Bool
     public let commands: CommandRoutes
     public let hasClusters: Bool
     /// The master that the plan of any command names, with no rewrite, mirror or fault; nil if there is none.
@@ -44,7 +47,9 @@ public final class ShardMap: Sendable {
         self.pools = pools
         masters = pools.flatMap(\.masters)
         routes = rules?.routes
+        isRouted = rules != nil
         faults = rules?.faults
+        hasFaults = faults != nil
         commands = rules == nil ? .standard : .acrossPools
         hasClusters = pools.contains { $0.cluster != nil }
         soleMaster = hasClusters ? nil : rules?.solePool
@@ -53,7 +58,6 @@ public final class ShardMap: Sendable {
         dividesReadsPlainly = routes.map { !$0.renamesKeys && !$0.mirrorsReads } ?? true
     }
 
-    public var hasFaults: Bool { faults != nil }
     /// Whether every cluster has told its masters.
     public var isKnown: Bool { pools.allSatisfy { $0.cluster?.masters.isEmpty != true } }
 

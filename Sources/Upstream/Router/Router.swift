@@ -239,12 +239,12 @@ public final class Router: MasterWaiter {
 
     private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: SubmitOptions) {
         let kind = request.kind
-        if let refusal = UncountedRequest.refusal(bytes, request, isCluster: group.map.routes == nil) {
+        if let refusal = UncountedRequest.refusal(bytes, request, isCluster: !group.map.isRouted) {
             return session.refuse(refusal, afterMilliseconds: 0)
         }
         if session.isInTransaction {
             // It would ask only the pool of the transaction.
-            if kind == .waitsForReplicas, group.map.routes != nil, let standIn = ReplicaWait.standIn(for: bytes),
+            if kind == .waitsForReplicas, group.map.isRouted, let standIn = ReplicaWait.standIn(for: bytes),
                 let other = Request(in: standIn.span, context.kinds)
             {
                 return send(standIn.span, other, options)
