@@ -208,6 +208,11 @@ final class OwnLink: UpstreamLinkOwner {
             client.session.forgetLinkID()
             return true
         }
+        // The rest of a large request must not complete it at the former master.
+        if client.session.isMidRequest, client.session.awaitedCount == 1 {
+            giveUp()
+            return true
+        }
         guard client.session.awaitedCount == 0, replies.isClean || client.session.isEndless, !client.session.isLinkEnding else { return false }
         forget()
         let survives = client.session.ownLinkLost(unsentBytes: 0, replyHasBegun: replies.partialBytes > 0, isForReload: true) != nil

@@ -42,10 +42,10 @@ def fleet(layout):
 class Operator:
     """Starts Mastergate with the first of the named configurations, and reloads it with the others."""
 
-    def __init__(self, cell, names):
+    def __init__(self, cell, names, more_settings=None):
         self.series = [configurations(cell.layout)[name] for name in names]
         self.place = 0
-        self.gate = cell.own_gate(self.current.settings)
+        self.gate = cell.own_gate(self.current.settings | (more_settings or {}))
 
     @property
     def current(self):
@@ -127,6 +127,46 @@ def test_blocked_client_follows_a_reload(cell, change, command):
     reply = client.receive()
     expect(isinstance(reply, list | dict) and "job" in str(reply), f"{command}: {reply}")
     expect(eventually(lambda: not blocked_count(old.shard), cell.patience), "a link is still blocked at the former pool")
+
+
+@promise(CALM, [RESP2], where=fleet)
+def test_blocked_client_follows_a_reload_without_idle_links(cell):
+    operator = Operator(cell, ["upstream", "new_upstream"], {"redis.warm_links": 0})
+    old, new = operator.series
+    client = connect(cell, operator.gate)
+    client.send("BLPOP", cell.key(), 0)
+    wait_until(lambda: blocked_count(old.shard), "the client is blocked")
+    operator.reload()
+    new.shard.master.direct.must("RPUSH", cell.key(), "job")
+    expect_equal(client.receive(), [cell.key(), "job"], "BLPOP")
+
+
+@promise(CALM, [RESP2], where=fleet, change=["routes_to_new_routes", "one_route_to_hash_tag"])
+def test_half_sent_write_does_not_reach_the_former_pool(cell, change):
+    operator = Operator(cell, change.split("_to_"))
+    old, new = operator.series
+    client = connect(cell, operator.gate)
+    megabyte = b"x" * 1_000_000
+    client.socket.sendall(f"*3\r\n$5\r\nRPUSH\r\n${len(cell.key())}\r\n{cell.key()}\r\n$10000000\r\n".encode() + 9 * megabyte)
+    operator.reload()
+    client.socket.sendall(megabyte + b"\r\n")
+    reply = client.receive()
+    expect_equal(len(old.elements(cell.key())), 0, "elements in the former pool")
+    expect_equal(len(new.elements(cell.key())), 0 if "not executed" in str(reply) else reply, "elements in the new pool")
+
+
+@promise(CALM, [RESP3], where=fleet)
+def test_former_pool_invalidates_nothing(cell):
+    operator = Operator(cell, ["mirror", "swapped_mirror"])
+    client = connect(cell, operator.gate)
+    client.must("CLIENT", "TRACKING", "ON", "BCAST")
+    operator.reload()
+    client.must("EXISTS", cell.key())
+    for configuration, name in zip(operator.series, ["former", "present"], strict=True):
+        configuration.shard.master.direct.must("SET", configuration.tag + cell.key(name), 1)
+    received = bytearray()
+    wait_until(lambda: received.extend(client.socket.recv(65536)) or b"present" in received, "the new pool reports the change")
+    expect(b"former" not in received, f"invalidations: {received}")
 
 
 @promise(CALM, FRONTENDS, where=fleet, change=CHANGES)

@@ -433,6 +433,11 @@ public final class UpstreamLink: StreamSocketDelegate {
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
+            // What a former master says of itself must not be taken for the next one's.
+            guard !isUnblocking else {
+                pool.links.settled(self)
+                return becomeReady()
+            }
             if pool.settings.confirmsWrites { confirmed = ConfirmedLink(self, version: session.serverVersion) }
             if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
             if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }

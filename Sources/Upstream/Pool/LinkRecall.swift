@@ -39,7 +39,7 @@ public final class LinkRecall {
         }
         guard !blocked.isEmpty else { return }
         guard let messenger = pool.idle.takeMessenger() else { return openMessenger() }
-        unblockings.append(Unblocking(pool.loop, messenger: messenger, links: blocked))
+        if let unblocking = Unblocking(pool, links: blocked, makeMessenger: { _ in messenger }) { unblockings.append(unblocking) }
     }
 
     private func openMessenger() {

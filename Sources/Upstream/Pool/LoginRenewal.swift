@@ -85,7 +85,8 @@ final class LoginRenewal {
             }
             let blocked = pool.links.all.values.filter(isBlocked).prefix(Self.unblockedMax)
             guard !blocked.isEmpty else { return pool.idle.keep(messenger) }
-            unblocking = Unblocking(pool.loop, messenger: messenger, links: blocked.compactMap { link in link.serverID.map { (link, $0) } })
+            let links = blocked.compactMap { link in link.serverID.map { (link, $0) } }
+            unblocking = Unblocking(pool, links: links) { _ in messenger }
             nextQuestionAt = 0
         }
     }

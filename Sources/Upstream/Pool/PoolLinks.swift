@@ -71,8 +71,11 @@ public final class PoolLinks {
         return link
     }
 
-    func open(carrying state: SessionState, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
-        guard let route = pool.route, pool.cluster == nil, hasRoomToSettle else { return nil }
+    /// - Parameter former: a route that is closed, for the last commands to its master.
+    func open(carrying state: SessionState, to former: MasterRoute? = nil, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner)
+        -> UpstreamLink?
+    {
+        guard let route = former ?? pool.route, pool.cluster == nil, hasRoomToSettle else { return nil }
         guard isForAccessCheck || all.count - pool.access.probe.linkCount < pool.settings.linksMax else {
             pool.context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.
@@ -108,6 +111,10 @@ public final class PoolLinks {
 
     /// Notes that `link` has settled, perhaps with a server that has started again.
     func settled(_ link: UpstreamLink) {
+        guard !link.isUnblocking else {
+            settlingCount -= 1
+            return
+        }
         term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
         pool.scripts.load()
         pool.renewal.linkSettled(link)

@@ -21,20 +21,24 @@ final class Unblocking: UpstreamLinkOwner {
     private var deadline: LoopTimer?
     private var replies = ReplyStream(bytesMax: 64 << 10)
     private var awaitedCount: Int
+    private let requests: [UInt8]
 
     /// - Parameters:
-    ///   - messenger: an idle link.
+    ///   - makeMessenger: returns an idle link or a new one; nil if there is none.
     ///   - links: those with a blocking command, and their ids at the server.
-    init(_ loop: EventLoop, messenger: UpstreamLink, links: [(link: UpstreamLink, id: Int)]) {
-        self.messenger = messenger
+    init?(_ pool: UpstreamPool, links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?) {
         self.links = links.map(\.link)
         awaitedCount = links.count
+        requests = links.flatMap { CommandWriter.encode("CLIENT", "UNBLOCK", String($0.id), "ERROR") }
+        messenger = makeMessenger(self)
+        guard let messenger else { return nil }
         for (link, _) in links { link.beginUnblocking() }
         messenger.beginUnblocking()
         messenger.lend(to: self)
         messenger.resumeForLastCommands()
-        for (_, id) in links { messenger.send(CommandWriter.encode("CLIENT", "UNBLOCK", String(id), "ERROR")) }
-        deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds + messenger.pool.pace.usualReplyMilliseconds) { [unowned self] in end() }
+        if messenger.isReady { messenger.send(requests) }
+        let travel = pool.pace.usualReplyMilliseconds * (messenger.isReady ? 1 : 3)
+        deadline = LoopTimer(pool.loop, milliseconds: Self.limitMilliseconds + travel) { [unowned self] in end() }
     }
 
     var isOver: Bool { deadline == nil }
@@ -59,7 +63,7 @@ final class Unblocking: UpstreamLinkOwner {
         }
     }
 
-    func linkBecameReady(_ link: UpstreamLink) {}
+    func linkBecameReady(_ link: UpstreamLink) { link.send(requests) }
 
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         messenger = nil

@@ -167,6 +167,7 @@ public final class UpstreamPool {
     var pausedUntilMilliseconds = 0
     /// The address of the master, also while there is no route to it.
     private var lastAddress = ""
+    private var lastRoute: MasterRoute?
     /// The same, or the addresses of all masters that the pool stands for.
     var masterAddresses: [String] { cluster?.members.flatMap(\.masterAddresses) ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
@@ -226,6 +227,8 @@ public final class UpstreamPool {
     public func fence(isEnd: Bool = false) {
         countHeldClients()
         caches.mastersChanged()
+        // A master that is left on purpose has been held first, and can still be reached.
+        let heldRoute = gate.hold == nil ? nil : lastRoute
         gate.closed()
         confirmation.fenced()
         sampler?.report()
@@ -236,18 +239,22 @@ public final class UpstreamPool {
         access.forget(upTo: loop.nowMilliseconds - 1)
         pausedUntilMilliseconds = 0
         unblocking?.end()
-        unblocking = isEnd ? nil : beginUnblocking()
+        unblocking = isEnd ? nil : beginUnblocking(at: heldRoute)
         if isEnd { promotions.drop() }
         roundTrip = RoundTripTime()
         idle.removeAll()
         links.fence()
     }
 
-    /// Keeps links with blocking commands for a moment; returns nil if there are none, or no idle link to end the commands.
-    private func beginUnblocking() -> Unblocking? {
+    /// Keeps links with blocking commands for a moment; returns nil if there are none, or no link to end the commands.
+    ///
+    /// - Parameter route: where such a link may be opened if none is idle.
+    private func beginUnblocking(at route: MasterRoute?) -> Unblocking? {
         let blocked = links.all.values.compactMap { link in link.serverID.flatMap { link.hasOnlyBlockingCommand ? (link, $0) : nil } }
-        guard settings.keepsClients, !blocked.isEmpty, let messenger = idle.takeMessenger() else { return nil }
-        return Unblocking(loop, messenger: messenger, links: blocked)
+        guard settings.keepsClients, !blocked.isEmpty else { return nil }
+        return Unblocking(self, links: blocked) { owner in
+            idle.takeMessenger() ?? route.flatMap { links.open(carrying: SessionState(), to: $0, for: owner) }
+        }
     }
 
     /// Allows links to `route`, and resumes those that were suspended in the same generation.
@@ -256,6 +263,7 @@ public final class UpstreamPool {
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         noteHeldWrites()
+        lastRoute = route
         links.routeOpened()
         // First, before waiting clients take all the room that the server has.
         access.masterChanged()

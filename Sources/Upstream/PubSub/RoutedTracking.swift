@@ -128,9 +128,12 @@ final class RoutedTracking {
         guard case .push(count: 2)? = reader.next(in: message), case .bulkString(let word)? = reader.next(in: message),
             message.extracting(word).spells("invalidate")
         else { return false }
+        // A link to a pool that a reload has taken from the routes may still be open.
+        let pool = router.context.pools[node].clusterPool?.index ?? node
+        guard router.group.map.pools.contains(where: { $0.index == pool }) else { return true }
         let keys = message.extracting((word.upperBound + 2)..<message.count)
         if let names {
-            names.names(of: keys, in: router.context.pools[node].clusterPool?.index ?? node).map(invalidate)
+            names.names(of: keys, in: pool).map(invalidate)
         } else {
             invalidate([UInt8](keys))
         }

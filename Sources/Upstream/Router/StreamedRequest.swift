@@ -66,14 +66,17 @@ final class StreamedRequest: UpstreamLinkOwner {
         place = router.session.expect()
     }
 
-    /// Plans the request again, unless it is being sent.
+    /// Plans the request again. One that is half sent to where it no longer belongs fails without having run.
     func routesChanged() {
+        let bytes = opening.bytes
+        let next = RequestBeginning(bytes.span, opening.request, router.group.map)
         switch phase {
-        case .sending: if let link { link.pool.recall.add(link, endsBlocking: false) }
         case .over: break
+        case .sending:
+            guard next?.slot != beginning.slot || next?.route != beginning.route, let link else { return }
+            if isReadWhole { link.pool.recall.add(link, endsBlocking: false) } else { end(.failed(.cutShort)) }
         case .connecting, .locating:
-            let bytes = opening.bytes
-            guard let next = RequestBeginning(bytes.span, opening.request, router.group.map) else { return end(.failed(.cutShort)) }
+            guard let next else { return end(.failed(.cutShort)) }
             beginning = next
             head = next.head
             link?.fence()
