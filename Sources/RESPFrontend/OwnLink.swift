@@ -84,6 +84,8 @@ final class OwnLink: UpstreamLinkOwner {
     static func take(for client: RESPConnection) -> Bool {
         let (state, isForLogin) = (client.session.state, client.session.needsLinkForLogin)
         if client.own?.link.map({ $0.carried != state || !$0.mayTakeRequests }) == true { client.own?.dropIfLingering() }
+        // Writes on it could not be confirmed one by one. Another subscription would do the same to any link.
+        if client.own?.link?.hasLostCount == true, !client.session.needsLinkForSubscription { client.own?.dropIfLingering() }
         // A link that is held for the client's name may still have its former user. One that is settling has the state of that time.
         if let link = client.own?.link,
             link.carried.identity != state.identity && !client.session.isPinned || !link.isReady && link.carried != state && !isForLogin
@@ -500,7 +502,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Whether the link would be closed now, and is fit for its client's next command.
     private var mayLinger: Bool {
-        guard let link, link.isSpent, !link.mayOweReplies, !link.isUnblocking, !link.hasLostCount else { return false }
+        guard let link, link.isSpent, !link.mayOweReplies, !link.isUnblocking else { return false }
         return hasClientState && !showsName && !client.session.keepsLink && replies.isClean && pool.links.arePlentiful
     }
 

@@ -126,6 +126,20 @@ def test_markers_are_hidden_from_a_former_subscriber(cell):
     expect_equal(client.call("EXEC"), [[]], "the results")
 
 
+@promise(MARKERS, [RESP2], where=has_one_master)
+def test_former_subscriber_keeps_its_link_for_the_next_subscription(cell):
+    client = confirming(cell)
+    links = set()
+    for _ in range(10):
+        client.must("SUBSCRIBE", "news", "more-news")
+        client.receive()
+        lines = cell.home.master.direct.must("CLIENT", "LIST", "TYPE", "pubsub").splitlines()
+        links.update(line.split()[0] for line in lines if " sub=2 " in line)
+        client.must("UNSUBSCRIBE")
+        client.receive()
+    expect(0 < len(links) < 10, f"{len(links)} connections for 10 subscriptions")
+
+
 @promise(MARKERS, RESP, where=has_one_master)
 def test_user_without_scripts_gets_the_servers_count(cell):
     empty(cell)
