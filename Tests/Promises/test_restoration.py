@@ -64,3 +64,15 @@ def test_refused_resubscription_leaves_nobody_deaf(cell):
     wait_until(lambda: is_told() or is_refused(), "the resubscription is refused")
     change_user("allchannels")
     expect(is_told() or subscriber.hears(cell.home.master.direct, cell.key(), cell.patience) or is_told(), "the subscriber is deaf")
+
+
+@promise(CALM, FRONTENDS)
+def test_pattern_is_restored_at_the_same_master(cell):
+    shards = [*cell.layout.shards, *([cell.layout.mirror] if cell.layout.has_mirror else [])]
+    servers = [server for shard in shards for server in shard.servers]
+    for server in servers:
+        server.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "~*", "+@all", "allchannels")
+    subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "PSUBSCRIBE", cell.key("*"))
+    killed = sum(server.direct.must("CLIENT", "KILL", "USER", cell.name, "TYPE", "pubsub") for server in servers)
+    expect(killed > 0, "the subscriber has no link")
+    expect(subscriber.hears(cell.home.master.direct, cell.key(), cell.patience), "the subscriber is deaf")
