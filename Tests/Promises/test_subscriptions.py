@@ -111,7 +111,7 @@ def test_frozen_pool_keeps_no_subscription(cell):
     for channel in (ended, kept):
         server.direct.must("PUBLISH", channel, "news")
     expect_equal(subscriber.message(), ["message", kept, "news"], "the next message")
-    expect_equal(server.direct.must("PUBSUB", "NUMSUB", ended), [ended, 0], "the subscribers")
+    wait_until(lambda: server.direct.must("PUBSUB", "NUMSUB", ended) == [ended, 0], "the pool has ended the subscription")
 
 
 @promise(CALM, RESP)
