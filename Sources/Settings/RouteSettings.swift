@@ -8,6 +8,8 @@ extension Settings {
         package var pool: String
         /// What the servers know its keys with in front, in braces; empty for nothing.
         package var hashTag = ""
+        /// Whether the keys under the hash tag are presented as a server of their own, with scripts and databases.
+        package var isStandalone = false
         package var mirrors: [Mirror] = []
         /// Whether letters of either case match those of the prefix.
         package var ignoresCase = false
