@@ -44,7 +44,7 @@ public enum CommandKeys {
 
     /// Returns the position of the argument that gives the number of keys, which follow it, and the position of one more key, if
     /// any. Nil for commands without such an argument.
-    private static func numbered(_ name: Span<UInt8>) -> (count: Int, other: Int?)? {
+    public static func numbered(_ name: Span<UInt8>) -> (count: Int, other: Int?)? {
         for (word, count, other) in numberedCommands where ASCII.equalsIgnoringCase(name, word) { return (count, other) }
         return nil
     }

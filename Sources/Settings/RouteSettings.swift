@@ -21,7 +21,7 @@ extension Settings {
             let prefix = prefix.isEmpty ? "" : "prefix: \(QuotedText.yaml(prefix)), "
             let copies = mirrors.isEmpty ? "" : ", mirrors: [\(mirrors.map(\.yaml).joined(separator: ", "))]"
             let options = "\(removesPrefix ? "remove_prefix: true, " : "")\(ignoresCase ? "ignore_case: true, " : "")"
-            let tag = hashTag.isEmpty ? "" : "hash_tag: \(QuotedText.yaml(hashTag)), "
+            let tag = hashTag.isEmpty ? "" : "hash_tag: \(QuotedText.yaml(hashTag)), \(isStandalone ? "standalone: true, " : "")"
             return "{\(prefix)\(options)\(tag)pool: \(QuotedText.yaml(pool))\(copies)}"
         }
     }
@@ -146,14 +146,20 @@ extension SettingsFile {
             case "hash_tag" where text.isEmpty || text.contains(where: "{}*?[]\\>".contains):
                 add(member.value.place, "\(path).hash_tag", "expected a name without any of {}*?[]\\>, found \(QuotedText.message(text))")
             case "hash_tag": route.hashTag = text
-            case "remove_prefix", "ignore_case":
+            case "remove_prefix", "ignore_case", "standalone":
                 guard case .boolean(let value)? = try? SettingType.boolean.parse(text) else {
                     add(member.value.place, "\(path).\(member.key)", "expected \(SettingType.boolean.expectation), found \(QuotedText.message(text))")
                     continue
                 }
-                if member.key == "remove_prefix" { route.removesPrefix = value } else { route.ignoresCase = value }
+                switch member.key {
+                case "remove_prefix": route.removesPrefix = value
+                case "ignore_case": route.ignoresCase = value
+                default: route.isStandalone = value
+                }
             default:
-                let nearest = NearestName.find(member.key, among: ["prefix", "pool", "remove_prefix", "hash_tag", "ignore_case", "mirrors"]).map {
+                let nearest = NearestName.find(
+                    member.key, among: ["prefix", "pool", "remove_prefix", "hash_tag", "standalone", "ignore_case", "mirrors"]
+                ).map {
                     "\(path).\($0)"
                 }
                 add(member.keyPlace, "\(path).\(member.key)", "unknown key", suggestion: nearest)
@@ -161,6 +167,9 @@ extension SettingsFile {
         }
         if route.pool.isEmpty, errors.count == errorCount { add(node.place, "\(path).pool", "is missing") }
         if route.removesPrefix, route.prefix.isEmpty, errors.count == errorCount { add(node.place, path, "has no prefix to remove") }
+        if route.isStandalone, route.hashTag.isEmpty, errors.count == errorCount {
+            add(node.place, "\(path).standalone", "needs a hash_tag that keeps the route's keys together; add one, such as hash_tag: jobs")
+        }
         return errors.count == errorCount ? route : nil
     }
 }

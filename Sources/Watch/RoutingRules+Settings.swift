@@ -17,7 +17,7 @@ extension RoutingRules {
                         KeyRoutes.Route(
                             prefix: Array(route.prefix.utf8), pool: $0, removesPrefix: route.removesPrefix,
                             hashTag: route.hashTag.isEmpty ? [] : Array("{\(route.hashTag)}".utf8), mirrors: mirrors,
-                            ignoresCase: route.ignoresCase)
+                            ignoresCase: route.ignoresCase, isStandalone: route.isStandalone)
                     }
                 }),
             faults: FaultPlan(faults.map { Self.fault($0, pools) }), hasReplicas: routes.contains(where: \.asksReplicas))

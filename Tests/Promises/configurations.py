@@ -44,5 +44,6 @@ def configurations(fleet):
         "one_route": Configuration(routed({"pool": "new"}), fleet.new),
         "mirror": Configuration(mirrored("old", "copy"), fleet.old),
         "swapped_mirror": Configuration(mirrored("copy", "old"), fleet.mirror),
+        "standalone": Configuration(routed({"pool": "nodes", "hash_tag": "a", "standalone": True}), fleet.cluster[2], "{a}"),
         "hash_tag": Configuration(routed({"pool": "nodes", "hash_tag": "c"}), fleet.cluster[1], "{c}"),
     }

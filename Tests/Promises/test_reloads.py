@@ -24,13 +24,14 @@ CHANGES = [
     "mirror_to_swapped_mirror",
     "mirror_to_one_route",
     "one_route_to_hash_tag",
+    "sentinel_to_standalone",
     "upstream_to_new_upstream",
     "upstream_to_sentinel",
     "sentinel_to_cluster",
     "cluster_to_routes",
     "routes_to_read_policy",
 ]
-ROUTED = ["routes", "new_routes", "mirror", "hash_tag"]
+ROUTED = ["routes", "new_routes", "mirror", "hash_tag", "standalone"]
 SERIES = {"routed": ROUTED, "all": [*ROUTED, "upstream", "new_upstream", "sentinel", "read_policy", "cluster", "one_route"]}
 SEEDS = [f"seed{number}" for number in range(int(os.environ.get("RELOAD_SEEDS", "1")))]
 

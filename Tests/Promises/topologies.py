@@ -39,6 +39,9 @@ class Layout:
         """The server's name for a client's key."""
         return key
 
+    def stored_place(self, database, key):
+        return database, self.stored_name(key)
+
 
 class OneServer(Layout):
     kind = Shard
@@ -134,6 +137,18 @@ class Tagged(Cluster):
         return self.home.prefix + key
 
 
+class Standalone(Tagged):
+    """The same, presented as a server of its own."""
+
+    def settings(self):
+        settings = super().settings()
+        settings["routes"][0]["standalone"] = True
+        return settings
+
+    def stored_place(self, database, key):
+        return "0", ("" if database == "0" else f"db{database}:") + self.stored_name(key)
+
+
 class Fleet(Cluster):
     """Servers of every kind, for promises that bring their own configurations."""
 
@@ -175,5 +190,6 @@ TOPOLOGIES = [
     Topology("master_reads", Layout, {"redis.read_policy": "prefer_master"}, promises=("judge.*",)),
     Topology("removed_prefix", Unprefixed, promises=("judge.*", "patterns.*")),
     Topology("hash_tag", Tagged, promises=TAGGED_PROMISES),
-    Topology("fleet", Fleet, promises=("reloads.*",)),
+    Topology("standalone", Standalone, promises=TAGGED_PROMISES),
+    Topology("fleet", Fleet, promises=("reloads.*", "standalone.*")),
 ]

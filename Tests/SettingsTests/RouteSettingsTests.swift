@@ -38,6 +38,13 @@ import Testing
         }
     }
 
+    @Test("a standalone route is printed, and needs a hash tag")
+    func standalone() throws {
+        let loaded = try SettingsFixture(Self.pools + "routes: [{pool: a, hash_tag: jobs, standalone: true}]").load()
+        #expect(try SettingsFixture(loaded.yaml).load().settings.pools.last?.routes.map(\.isStandalone) == [true])
+        #expect(throws: (any Error).self) { try SettingsFixture(Self.pools + "routes: [{pool: a, standalone: true}]").load() }
+    }
+
     @Test("a service may split transactions while others of its cluster do not")
     func splitTransactions() throws {
         let yaml = "pools: {a: {cluster: x}}\nservices: {one: {cross_slot_transactions: split}, other: {routes: [{pool: a}]}}"

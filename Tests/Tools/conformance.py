@@ -235,7 +235,7 @@ def run_suite(options, other, units, flags, folder, log, started, cleanup):
         where = backend.flags
         # An unexpected error ends one test, not the run.
         mode = ['--durable']
-        if not backend.layout.has_databases:
+        if not backend.layout.has_databases and options.topology != 'standalone':
             mode += ['--singledb', '--cluster-mode']
         if len(backend.layout.shards) > 1:
             empty_directly(source, backend)

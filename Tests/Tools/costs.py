@@ -27,7 +27,7 @@ MEASURES = {
     "replicas": ROUTED,
     "mirror": "set,set_p16",
     "cache": "ping1,get,get_p16,keys,keys_p16,setkeys_p16",
-    "tag": "set,set_p16",
+    "tag": "set,set_p16,script",
     "split": "ten,ten_multi",
     "confirm": "set,set_p16,get,get_p16,hget",
 }
@@ -79,6 +79,7 @@ class Bench:
             return [self.mastergate(table, {"cluster": self.cluster(), "redis": {"cross_slot_transactions": "split"}})]
         if table == "tag":
             ways: dict[str, dict[str, object]] = {"removed": {"remove_prefix": True}, "tagged": {"hash_tag": "jobs"}}
+            ways["standalone"] = {"hash_tag": "jobs", "standalone": True}
             pools = {"main": {"servers": [master]}}
             return [self.mastergate(name, {"pools": pools, "routes": [{"prefix": "k", "pool": "main", **way}]}) for name, way in ways.items()]
         settings: dict[str, object]

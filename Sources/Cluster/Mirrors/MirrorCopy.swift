@@ -31,6 +31,8 @@ public final class MirrorCopy {
     private let firstKey: [UInt8]
     /// One throw of the dice for the whole, so that no mirror gets half a transaction.
     private let draw: Int
+    /// Nil unless standalone routes lead to the pool that has run it.
+    var standalone: StandaloneRewriting?
 
     /// Returns nil if no mirror gets anything of `requests`.
     ///
@@ -78,13 +80,18 @@ public final class MirrorCopy {
     private func add(_ command: MirroredCommand, after result: [UInt8], to deliveries: inout [Delivery]) {
         for piece in command.effect(after: result, routes) {
             for mirror in piece.mirrors(routes, neighbour: firstKey) where isChosen(mirror) {
-                if let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) {
-                    deliveries[index].bytes += piece.forServers(routes)
-                    deliveries[index].count += 1
-                } else {
-                    deliveries.append(Delivery(mirror: mirror, bytes: piece.forServers(routes)))
-                }
+                let sent = piece.forServers(routes, standalone)
+                if let preparation = sent.preparation { add(preparation, for: mirror, to: &deliveries) }
+                add(sent.bytes, for: mirror, to: &deliveries)
             }
         }
+    }
+
+    private func add(_ request: [UInt8], for mirror: KeyRoutes.Mirror, to deliveries: inout [Delivery]) {
+        guard let index = deliveries.firstIndex(where: { $0.mirror.pool == mirror.pool }) else {
+            return deliveries.append(Delivery(mirror: mirror, bytes: request))
+        }
+        deliveries[index].bytes += request
+        deliveries[index].count += 1
     }
 }

@@ -17,9 +17,12 @@ struct MirroredCommand {
     private let onlyKey: Range<Int>?
     /// Nil if the command is copied as it is.
     private let knownEffect: CommandEffect?
+    /// Whether the proxy has written it in place of the client's command. Such a script declares all of its keys.
+    private let isEffect: Bool
 
-    init?(_ request: [UInt8], _ table: CommandRoutes) {
-        guard let frame = RequestScanner.wholeRequest(request.span, limits: .checkedBefore) else { return nil }
+    init?(_ request: [UInt8], _ table: CommandRoutes, isEffect: Bool = false) {
+        self.isEffect = isEffect
+        guard let frame = KeptRequest.frame(in: request.span) else { return nil }
         self.request = request
         self.table = table
         name = Array(request[frame.name])
@@ -69,7 +72,8 @@ struct MirroredCommand {
             return []
         }
         guard let keys = table.keys(of: request.span), !keys.isEmpty else {
-            return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: neighbour.span)?.mirrors ?? []
+            let key = neighbour.isEmpty ? routes.mainStandaloneServer?.sampleKey ?? [] : neighbour
+            return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: key.span)?.mirrors ?? []
         }
         var mirrors: [KeyRoutes.Mirror] = []
         for key in keys {
@@ -88,7 +92,7 @@ struct MirroredCommand {
         let value = knownEffect == .streamRead ? .null : ReplyValue(reply.span, reader: &reader) ?? .null
         // A blocking command that has timed out has taken nothing.
         guard let knownEffect else { return value == .null ? [] : [self] }
-        let commands = knownEffect.commands(for: words, after: value).compactMap { MirroredCommand(CommandWriter.encode($0), table) }
+        let commands = knownEffect.commands(for: words, after: value).compactMap { MirroredCommand(CommandWriter.encode($0), table, isEffect: true) }
         return commands.flatMap { $0.pieces(routes) }
     }
 
@@ -99,8 +103,10 @@ struct MirroredCommand {
         return split.parts.compactMap { MirroredCommand($0.request, table) }
     }
 
-    func forServers(_ routes: KeyRoutes) -> [UInt8] {
+    func forServers(_ routes: KeyRoutes, _ standalone: StandaloneRewriting?) -> ServerRequest {
         let request = request
-        return routes.renamesKeys ? RoutedKeys.forServers(request.span, routes, table) ?? request : request
+        if !isEffect, let rewritten = standalone?.rewritten(request.span) { return rewritten }
+        let tagged = standalone.flatMap { routes.inDatabase($0.database) } ?? routes
+        return ServerRequest(tagged.renamesKeys ? RoutedKeys.forServers(request.span, tagged, table) ?? request : request)
     }
 }

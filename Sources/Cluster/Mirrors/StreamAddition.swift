@@ -60,7 +60,7 @@ public enum StreamAddition {
         guard requests.count > script.count else { return false }
         var isFound = false
         KeptRequest.forEach(in: requests.span, countMax: .max) { request in
-            guard let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore), frame.second.count == script.count else { return }
+            guard let frame = KeptRequest.frame(in: request), frame.second.count == script.count else { return }
             if ASCII.equalsIgnoringCase(request.extracting(frame.name), "EVAL"), [UInt8](request.extracting(frame.second)) == script {
                 isFound = true
             }

@@ -40,7 +40,7 @@ public struct TrackedNames {
         guard case .array(let count)? = reader.next(in: keys) else { return Array(keys) }
         for _ in 0..<count {
             guard case .bulkString(let range)? = reader.next(in: keys) else { break }
-            names += routes.names(of: Array(keys.extracting(range)), in: pool)
+            names += routes.databaseAndNames(of: Array(keys.extracting(range)), in: pool).names
         }
         names.removeAll { name in !prefixes.isEmpty && !prefixes.contains { name.starts(with: $0) } }
         guard !names.isEmpty else { return nil }

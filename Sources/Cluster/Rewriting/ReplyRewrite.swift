@@ -25,10 +25,20 @@ enum ReplyRewrite {
     case anyKey(KeyListing, protocolVersion: Int)
     /// EXEC, by the positions of its results.
     case results([Int: ReplyRewrite])
+    /// SCRIPT LOAD, and a call of the script: an error names its digest.
+    case loaded(WrappedScript)
+    case scriptError(WrappedScript)
+    /// This error, whatever the reply.
+    case refusal(String)
+
+    var changesOnlyErrors: Bool { if case .scriptError = self { true } else { false } }
 
     func applied(to reply: [UInt8]) -> [UInt8] {
-        guard !ReplyMerge.isError(reply) else { return reply }
         switch self {
+        case .refusal(let error): return Array("-\(error)\r\n".utf8)
+        case .scriptError where !ReplyMerge.isError(reply): return reply
+        case .loaded(let script), .scriptError(let script): return script.withClientDigest(reply)
+        case _ where ReplyMerge.isError(reply): return reply
         case .names(let names): return RoutedKeys.forClients(reply, names)
         case .list(let listing): return CommandWriter.encode(listing.names(of: Self.value(reply)?.elements))
         case .page(let listing):

@@ -15,14 +15,22 @@ public struct RequestBeginning {
     /// The request up to the end of its keys as the server gets it, and how many of the client's bytes that replaces.
     public private(set) var head: (bytes: [UInt8], replacedCount: Int) = ([], 0)
 
-    public init?(_ bytes: Span<UInt8>, _ request: Request, _ map: ShardMap) {
+    public init?(_ bytes: Span<UInt8>, _ request: Request, _ map: ShardMap, database: Int) {
         guard request.kind == .plain || request.kind.callsScript, let places = RequestKeys.leading(in: bytes, request, map.commands) else {
             return nil
         }
         let names = places.map { [UInt8](bytes.extracting($0)) }
         let first = names.first ?? []
-        let (slot, route) = (map.slot(of: first.span), map.routes?.route(of: first.span))
-        guard names.allSatisfy({ map.slot(of: $0.span) == slot && map.routes?.route(of: $0.span) == route }) else { return nil }
+        let slot = map.slot(of: first.span)
+        var routes = map.routes
+        if routes?.isStandalone(pool: map.pool(ofSlot: slot)) == true {
+            routes = routes?.inDatabase(database)
+            guard StandaloneCommand(bytes.extracting(request.frame.name)) == nil, routes?.pool(of: first.span) == map.pool(ofSlot: slot) else {
+                return nil
+            }
+        }
+        let route = routes?.route(of: first.span)
+        guard names.allSatisfy({ map.slot(of: $0.span) == slot && routes?.route(of: $0.span) == route }) else { return nil }
         // Keys of one slot may be at two nodes, and MSET is then divided.
         guard names.count <= 1 || request.kind.callsScript || map.cluster(ofSlot: slot) == nil else { return nil }
         keys = names.map { route?.serverName(of: $0.span) ?? $0 }

@@ -28,12 +28,12 @@ enum RoutedKeys {
         return output
     }
 
-    /// Returns `request` with the keys of `original`, which has as many arguments.
+    /// Returns `request` with the keys of `original`; `original` itself if another command has stood in for it.
     static func withKeys(of original: [UInt8], in request: [UInt8]) -> [UInt8] {
         let keys = Set(CommandKeys.all(of: original.span) ?? [])
         var arguments = RequestArguments.all(of: request.span)
         var reader = ReplyReader()
-        _ = reader.next(in: original.span)
+        guard reader.next(in: original.span) == .array(count: arguments.count) else { return original }
         for position in arguments.indices {
             if let range = reader.nextBulkString(in: original.span), keys.contains(range) { arguments[position] = Array(original[range]) }
         }

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
@@ -7,6 +8,19 @@ struct ServerRequest {
     let bytes: [UInt8]
     /// Nil if the client gets the reply as it is.
     let rewrite: ReplyRewrite?
+    /// Whether it is a script in place of a read, and may run again like one.
+    private(set) var standsForRead = false
+    /// A request that the servers get before it, and whose reply nobody needs.
+    var preparation: [UInt8]?
+
+    init(_ bytes: [UInt8], rewrite: ReplyRewrite? = nil, standsForRead: Bool = false) {
+        self.bytes = bytes
+        self.rewrite = rewrite
+        self.standsForRead = standsForRead
+    }
+
+    /// Keeps the place of a request that must not run, also in a transaction.
+    init(refusedWith error: String) { self.init(OwnCommand.encode("PING"), rewrite: .refusal(error)) }
 
     /// Renames the only key of a request, its first argument, without looking the command up again. Returns nil if the key keeps its name.
     init?(_ request: Span<UInt8>, onlyKeyOf frame: RequestFrame, _ routes: KeyRoutes?) {

@@ -114,6 +114,7 @@ extension ClusterSession {
             return transactions.finish(record, ClusterReply.queued)
         }
         if record.refusedScript != nil { return probeEnded(record, isAnswered: false) }
+        let failure = record.sweep.take()?.mayHaveRemovedKeys == true ? .unknown : failure
         let answer = record.gather()
         if !answer.hasFailed, !record.isSilent { links.count(failure == .unknown ? .unknown : .notExecuted) }
         answer.failed(max(0, part), failure)
@@ -124,6 +125,7 @@ extension ClusterSession {
     func ended(_ record: PendingRequest) {
         guard let answer = record.answer, answer.isComplete, transactions.accepts(answer, to: record) else { return }
         if record.refusedScript != nil { return probeEnded(record, isAnswered: true) }
+        if let sweep = record.sweep.take() { return pageEnded(of: sweep, record, answer) }
         record.observer.take()?(answer)
         // The server answers a blocking command together with the write that has woken it, whose copy must reach the mirrors first.
         if record.options.mayBlock, !record.copies.isEmpty {
@@ -131,6 +133,16 @@ extension ClusterSession {
             pending.time(record)
         }
         if record.place == head { passOnReady() }
+    }
+
+    private func pageEnded(of former: KeyspaceSweep, _ record: PendingRequest, _ answer: GatheredAnswer) {
+        var sweep = former
+        let step = sweep.pageWasAnswered(answer.reply)
+        answer.reopen()
+        if case .reply(let reply) = step { return complete(record, reply) }
+        record.sweep = sweep
+        record.refusedSince = 0
+        insert(WaitingRequest(record, sweep.request, slot: sweep.slot))
     }
 
     /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
@@ -303,6 +315,7 @@ extension ClusterSession {
         guard !record.waitsForReplicas else { return failed(record, part: part, .unknown) }
         var verdict = request.bounded(byteCount: record.transaction?.commands.count) { !record.cutShortParts.insert(part).inserted }
         if record.transaction != nil, verdict.isToRun { verdict = RecoveryPolicy.verdict(onTransactionEndingIn: verdict, canBeginAgain: true) }
+        if case .unknown = verdict, let read = record.scriptedRead { verdict = .rerun(read) }
         let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: next.isRerun, blockedMilliseconds: record.options.mayBlock ? now - record.sentAt : 0)
         switch RecoveryPolicy.action(on: RecoveryPolicy.verdict(verdict, from: record.streamEnds), mayRerun: !isSecondLoss) {
         case .send where record.transaction != nil: transactions.sendAgain(record)

@@ -195,7 +195,7 @@ extension ClusterSession {
         if case .ask = request.target { awaited.isAsking = true }
         record.sentAt = now
         if let watch = record.watch { transactions.watchBegins(watch, at: lane.node) }
-        let bytes = record.transaction == nil ? serverForm(of: request, awaited) : []
+        let bytes = record.transaction == nil ? serverForm(of: request, awaited, at: lane.node) : []
         if record.options.mayBlock { askStreamEnds(ahead: bytes, for: record, at: lane, isAsking: awaited.isAsking) }
         if awaited.isAsking { prepare(lane.node, by: ClusterReply.asking) }
         if let companion = record.options.companion { prepare(lane.node, by: companion) }
@@ -203,13 +203,17 @@ extension ClusterSession {
         transactions.send(transaction, of: record, awaited, lane)
     }
 
-    private func serverForm(of request: WaitingRequest, _ awaited: ReplyLane.Awaited) -> [UInt8] {
+    private func serverForm(of request: WaitingRequest, _ awaited: ReplyLane.Awaited, at node: ClusterMap.Node) -> [UInt8] {
         let record = request.record
+        guard !record.isVerbatim else { return request.request }
+        if record.sweep != nil { lonePlace = record.place }
         let bytes = record.page?.request ?? request.request
         // Of a request to all masters, the mirrors get one copy.
         let isMirrored = !record.isSilent && record.watch == nil && record.refusedScript == nil && (record.addressees == nil || request.part == 0)
         let clientForm = request.request
-        let sent = rewritten(bytes.span, pool: map.pool(ofSlot: request.slot))
+        let page = record.sweep?.page(inDatabase: sentDatabase, over: (node, links.linkNumber(of: node)))
+        let sent = page ?? rewritten(bytes.span, pool: map.pool(ofSlot: request.slot))
+        if let preparation = sent?.preparation { prepare(node, by: preparation) }
         noteSent(clientForm.span, as: sent, awaited, isMirrored: isMirrored)
         return sent?.bytes ?? bytes
     }

@@ -57,6 +57,8 @@ public final class ClusterSession {
     var unreadyNodes: [ClusterMap.Node] = []
     /// Who sends the next request.
     public var sender = MirrorCopy.Sender()
+    /// The scripts of standalone routes.
+    public var scripts: WrappedScripts?
 
     public init(_ links: any ClusterLinks, _ answers: any ClusterAnswers, _ map: ShardMap, crossSlotBytesMax: Int = .max) {
         self.crossSlotBytesMax = crossSlotBytesMax
@@ -121,7 +123,7 @@ public final class ClusterSession {
             if isVerbatim, splitAtOnce(request, commands.table[row], .by(merge), options) { return }
         case .acrossSlots(let pool): noteCluster(ofSlot: ShardMap.slot(inPool: pool))
         case .refused: break
-        case .oneMaster, .anyMaster, .channelMaster, .every, .scan: noteCluster(ofSlot: -1)
+        case .oneMaster, .anyMaster, .channelMaster, .every, .scan, .sweep: noteCluster(ofSlot: -1)
         }
         run(request, known, plan, for: expect(options))
     }
@@ -147,6 +149,11 @@ public final class ClusterSession {
             waiting.runsAlone = map.hasClusters && !traits.flags.isDisjoint(with: [.readOnly, .write])
             wait(waiting)
         case .scan: scan(request, for: record)
+        case .sweep(let slots):
+            record.sweep = KeyspaceSweep(request, of: map.routes?.standaloneServers ?? [], slots: slots)
+            var waiting = WaitingRequest(record, [UInt8](request), slot: slots[0])
+            waiting.runsAlone = true
+            wait(waiting)
         case .refused(let refusal): complete(record, refusal.reply)
         }
     }
@@ -175,6 +182,14 @@ public final class ClusterSession {
         record.patienceEndsAt = now + Self.patienceMilliseconds
         pending.time(record)
         wait(WaitingRequest(record, request, .every(.everyServing(except: excepted), pools: map.pools.map(\.index))))
+    }
+
+    /// Sends a request of the proxy, which has the servers' names, to the master of `slot`.
+    public func ask(_ request: [UInt8], slot: Int, now: Int, answered: @escaping ([UInt8]) -> Void = { _ in }) {
+        self.now = now
+        let record = expectSilently { answered($0.reply) }
+        record.isVerbatim = true
+        wait(WaitingRequest(record, request, slot: slot))
     }
 
     static let patienceMilliseconds = 50
@@ -220,7 +235,8 @@ public final class ClusterSession {
         let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
         pending.append(lane: index)
         if !isVerbatim {
-            let sent = frame.map { ServerRequest(request, onlyKeyOf: $0, map.routes) } ?? rewritten(request, pool: map.pool(ofSlot: slot))
+            let sent = rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
+            if let preparation = sent?.preparation { prepare(node, by: preparation) }
             noteSent(request, as: sent, awaited, isMirrored: true)
             if let bytes = sent?.bytes {
                 lanes[index].append(bytes.span, awaited)
@@ -235,22 +251,38 @@ public final class ClusterSession {
     ///
     /// - Parameter sent: nil if the server gets the request as it is.
     func noteSent(_ request: Span<UInt8>, as sent: ServerRequest?, _ awaited: ReplyLane.Awaited, isMirrored: Bool) {
-        let copy = isMirrored ? copy(of: request, isTransaction: false) : nil
+        let copy = isMirrored ? copy(of: request, slot: Int(awaited.slot), isTransaction: false) : nil
         guard sent != nil || copy != nil || pending[awaited.place] != nil else { return }
         let record = pending.record(at: awaited.place)
+        record.scriptedRead = sent?.standsForRead == true ? [UInt8](request) : nil
         let isChanged = sent != nil || record.page != nil
         record.sent(part: Int(awaited.part), clientForm: isChanged ? [UInt8](request) : nil, rewrite: sent?.rewrite, copy: copy)
     }
 
-    func rewritten(_ request: Span<UInt8>, pool: Int) -> ServerRequest? {
-        ServerRequest(request, pool: pool, map.routes, commands, protocolVersion: protocolVersion)
+    /// - Parameter frame: that of a request whose first argument is its only key; otherwise nil.
+    func rewritten(_ request: Span<UInt8>, pool: Int, onlyKeyOf frame: RequestFrame? = nil) -> ServerRequest? {
+        if let standalone = standaloneRewriting(in: pool) { return standalone.rewritten(request, onlyKeyOf: frame) }
+        if let frame { return ServerRequest(request, onlyKeyOf: frame, map.routes) }
+        return ServerRequest(request, pool: pool, map.routes, commands, protocolVersion: protocolVersion)
     }
 
-    func copy(of requests: Span<UInt8>, isTransaction: Bool) -> MirrorCopy? {
+    /// The database of the request that is being sent.
+    var sentDatabase: Int { databases.ofSentRequest ?? sender.database }
+
+    private func standaloneRewriting(in pool: Int) -> StandaloneRewriting? {
+        guard map.hasStandaloneRoutes, let routes = map.routes, routes.isStandalone(pool: pool), let scripts else { return nil }
+        return StandaloneRewriting(
+            routes: routes, commands: commands, scripts: scripts, pool: pool, database: sentDatabase, protocolVersion: protocolVersion)
+    }
+
+    func copy(of requests: Span<UInt8>, slot: Int, isTransaction: Bool) -> MirrorCopy? {
         guard let routes = map.routes, routes.hasMirrors else { return nil }
+        let standalone = standaloneRewriting(in: map.pool(ofSlot: slot))
         var sender = sender
-        sender.database = databases.ofSentRequest ?? sender.database
-        return MirrorCopy(requests, isTransaction: isTransaction, routes, commands, sender, protocolVersion: protocolVersion, draw: dice.draw())
+        sender.database = standalone == nil ? sentDatabase : 0
+        let copy = MirrorCopy(requests, isTransaction: isTransaction, routes, commands, sender, protocolVersion: protocolVersion, draw: dice.draw())
+        copy?.standalone = standalone
+        return copy
     }
 
     /// Returns whether an earlier request of `slot` could be overtaken at `node`.

@@ -49,7 +49,8 @@ final class GatheredAnswer {
     var heldBytes: Int { replies.byteCount }
     /// What has come of the only reply, if that is large, no error, and reaches the client unchanged.
     var largeBeginning: [UInt8]? {
-        let isVerbatim = replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete && rewrites.isEmpty
+        let isVerbatim =
+            replies.count == 1 && merge == .by(.succeeded) && bytesMax == .max && !isComplete && rewrites.values.allSatisfy(\.changesOnlyErrors)
         return isVerbatim && replies.byteCount > 16 << 10 && !isError(0) ? Array(replies[0]) : nil
     }
     var partCount: Int { replies.count }

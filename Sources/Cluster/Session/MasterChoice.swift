@@ -14,11 +14,15 @@ public struct MasterChoice {
 
     private func one(in pool: ShardMap.Pool) -> Node? {
         guard let masters = pool.cluster?.masters else { return pool.index }
+        if let master = standaloneMaster, isPresent(master) { return master }
         return masters.first(where: isPresent) ?? masters.first(where: links.isServing) ?? masters.first
     }
 
     /// Returns the master through which all channels of `pool` go.
-    func channelMaster(in pool: ShardMap.Pool) -> Node? { pool.cluster?.channelMaster ?? one(in: pool) }
+    func channelMaster(in pool: ShardMap.Pool) -> Node? { standaloneMaster ?? pool.cluster?.channelMaster ?? one(in: pool) }
+
+    /// The master that has all keys. Its scripts and transactions must find the subscribers there, to count them.
+    private var standaloneMaster: Node? { map.routes?.soleStandaloneServer.flatMap { map.owner(of: $0.slot(in: map)) } }
 
     /// Returns the owner of `slot`; without one, the master through which channels go.
     public func master(ofSlot slot: Int) -> Node? { slot >= 0 ? map.owner(of: slot) : map.pools.first.flatMap(channelMaster) }

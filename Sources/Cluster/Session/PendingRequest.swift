@@ -11,6 +11,8 @@ final class PendingRequest {
     var answer: GatheredAnswer?
     /// Whether it is the proxy's own, so that the client gets no reply.
     var isSilent = false
+    /// Whether it has the servers' names already.
+    var isVerbatim = false
     /// Is called once, when the answer is complete.
     var observer: ((GatheredAnswer) -> Void)?
 
@@ -20,6 +22,7 @@ final class PendingRequest {
     /// What a WATCH adds its keys to.
     var watch: KeyWatch?
     var page: ScanPage?
+    var sweep: KeyspaceSweep?
     /// Whether it is a WAIT, which no other master can answer.
     var waitsForReplicas = false
     /// The node of each part and the map of that time, if the request went to all nodes.
@@ -34,6 +37,8 @@ final class PendingRequest {
     /// What they must know of a reply that is too large to gather.
     var outline: ReplyOutline?
     var streamEnds: StreamEnds?
+    /// The client's read, if a script was sent in its place.
+    var scriptedRead: [UInt8]?
     var refusedScript: RefusedScript?
     var refusalCounts: [Int: Int] = [:]
     /// The large parts that have lost a link before they were sent whole.
@@ -86,7 +91,7 @@ final class PendingRequest {
 
     /// Whether anything but the client needs the whole reply.
     var needsWholeReply: Bool {
-        isSilent || isTimed || observer != nil || refusedScript != nil || transaction?.isTrial == true
+        isSilent || isTimed || observer != nil || sweep != nil || refusedScript != nil || transaction?.isTrial == true
             || copies.contains(where: \.needsWholeReply)
     }
 }

@@ -24,6 +24,7 @@ struct Replanning {
         let record = waiting.record
         let bytes = waiting.request
         if record.transaction != nil { return session.transactions.replan(record).map { move(waiting, to: $0) } ?? () }
+        if record.isVerbatim { return session.failed(record, part: waiting.part, .noMasterInPool) }
         let isAboutServers =
             record.isSilent || record.addressees != nil || record.answer?.isAnsweredByFirst == true || waiting.slot == ReplyLane.bound
         guard !isAboutServers, let request = Request(kept: bytes.span, session.commands) else { return session.insert(waiting) }
@@ -32,6 +33,7 @@ struct Replanning {
         if waiting.part < 0 {
             record.answer = nil
             record.page = nil
+            record.sweep = nil
             record.observer = nil
             record.options.isRerun = waiting.isRerun
             session.run(bytes.span, request, plan, for: record)

@@ -61,7 +61,7 @@ struct WaitingRequest {
     var isForAll: Bool {
         switch target {
         case .every, .written: true
-        default: followsReads
+        default: followsReads || record.sweep != nil
         }
     }
 

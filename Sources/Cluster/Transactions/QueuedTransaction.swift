@@ -107,7 +107,7 @@ struct QueuedTransaction {
         case .every(.everyMaster(.succeeded), let pools), .every(.everyNode(.succeeded), let pools), .every(.everyPresent(.succeeded), let pools):
             guard !isSplit else { return .refused(ClusterReply.wholeInMulti) }
             followers.append(([UInt8](bytes), pools))
-        case .every, .scan: return .refused(rules.map.hasClusters ? ClusterReply.wholeInMulti : ClusterReply.poolsInMulti)
+        case .every, .scan, .sweep: return .refused(rules.map.hasClusters ? ClusterReply.wholeInMulti : ClusterReply.poolsInMulti)
         case .refused(let refusal): return .refused(refusal.reply)
         case .oneMaster, .anyMaster, .channelMaster: break
         }
@@ -119,6 +119,7 @@ struct QueuedTransaction {
         switch Plan(bytes, request, rules.map, rules.commands) {
         case .split: Plan(keysOf: bytes, rules.commands.route(at: request.row).traits, rules.map, rules.commands)
         case .scan where rules.map.pools.count == 1 && !rules.map.hasClusters: .slot(ShardMap.slot(inPool: rules.map.pools[0].index))
+        case .sweep(let slots) where slots.count == 1: .slot(slots[0])
         case let plan: plan
         }
     }

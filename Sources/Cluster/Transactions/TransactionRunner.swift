@@ -164,23 +164,22 @@ final class TransactionRunner {
         let commands = transaction.commands
         let ending = transaction.ending
         var rewrites: [Int: ReplyRewrite] = [:]
+        var sent: [UInt8] = []
         var position = 0
-        session.prepare(lane.node, by: transaction.multi)
         KeptRequest.forEach(in: commands.span, countMax: .max) { command in
-            let awaited = transaction.isTrial ? answer : ReplyLane.unanswered
             defer { position += 1 }
-            guard let rewritten = session.rewritten(command, pool: session.map.pool(ofSlot: transaction.slot)) else {
-                return lane.append(command, awaited)
-            }
-            let bytes = rewritten.bytes
+            guard let rewritten = session.rewritten(command, pool: session.map.pool(ofSlot: transaction.slot)) else { return sent.append(command) }
+            if let preparation = rewritten.preparation, !transaction.isTrial { session.prepare(lane.node, by: preparation) }
             rewrites[position] = rewritten.rewrite
-            lane.append(bytes.span, awaited)
+            sent += rewritten.bytes
         }
+        session.prepare(lane.node, by: transaction.multi)
+        KeptRequest.forEach(in: sent.span, countMax: .max) { lane.append($0, transaction.isTrial ? answer : ReplyLane.unanswered) }
         lane.append(ending.span, transaction.isTrial ? ReplyLane.unanswered : answer)
         guard !transaction.isTrial else { return }
         record.sent(
             part: -1, clientForm: nil, rewrite: rewrites.isEmpty ? nil : .results(rewrites),
-            copy: session.copy(of: commands.span, isTransaction: true))
+            copy: session.copy(of: commands.span, slot: transaction.slot, isTransaction: true))
     }
 
     /// Notes the answer to a transaction or a trial. Returns false if the transaction is sent again, because only its slot was wrong.

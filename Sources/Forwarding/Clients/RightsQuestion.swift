@@ -1,10 +1,17 @@
 /// Stands for a request that the proxy answers itself. It needs the same right, and leaves its link as it is.
 public struct RightsQuestion: Hashable {
-    public let words: [String]
+    public private(set) var words: [String]
     /// The database that the link must have.
     public private(set) var database = 0
     /// Whether it is CLIENT SETINFO, which older servers do not know.
     public let isAboutLibrary: Bool
+
+    /// The same question for a link that stays in database 0.
+    public var inFirstDatabase: RightsQuestion {
+        var question = self
+        if exchange(&question.database, with: 0) != 0 { question.words = ["SELECT", "0"] }
+        return question
+    }
 
     /// Returns nil if a server gets the request, or if every user may send it.
     init?(_ request: ClientRequest, _ binding: Binding) {

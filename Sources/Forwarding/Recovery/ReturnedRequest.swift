@@ -104,7 +104,7 @@ public enum KeptRequest {
         Request(in: request, kinds)?.kind ?? .unknown
     }
 
-    static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
+    public static func frame(in bytes: Span<UInt8>) -> RequestFrame? {
         if let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return frame }
         var scanner = RequestScanner()
         guard case .complete(let frame) = scanner.scan(bytes, limits: .checkedBefore) else { return nil }

@@ -26,6 +26,8 @@ public struct EvaluatedScripts {
         while order.count > Self.countMax || byteCount > Self.bytesMax && !order.isEmpty { _ = take(order.removeFirst()) }
     }
 
+    public func contains(_ digest: [UInt8]) -> Bool { scripts[digest.map(ASCII.lowercased)] != nil }
+
     /// Removes and returns a script.
     ///
     /// - Parameter digest: as a client writes it.

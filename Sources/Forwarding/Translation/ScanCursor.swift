@@ -89,8 +89,10 @@ public enum ScanCursor {
     public static func restarted(_ request: Span<UInt8>) -> [UInt8]? {
         guard continuesScan(request) else { return nil }
         var arguments = RequestArguments.all(of: request)
-        guard arguments.count > 2, ["HSCAN", "SSCAN", "ZSCAN"].contains(where: { CommandWord.equals(arguments[0], $0) }) else { return nil }
-        arguments[2] = Array("0".utf8)
+        let isOfKey = ["HSCAN", "SSCAN", "ZSCAN"].contains { CommandWord.equals(arguments[0], $0) }
+        let position = isOfKey ? 2 : 1
+        guard arguments.count > position, isOfKey || CommandWord.equals(arguments[0], "SCAN") else { return nil }
+        arguments[position] = Array("0".utf8)
         return CommandWriter.encode(arguments)
     }
 

@@ -54,7 +54,8 @@ struct Destinations {
             let destination = ([route.pool] + route.mirrors.map(\.pool)).map { servers[$0] ?? "" }.joined(separator: " and ")
             // A read policy or a fault gives a pool such a route, and moves no key.
             if route.prefix.isEmpty, route.hashTag.isEmpty { return destination }
-            return "\(route.prefix) \(route.removesPrefix) \(route.ignoresCase) \(route.hashTag) \(destination)"
+            return
+                "\(route.prefix) \(route.removesPrefix) \(route.ignoresCase) \(route.hashTag)\(route.isStandalone ? " standalone" : "") \(destination)"
         }
         return lines.isEmpty ? Self.servers(of: pool) : lines.sorted().joined(separator: "\n")
     }

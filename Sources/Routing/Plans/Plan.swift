@@ -27,6 +27,8 @@ public enum Plan: Equatable {
     case every(CommandRoute, pools: [Int])
     /// One master after another, as the cursor says.
     case scan
+    /// Page by page through the keys of these standalone servers' slots.
+    case sweep(slots: [Int])
     case refused(Refusal)
 
     /// - Parameter commands: those of `map`, or the same with what the servers have described.
@@ -39,6 +41,10 @@ public enum Plan: Equatable {
             return
         }
         let name = bytes.extracting(request.frame.name)
+        if map.hasStandaloneRoutes, let plan = Plan(atStandaloneServers: bytes, request, map, commands) {
+            self = plan
+            return
+        }
         let inCluster = (commands.withinPool ?? commands).route(at: request.row).route
         switch route {
         case .firstArgument: self.init(slot: map.slot(of: bytes.extracting(request.frame.second)))
@@ -58,6 +64,23 @@ public enum Plan: Equatable {
 
     private init(_ route: CommandRoute, in pools: [Int], _ map: ShardMap) {
         self = pools.count == 1 && map.cluster(ofPool: pools[0]) == nil ? .slot(ShardMap.slot(inPool: pools[0])) : .every(route, pools: pools)
+    }
+
+    /// Plans a request that names no key and is about the keys of standalone routes. Returns nil for any other.
+    private init?(atStandaloneServers bytes: Span<UInt8>, _ request: Request, _ map: ShardMap, _ commands: CommandRoutes) {
+        guard let routes = map.routes else { return nil }
+        switch StandaloneCommand(bytes.extracting(request.frame.name)) {
+        case .eval, .evalByDigest, .function:
+            guard let server = routes.mainStandaloneServer, commands.keys(of: bytes)?.isEmpty == true else { return nil }
+            self = .slot(server.slot(in: map))
+        case .listing:
+            guard let server = routes.soleStandaloneServer else { return nil }
+            self = .slot(server.slot(in: map))
+        case .size, .randomKey, .flush:
+            guard routes.areAllStandalone else { return nil }
+            self = .sweep(slots: routes.standaloneServers.map { $0.slot(in: map) })
+        default: return nil
+        }
     }
 
     /// Plans a request whose keys must stay together.

@@ -91,6 +91,7 @@ public struct RunPlan {
     @inline(__always) private mutating func judge(_ map: ShardMap) {
         isVerbatim = !map.hasFaults
         guard !map.dividesPlainly, let route = route(in: map) else { return }
+        if map.hasStandaloneRoutes, map.routes?.isStandalone(pool: route.pool) == true { isVerbatim = false }
         if route.renamesKeys || route.mirrors.contains(where: { [onlyReads] in $0.gets(isRead: onlyReads) }) { isVerbatim = false }
     }
 }

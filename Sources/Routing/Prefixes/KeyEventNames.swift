@@ -12,6 +12,8 @@ import Bytes
 ///
 /// Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
 public struct KeyEventNames {
+    public typealias Message = (channel: [UInt8], payload: [UInt8])
+
     private static let (keyevent, subkeyevent) = (Array("__keyevent@".utf8), Array("__subkeyevent@".utf8))
     private static let (keyAndField, eventAndKey) = (Array("__subkeyspaceitem@".utf8), Array("__subkeyspaceevent@".utf8))
     /// How the channels begin that name a key.
@@ -29,6 +31,12 @@ public struct KeyEventNames {
 
     /// Returns the channel on which the server tells what a client expects on `channel`.
     public func serverChannel(for channel: [UInt8]) -> [UInt8] {
+        guard routes.isStandalone(pool: pool), let range = Self.database(inChannel: channel) else { return renamed(channel, by: routes) }
+        guard let tagged = Decimal.parseIndex(Array(channel[range])).flatMap(routes.inDatabase) else { return channel }
+        return renamed(Self.replacing(range, in: channel, by: [ASCII.zero]), by: tagged)
+    }
+
+    private func renamed(_ channel: [UInt8], by routes: KeyRoutes) -> [UInt8] {
         guard let range = Self.key(inChannel: channel) else { return channel }
         let key = Array(channel[range])
         guard let route = routes.route(of: key.span), route.pool == pool else { return channel }
@@ -37,6 +45,13 @@ public struct KeyEventNames {
 
     /// Returns a pattern that matches at the server all that a client expects of `pattern`, and perhaps more.
     public func serverPattern(for pattern: [UInt8]) -> [UInt8] {
+        guard routes.isStandalone(pool: pool), let range = Self.database(inChannel: pattern) else {
+            return patternForAnyName(pattern)
+        }
+        return patternForAnyName(Self.replacing(range, in: pattern, by: [ASCII.zero]))
+    }
+
+    private func patternForAnyName(_ pattern: [UInt8]) -> [UInt8] {
         let star = UInt8(ascii: "*")
         let literal = Array(pattern.prefix { !"*?[\\".utf8.contains($0) })
         guard let keyspace = Self.keyspaces.first(where: { literal.starts(with: $0) || $0.starts(with: literal) }) else { return pattern }
@@ -48,15 +63,32 @@ public struct KeyEventNames {
     }
 
     /// Returns a message of the server as clients get it: once for each name that they have for its key.
-    public func clientMessages(channel: [UInt8], payload: [UInt8]) -> [(channel: [UInt8], payload: [UInt8])] {
-        if channel.starts(with: Self.keyevent) { return routes.names(of: payload, in: pool).map { (channel, $0) } }
+    public func clientMessages(channel: [UInt8], payload: [UInt8]) -> [Message] {
+        if channel.starts(with: Self.keyevent) { return messages(about: payload) { (channel, $0) } }
         if channel.starts(with: Self.subkeyevent), let range = Self.key(afterLength: payload) {
-            return routes.names(of: Array(payload[range]), in: pool).map {
+            return messages(about: Array(payload[range])) {
                 (channel, Self.replacing(0..<range.upperBound, in: payload, by: Array("\($0.count):".utf8) + $0))
             }
         }
         guard let range = Self.key(inChannel: channel) else { return [(channel, payload)] }
-        return routes.names(of: Array(channel[range]), in: pool).map { (Self.replacing(range, in: channel, by: $0), payload) }
+        return messages(about: Array(channel[range])) { (Self.replacing(range, in: channel, by: $0), payload) }
+    }
+
+    private func messages(about key: [UInt8], named: ([UInt8]) -> Message) -> [Message] {
+        let known = routes.databaseAndNames(of: key, in: pool)
+        return known.names.map(named).map { message in
+            guard known.database != 0, let range = Self.database(inChannel: message.channel) else { return message }
+            return (Self.replacing(range, in: message.channel, by: Array("\(known.database)".utf8)), message.payload)
+        }
+    }
+
+    /// Returns where the database is in the channel of an event, or in a pattern for such channels.
+    private static func database(inChannel channel: [UInt8]) -> Range<Int>? {
+        guard channel.starts(with: "__key".utf8) || channel.starts(with: "__subkey".utf8), let sign = channel.firstIndex(of: UInt8(ascii: "@"))
+        else { return nil }
+        let start = sign + 1
+        let number = channel[start...].prefix { ASCII.isDigit($0) || "[]^-?".utf8.contains($0) }
+        return number.isEmpty ? nil : number.indices
     }
 
     private static func key(inChannel channel: [UInt8]) -> Range<Int>? {

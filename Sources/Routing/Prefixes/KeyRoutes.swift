@@ -7,11 +7,13 @@ public final class KeyRoutes: Sendable, Equatable {
     public struct Route: Sendable, Equatable {
         /// Empty for all keys that no other route takes.
         public let prefix: [UInt8]
-        public let pool: Int
+        public private(set) var pool: Int
         /// Whether the servers know the keys without the prefix.
         public let removesPrefix: Bool
         /// What the servers know the keys with in front, braces included, so that all are in one slot; empty for nothing.
-        public let hashTag: [UInt8]
+        public private(set) var hashTag: [UInt8]
+        /// Whether the keys under the hash tag are presented as a server of their own.
+        public let isStandalone: Bool
         /// Pools that get the same commands, whose answers nobody sees.
         public let mirrors: [Mirror]
         /// Whether letters of either case match those of the prefix.
@@ -21,7 +23,11 @@ public final class KeyRoutes: Sendable, Equatable {
         /// The prefix as it was configured.
         public private(set) var name: [UInt8]
 
-        public init(prefix: [UInt8], pool: Int, removesPrefix: Bool, hashTag: [UInt8] = [], mirrors: [Mirror] = [], ignoresCase: Bool = false) {
+        public init(
+            prefix: [UInt8], pool: Int, removesPrefix: Bool, hashTag: [UInt8] = [], mirrors: [Mirror] = [], ignoresCase: Bool = false,
+            isStandalone: Bool = false
+        ) {
+            self.isStandalone = isStandalone
             (self.prefix, self.pool, self.removesPrefix, self.mirrors) = (prefix, pool, removesPrefix && !prefix.isEmpty, mirrors)
             (self.hashTag, self.ignoresCase, name) = (hashTag, ignoresCase, prefix)
         }
@@ -47,6 +53,13 @@ public final class KeyRoutes: Sendable, Equatable {
             name.starts(with: hashTag) ? (removesPrefix ? prefix : []) + name.dropFirst(hashTag.count) : nil
         }
 
+        /// Returns the route in another database than 0, if the links to its pool stay in database 0.
+        fileprivate func inDatabase(_ database: Int) -> Route {
+            var route = self
+            if isStandalone { route.hashTag = DatabaseTag.tag(of: database, under: hashTag) } else { route.pool = KeyRoutes.noPool }
+            return route
+        }
+
         /// What it does with its keys.
         fileprivate var way: Way { Way(pool: pool, renamesKeys: renamesKeys, mirrors: mirrors) }
 
@@ -56,7 +69,8 @@ public final class KeyRoutes: Sendable, Equatable {
             let other = ASCII.lowercased(first) == first ? ASCII.uppercased(first) : ASCII.lowercased(first)
             guard other != first else { return nil }
             var alias = Route(
-                prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, hashTag: hashTag, mirrors: mirrors, ignoresCase: true)
+                prefix: [other] + prefix.dropFirst(), pool: pool, removesPrefix: removesPrefix, hashTag: hashTag, mirrors: mirrors, ignoresCase: true,
+                isStandalone: isStandalone)
             alias.name = name
             return alias
         }
@@ -108,8 +122,31 @@ public final class KeyRoutes: Sendable, Equatable {
     /// Whether any mirror's replies are compared.
     public let comparesReplies: Bool
 
+    /// One for each pool and hash tag of the standalone routes.
+    public let standaloneServers: [StandaloneServer]
+    /// Whether every route is standalone.
+    public let areAllStandalone: Bool
+    /// The routes in databases 1 and up; empty without standalone routes.
+    private let otherDatabases: [KeyRoutes]
+
+    /// The pool of a key in a database that its route does not have.
+    public static let noPool = -1
+
     /// - Parameter routes: at most 65,535, without duplicate prefixes.
-    public init(_ routes: [Route]) {
+    public convenience init(_ routes: [Route]) {
+        let servers = StandaloneServer.all(of: routes)
+        let pools = Set(servers.map(\.pool))
+        let databases = servers.isEmpty ? [] : Array(DatabaseTag.databases.dropFirst())
+        let others = databases.map { database in
+            KeyRoutes(routes.map { pools.contains($0.pool) ? $0.inDatabase(database) : $0 }, [], otherDatabases: [])
+        }
+        self.init(routes, servers, otherDatabases: others)
+    }
+
+    private init(_ routes: [Route], _ standaloneServers: [StandaloneServer], otherDatabases: [KeyRoutes]) {
+        self.standaloneServers = standaloneServers
+        self.otherDatabases = otherDatabases
+        areAllStandalone = !routes.isEmpty && routes.allSatisfy(\.isStandalone)
         let prefixed = routes.flatMap { [$0] + ($0.alias.map { [$0] } ?? []) }.filter { !$0.prefix.isEmpty }.sorted {
             ($0.prefix[0], -$0.prefix.count) < ($1.prefix[0], -$1.prefix.count)
         }
@@ -134,6 +171,24 @@ public final class KeyRoutes: Sendable, Equatable {
     public static func == (left: KeyRoutes, right: KeyRoutes) -> Bool {
         left.routes == right.routes && left.otherwise == right.otherwise && left.pools == right.pools
     }
+
+    /// Returns whether a standalone route leads to `pool`. Databases are tags there, and all links stay in database 0.
+    public func isStandalone(pool: Int) -> Bool { standaloneServers.contains { $0.pool == pool } }
+
+    /// Returns the routes with the tags of `database`; nil if standalone routes have no such database.
+    public func inDatabase(_ database: Int) -> KeyRoutes? { database == 0 ? self : otherDatabases.dropFirst(database - 1).first }
+
+    /// Returns nil if the route of `key` is not standalone.
+    public func standaloneServer(of key: Span<UInt8>) -> StandaloneServer? {
+        guard !standaloneServers.isEmpty, let route = route(of: key) else { return nil }
+        return standaloneServers.first { $0.includes(route) }
+    }
+
+    /// The standalone server that runs scripts without keys.
+    public var mainStandaloneServer: StandaloneServer? { standaloneServer(of: Span()) ?? (areAllStandalone ? standaloneServers.first : nil) }
+
+    /// The standalone server that has all keys.
+    public var soleStandaloneServer: StandaloneServer? { areAllStandalone && standaloneServers.count == 1 ? standaloneServers.first : nil }
 
     /// Returns the route of `key`; nil if it has none.
     public func route(of key: Span<UInt8>) -> Route? { route(at: place(of: key)) }
@@ -239,6 +294,17 @@ public final class KeyRoutes: Sendable, Equatable {
         }
         // Another route may lead to a key with its tag, which no client expects to see.
         guard !isTagged, let own = route(of: key.span), own.pool == pool, !own.renamesKeys else { return names }
-        return [key] + names
+        return otherDatabase(of: key, in: pool) == nil ? [key] + names : names
+    }
+
+    /// Does the same for a key of any database.
+    public func databaseAndNames(of key: [UInt8], in pool: Int) -> (database: Int, names: [[UInt8]]) {
+        let database = otherDatabase(of: key, in: pool) ?? 0
+        return (database, inDatabase(database)?.names(of: key, in: pool) ?? [])
+    }
+
+    private func otherDatabase(of key: [UInt8], in pool: Int) -> Int? {
+        guard isStandalone(pool: pool) else { return nil }
+        return otherDatabases.firstIndex { $0.renaming.contains { $0.pool == pool && key.starts(with: $0.hashTag) } }.map { $0 + 1 }
     }
 }

@@ -28,6 +28,8 @@ public final class ShardMap: Sendable {
     public let hasFaults: Bool
     public let commands: CommandRoutes
     public let hasClusters: Bool
+    /// Whether any route is standalone.
+    public let hasStandaloneRoutes: Bool
     /// The master that the plan of any command names, with no rewrite, mirror or fault; nil if there is none.
     public let soleMaster: Node?
     /// Whether replicas may answer reads.
@@ -48,6 +50,7 @@ public final class ShardMap: Sendable {
         masters = pools.flatMap(\.masters)
         routes = rules?.routes
         isRouted = rules != nil
+        hasStandaloneRoutes = routes?.standaloneServers.isEmpty == false
         faults = rules?.faults
         hasFaults = faults != nil
         commands = rules == nil ? .standard : .acrossPools

@@ -34,14 +34,16 @@ public final class MasterScripts {
             guard !cache.isEmpty else { return false }
             cache.removeAll()
         }
-        pool.cluster?.noteScriptEvent(event)
+        pool.cluster?.scripts.note(event)
         return true
     }
 
     /// Loads what `other` knows into a master that has none of it.
-    public func adopt(_ other: MasterScripts) {
-        for script in other.cache.scripts { _ = cache.insert(script) }
-        for master in pool.cluster?.members ?? [] { master.scripts.adopt(self) }
+    public func adopt(_ other: MasterScripts) { adopt(other.known) }
+
+    func adopt(_ scripts: [[UInt8]]) {
+        for script in scripts { _ = cache.insert(script) }
+        if let group = pool.cluster { group.scripts.load(into: group.members) }
         serverMayBeEmpty()
         load()
     }

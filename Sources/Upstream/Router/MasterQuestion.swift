@@ -34,7 +34,7 @@ public final class MasterQuestion {
     private func ask(_ server: UpstreamPool, mayRefuse: Bool) {
         guard askedAt[server.index] == nil, mayRefuse || state == nil || isGrantedByAnyPool else { return }
         let forLogin = SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
-        let there = state ?? forLogin
+        let there = group.linkState(for: state ?? forLogin, at: server)
         if state != nil, let refusal = server.acceptance(of: there, slot: 0).refusal {
             if mayRefuse { answer = .error(refusal) }
             return

@@ -182,7 +182,7 @@ final class MirrorLink {
     func stop() { link.stop() }
 
     private func noteScript(_ request: Span<UInt8>) {
-        guard let frame = RequestScanner.wholeRequest(request, limits: RESPLimits()) else { return }
+        guard let frame = KeptRequest.frame(in: request) else { return }
         switch ScriptEvent(context.kinds.kind(of: request.extracting(frame.name), second: request.extracting(frame.second)), request) {
         case .loaded(let script)?: _ = scripts.insert(script)
         case .flushed?: scripts.removeAll()

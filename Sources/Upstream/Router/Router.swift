@@ -52,6 +52,7 @@ public final class Router: MasterWaiter {
     let session: ClusterSession
     private let output: RouterOutput
     private var lookup = CommandLookup()
+    private lazy var directory = ScriptDirectory(self)
     /// Nil until the client uses a command about its connection.
     private(set) var connection: ConnectionState?
     private var streamed: StreamedRequest?
@@ -78,6 +79,7 @@ public final class Router: MasterWaiter {
         let holder = client ?? links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
+        session.scripts = group.scripts.wrapped
         links.serve(self)
         group.add(self)
         context.routers[holder] = self
@@ -177,7 +179,11 @@ public final class Router: MasterWaiter {
             !master.settings.confirmsWrites && master.acceptance(of: wanted, slot: Int(links.owner.slot)).link != nil
         }
         let bytes = CommandWriter.encode("SELECT", String(database))
-        guard hasRoom, state.isEmpty, wanted.identity == 0, !group.map.hasClusters, group.servers.allSatisfy(accepts),
+        let isAccepted =
+            group.map.hasStandaloneRoutes
+            ? group.map.routes?.areAllStandalone == true && DatabaseTag.databases.contains(database)
+            : !group.map.hasClusters && group.servers.allSatisfy(accepts)
+        guard hasRoom, state.isEmpty, wanted.identity == 0, isAccepted,
             let request = Request(in: bytes.span, context.kinds)
         else { return false }
         output.expect(bytes.span, request, isSilent: false, isQueued: false)
@@ -196,6 +202,7 @@ public final class Router: MasterWaiter {
     }
 
     private func begin() {
+        if group.map.hasStandaloneRoutes, postponed.isEmpty { directory.forgetAbsences() }
         if session.unansweredCount == 0 { (busySince, links.mayWrite) = (context.loop.nowMilliseconds, false) }
         if group.map.hasReplicas, let client { session.reads = context.reads[client] }
     }
@@ -213,6 +220,7 @@ public final class Router: MasterWaiter {
         if classified.kind == .scan, !group.map.isKnown, !pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - busySince) {
             return false
         }
+        if group.map.hasStandaloneRoutes, directory.delays(bytes, classified) { return false }
         var request = classified
         let verdict = lookup.verdict(on: &request, bytes, for: self)
         guard verdict != .awaited else { return false }
@@ -256,14 +264,17 @@ public final class Router: MasterWaiter {
             if connection == nil, ConnectionState.concerns(bytes, request) { connection = ConnectionState(self) }
             if connection?.take(bytes, request) == true { return }
         }
-        if let event = ScriptEvent(kind, bytes), pool.settings.keepsClients { context.noteScriptEvent(event, pool) }
+        if let event = ScriptEvent(kind, bytes) {
+            if pool.settings.keepsClients { context.noteScriptEvent(event, pool) }
+            if group.map.hasStandaloneRoutes, kind != .eval { directory.note(event) }
+        }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
-        if kind == .eval, CommandKeys.all(of: bytes) != nil { group.evaluates([UInt8](bytes.extracting(request.frame.second))) }
+        if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }
         guard let translation, !session.isInTransaction else { return send(bytes, request, options) }
         let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
-        let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : nil
+        let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : group.map.routes?.soleStandaloneServer?.sampleKey
         let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
-        translator.choosesServerAtOnce = !isOfKey && group.map.hasClusters
+        translator.choosesServerAtOnce = key == nil && group.map.hasClusters
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }
@@ -272,7 +283,7 @@ public final class Router: MasterWaiter {
     }
 
     @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request, _ given: SubmitOptions) {
-        if request.kind != .read, !group.evaluatedScripts.isEmpty { loadScripts(for: bytes, request) }
+        if request.kind != .read, group.scripts.mayNeedLoads { loadScripts(for: bytes, request) }
         var options = given
         let tracking = connection?.activeTracking
         tracking?.noteKeys(of: bytes)
@@ -285,7 +296,7 @@ public final class Router: MasterWaiter {
     /// Gives all masters the scripts that the request names, if only one of them has seen these.
     func loadScripts(for bytes: Span<UInt8>, _ request: Request) {
         guard request.kind != .eval else { return }
-        for load in group.scriptLoads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
+        for load in group.scripts.loads(for: bytes, request) { session.submitSilently(load, now: context.loop.nowMilliseconds) }
     }
 
     /// Lets a fault hit the request, if one is due. Returns whether the request must not run.
@@ -425,6 +436,7 @@ public final class Router: MasterWaiter {
         group.ended(self)
         group = pool.group
         group.add(self)
+        session.scripts = group.scripts.wrapped
         links.move(to: pool)
         output.pool = pool
         mapChanged(group.map)

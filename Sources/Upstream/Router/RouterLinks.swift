@@ -73,6 +73,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     /// Takes back what has not run; see ``LinkRecall``.
     func recall(endsBlocking: Bool) {
+        // A route that is standalone now, or no longer, needs its links in another database.
+        for index in entries.indices where !entries[index].isOwn && state.database != 0 { entries[index].isOutdated = true }
         for entry in entries { if let link = entry.link.link { link.pool.recall.add(link, endsBlocking: endsBlocking && entry.isOwn) } }
     }
 
@@ -124,7 +126,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             }
             leavesTraces = true
             // A cluster may lack a database that the first pool has, which the next link tells the client.
-            if next.database != entry.database, next.database != 0, nestedCluster(of: entry.link.pool) != nil {
+            let database = router.group.linkState(for: next, at: entry.link.pool).database
+            if database != entry.database, database != 0, nestedCluster(of: entry.link.pool) != nil {
                 entries[index].isOutdated = true
                 continue
             }
@@ -139,12 +142,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     /// Takes over another database while requests may be in flight. Each own link follows when it is next used.
     func selectInPipeline(_ database: Int) {
-        useOwn(leavingTraces: true)
         state.database = database
+        guard session.map.routes?.areAllStandalone != true else { return }
+        useOwn(leavingTraces: true)
         for index in entries.indices where !entries[index].isOwn { entries[index].isOutdated = true }
     }
 
-    private func select(_ database: Int, at index: Int) {
+    private func select(_ wanted: Int, at index: Int) {
+        let database = wanted != 0 && router.group.hasTaggedDatabases(at: entries[index].link.pool) ? 0 : wanted
         guard entries[index].database != database else { return }
         entries[index].database = database
         leavesTraces = true
@@ -246,7 +251,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         }
         server.waiters.remove(router)
         lastNumber += 1
-        entries.append(Entry(node: node, link: link, isOwn: isOwn, number: lastNumber, database: state.database))
+        entries.append(Entry(node: node, link: link, isOwn: isOwn, number: lastNumber, database: link.state.database))
         return link.isReady && canSend(to: node)
     }
 
@@ -261,6 +266,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     private func newLink(to server: UpstreamPool, isOwn: Bool) -> SharedLink? {
         guard server.hasRoute else { return nil }
+        let state = router.group.linkState(for: state, at: server)
         guard isOwn else { return server.sharedLinks.link(carrying: state, slot: Int(owner.slot)).link }
         let link = SharedLink(server, context, state: state, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
@@ -272,7 +278,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func refusal(by node: ClusterMap.Node) -> [UInt8]? {
         guard let server = server(node) else { return nil }
         if usesOwn, state.identity == 0, server.access.refusesWithoutPassword { return Array("-\(RedisUsers.wantsPassword)\r\n".utf8) }
-        return server.acceptance(of: state, slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
+        return server.acceptance(of: router.group.linkState(for: state, at: server), slot: Int(owner.slot)).refusal.map { Array("-\($0)\r\n".utf8) }
     }
 
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }

@@ -26,10 +26,7 @@ public final class ServerGroup: MasterWaiter {
     private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
     /// Where the last reads of a pipeline went. The next ones of the same turn of the loop follow them.
     var lastRead: (client: RequestLedger.Owner, master: ClusterMap.Node, turn: Int, server: ClusterMap.Node)?
-    /// The scripts that this loop has seen in an EVAL.
-    private var seenScripts = ScriptCache(bytesMax: 8 << 20)
-    /// Those of all loops that the other masters may not have.
-    var evaluatedScripts = EvaluatedScripts()
+    private(set) lazy var scripts = GroupScripts(self)
     /// Who waits for the check of the map that is under way, and who came too late for that one.
     private var mapChecks: (running: [() -> Void], next: [() -> Void]) = ([], [])
 
@@ -119,13 +116,28 @@ public final class ServerGroup: MasterWaiter {
         return context.pools[index].recovery
     }
 
+    /// Returns whether a standalone route leads to `server`, so that its links stay in database 0.
+    func hasTaggedDatabases(at server: UpstreamPool) -> Bool {
+        guard map.hasStandaloneRoutes, let routes = map.routes else { return false }
+        return routes.isStandalone(pool: (server.clusterPool ?? server).index)
+            || routes.standaloneServers.contains { context.pools[$0.pool].readChoices?.replicas.contains { $0.node == server.index } == true }
+    }
+
+    /// Returns what a link to `server` carries for a client with `state`.
+    func linkState(for state: SessionState, at server: UpstreamPool) -> SessionState {
+        var carried = state
+        if state.database != 0, hasTaggedDatabases(at: server) { carried.database = 0 }
+        return carried
+    }
+
     /// Returns whether Redis accepts links with `state`. If the spokesman is late, another node answers; another pool can only accept.
     func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
         func ask(_ server: UpstreamPool) -> SharedLinkAnswer {
-            let answer = server.acceptance(of: state, slot: slot)
+            let answer = server.acceptance(of: linkState(for: state, at: server), slot: slot)
             if case .waiting = answer { follow(server) }
             return answer
         }
+        if map.hasStandaloneRoutes, !DatabaseTag.databases.contains(state.database) { return .refused(DatabaseTag.outOfRange) }
         guard let spokesman else { return .waiting }
         let answer = ask(spokesman)
         guard case .waiting = answer, spokesman.pace.isLate, let substitute = substitute(for: spokesman) else { return answer }
@@ -169,31 +181,6 @@ public final class ServerGroup: MasterWaiter {
     public func heed(syncToken: [UInt8], of client: RequestLedger.Owner) {
         lastRead = nil
         if map.hasReplicas { context.reads[client].wrote(at: SyncToken.time(syncToken, now: MonotonicClock.nowMilliseconds())) }
-    }
-
-    /// Notes on all loops that a script is sent by EVAL.
-    func evaluates(_ script: [UInt8]) {
-        guard map.masters.count > 1, seenScripts.insert(script) else { return }
-        let (sha1, index) = (Digests.sha1(script.span), pool.index)
-        evaluatedScripts.insert(script, sha1: sha1)
-        context.tellOthers { if $0.pools.indices.contains(index) { $0.pools[index].cluster?.evaluatedScripts.insert(script, sha1: sha1) } }
-    }
-
-    /// Returns what loads the ``EvaluatedScripts`` into all masters that an EVALSHA or SCRIPT EXISTS names.
-    func scriptLoads(for bytes: Span<UInt8>, _ request: Request) -> [[UInt8]] {
-        let asks = request.row.flatMap(CommandTable.standard.name) == "script|exists"
-        guard asks || request.kind.callsScript else { return [] }
-        let digests = asks ? Array(RequestArguments.all(of: bytes).dropFirst(2)) : [[UInt8](bytes.extracting(request.frame.second))]
-        return digests.compactMap { evaluatedScripts.take($0) }.map { OwnCommand.encode("SCRIPT", [Array("LOAD".utf8), $0]) }
-    }
-
-    /// Notes a change to the scripts, for this loop and for masters to come.
-    func noteScriptEvent(_ event: ScriptEvent) {
-        if case .flushed = event {
-            seenScripts.removeAll()
-            evaluatedScripts = EvaluatedScripts()
-        }
-        for master in members { _ = master.scripts.note(event) }
     }
 
     /// Sends `count` requests to the mirror `node`.
@@ -251,10 +238,10 @@ public final class ServerGroup: MasterWaiter {
     }
 
     private func renewMap() {
-        let former = Set(members.map(\.index))
+        let former = map
         map = rules.map { ShardMap($0) { context.pools[$0].cluster?.clusterMap } } ?? ShardMap(clusterMap, pool: pool.index)
         pool.caches.mastersChanged()
-        for member in members where !former.contains(member.index) { member.scripts.adopt(pool.scripts) }
+        scripts.routesChanged(from: former)
         for router in Array(routers.values) { router.mapChanged(map) }
         pool.waiters.wake()
     }

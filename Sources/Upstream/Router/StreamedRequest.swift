@@ -50,7 +50,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     init?(_ bytes: Span<UInt8>, _ request: Request, byteCount: Int, _ router: Router) {
         let (map, context, frame) = (router.group.map, router.context, request.frame)
         guard byteCount >= ClientSession.routedInPiecesBytes, !map.hasFaults, let row = request.row,
-            let beginning = RequestBeginning(bytes, request, map)
+            let beginning = RequestBeginning(bytes, request, map, database: router.links.state.database)
         else { return nil }
         let route = beginning.route
         // A mirror needs the whole request, unless that is more than it would take anyway.
@@ -59,7 +59,7 @@ final class StreamedRequest: UpstreamLinkOwner {
             context.pools[mirror.pool].counters.mirrorDropped += 1
         }
         router.group.routeTally.count(bytes, frame, at: row, map.commands)
-        if request.kind == .eval { router.group.evaluates([UInt8](bytes.extracting(frame.second))) }
+        if request.kind == .eval { router.group.scripts.evaluates([UInt8](bytes.extracting(frame.second))) }
         if request.kind.callsScript { router.loadScripts(for: bytes, request) }
         (self.router, self.beginning, head) = (router, beginning, beginning.head)
         opening = ([UInt8](bytes.extracting(0..<min(bytes.count, Self.sliceBytes))), request)
@@ -69,7 +69,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// Plans the request again. One that is half sent to where it no longer belongs fails without having run.
     func routesChanged() {
         let bytes = opening.bytes
-        let next = RequestBeginning(bytes.span, opening.request, router.group.map)
+        let next = RequestBeginning(bytes.span, opening.request, router.group.map, database: router.links.state.database)
         switch phase {
         case .over: break
         case .sending:
@@ -146,7 +146,9 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard router.pool.hasRoute, context.pools[pool].hasRoute, let node = redirection?.node ?? router.session.masters.master(ofSlot: slot) else {
             return
         }
-        link = context.pools[node].links.link(carrying: router.links.state, mayCallScripts: beginning.callsScript, for: self)
+        let server = context.pools[node]
+        link = server.links.link(
+            carrying: router.group.linkState(for: router.links.state, at: server), mayCallScripts: beginning.callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
         link?.isSpent = true
         if let link, link.isReady { begin(on: link) }

@@ -41,7 +41,7 @@ public final class UserRights {
 
     public func verdict(on question: RightsQuestion, as identity: Int) -> Verdict {
         if question.isAboutLibrary, !group.servers.contains(where: \.greetings.showsLibraries) { return .permitted }
-        let subject = Subject(identity: identity, question: question)
+        let subject = Subject(identity: identity, question: group.map.hasStandaloneRoutes ? question.inFirstDatabase : question)
         if now >= entries[subject]?.renewsAt ?? 0 { ask(subject) }
         if let entry = entries[subject], now < entry.expiresAt { return entry.verdict }
         // Only SELECT leads to data. The others must not wait for a master that the client may never use.

@@ -38,7 +38,7 @@ PLAIN = ("single", "sentinels", "cache")
 READ_POLICIES = ("replica_reads", "master_reads")
 ONE_POOL = (*READ_POLICIES, "mirror")
 POOLS = ("routes", "removed_prefix")
-CLUSTERS = ("cluster", "hash_tag")
+CLUSTERS = ("cluster", "hash_tag", "standalone")
 SHARDED = POOLS + CLUSTERS
 ROUTED = ONE_POOL + SHARDED
 ALL = PLAIN + ROUTED
@@ -64,13 +64,28 @@ ALLOWED = [
     Inherent("trying a command would end the watching", COLLECTING, "in MULTI", r"\+QUEUED", REFUSED, history="WATCH", same_state=True),
     Inherent("each master judges its part of a divided write", (*POOLS, "cluster"), f"(MSET|DEL|UNLINK) {TWO_SHARDS}", "-UNKNOWN a part", "-NOPERM"),
     Inherent("the pools may hold the keys of others", (*POOLS, "hash_tag"), "FLUSH(DB|ALL)", "-ERR this command would change more"),
-    Inherent("a cluster has one database", CLUSTERS, "SELECT [1-9]", "-ERR (SELECT is not allowed|DB index is out of range)"),
-    Inherent("a page of a scan comes from one master", SHARDED, "SCAN 0", r"\*\[\$[1-9]", r"\*", pipelined_only=True, same_state=True),
+    Inherent("a cluster has one database", ("cluster", "hash_tag"), "SELECT [1-9]", "-ERR (SELECT is not allowed|DB index is out of range)"),
+    Inherent(
+        "a page of a scan comes from one master",
+        (*POOLS, "cluster", "hash_tag"),
+        "SCAN 0",
+        r"\*\[\$[1-9]",
+        r"\*",
+        pipelined_only=True,
+        same_state=True,
+    ),
     Inherent("the proxy knows SETINFO on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", "-ERR unknown subcommand", same_state=True),
     Inherent("a login replaces the links that have tracked", COLLECTING, "messages", "invalidate all", "nothing", history="TRACKING ON.*AUTH"),
     Inherent("a pattern belongs to the pool of its keys", POOLS, "in MULTI", "-CROSSROUTE", history="KEYS"),
     Inherent("a login must be allowed to restore the options", COLLECTING, "", "closed", history=r"(TRACKING|NO-\w+) ON.*AUTH limited"),
-    Inherent("a shard channel is not in the slot of the hash tag", ("hash_tag",), "in MULTI", "-CROSSSLOT", history="MULTI.*; SPUBLISH"),
+    Inherent("a shard channel is not in the slot of the hash tag", ("hash_tag", "standalone"), "in MULTI", "-CROSSSLOT", history="MULTI.*; SPUBLISH"),
+    Inherent(
+        "a script without keys declares the tag itself",
+        ("standalone",),
+        "",
+        "-NOPERM.*key",
+        history="AUTH limited.*(SCAN|DBSIZE|RANDOMKEY|FLUSH|EVAL)",
+    ),
     Fault("MSET's pairs are checked before the user's rights", CLUSTERS, "MSET", "-ERR wrong number", "-NOPERM", same_state=True),
     Fault("a database's number is checked before the user's rights", ROUTED, "SELECT 99", "-ERR DB index", "-NOPERM", same_state=True),
     Fault("a subscriber's context is checked first", COLLECTING, "", "-ERR Can't execute", "-NOPERM|-ERR unknown.*'(NO-T|SETI)", same_state=True),

@@ -27,6 +27,7 @@ class Court:
         # An idle server ends a blocking command only at a tick.
         cell.home.master.direct.must("CONFIG", "SET", "hz", 100)
         self.gate = cell.own_gate()
+        cell.connect(self.gate).must("SCRIPT", "LOAD", "return 1")
 
     def close(self):
         self.reference.kill()
@@ -50,14 +51,15 @@ class Court:
             self.layout.home.master.direct.pipeline(["PUBLISH", "replicated", ""], ["WAIT", 1, 10_000])
 
     def stored(self):
-        return {(shard.prefix, *entry) for shard in self.layout.shards for entry in contents(shard.master)}
+        entries = {(shard.prefix, *entry) for shard in self.layout.shards for entry in contents(shard.master)}
+        return {entry for entry in entries if not entry[2].startswith("mastergate:scripts:")}
 
     def placed(self, entries):
         """What `stored` should return for the contents of the plain Redis."""
         placed = set()
         for database, key, *rest in entries:
             shard = self.layout.other if self.layout.has_shards and key.startswith(self.prefixes["o:"]) else self.layout.home
-            placed.add((shard.prefix, database, self.layout.stored_name(key), *rest))
+            placed.add((shard.prefix, *self.layout.stored_place(database, key), *rest))
         return placed
 
 
