@@ -250,6 +250,25 @@ def test_keys_of_two_standalone_routes_are_counted_and_flushed_together(cell):
     expect_equal(replies, ["OK", 3, "OK", "OK", "q:c", 1], "the replies")
 
 
+@on_a_fleet(pool=POOLS)
+def test_watched_key_is_that_of_its_database(cell, pool):
+    rounds = [[["SELECT", 1], ["WATCH", "a"], ["SELECT", other], ["SET", "a", 1], ["SELECT", 0], ["MULTI"], ["PING"], ["EXEC"]] for other in (1, 2)]
+    expect_as_on_a_plain_server(cell, Route(cell, pool), rounds[0] + rounds[1])
+
+
+@on_a_fleet()
+def test_ping_tells_of_the_master_with_the_keys(cell):
+    route = Route(cell)
+    client = cell.connect(route.gate())
+    client.must("PING")
+    route.master.must("CONFIG", "SET", "lua-time-limit", 500)
+    cell.connect(cell.last_gate).send("EVAL", "while true do end", 0)
+    is_told = eventually(lambda: is_error(client.call("PING"), "BUSY"))
+    expect_equal(client.call("SCRIPT", "KILL"), "OK", "SCRIPT KILL")
+    wait_until(lambda: route.master.call("CONFIG", "SET", "lua-time-limit", 5000) == "OK", "the script has ended")
+    expect(is_told, "another master answers PING")
+
+
 @on_a_fleet()
 def test_what_cannot_be_translated_is_refused(cell):
     client = cell.connect(Route(cell).gate())

@@ -14,7 +14,7 @@ public struct MasterChoice {
 
     private func one(in pool: ShardMap.Pool) -> Node? {
         guard let masters = pool.cluster?.masters else { return pool.index }
-        if let master = standaloneMaster, isPresent(master) { return master }
+        if let master = standaloneMaster { return master }
         return masters.first(where: isPresent) ?? masters.first(where: links.isServing) ?? masters.first
     }
 

@@ -123,6 +123,8 @@ public enum Plan: Equatable {
         case .channelMaster: self = .channelMaster
         case .refused(let reply): self = .refused(.command(Self.isMalformedShutdown(bytes, name) ? "-ERR syntax error\r\n" : reply.description))
         case _ where route.isSpread: self = .every(route, pools: [pool.index])
+        // Another master would answer PING while the one with all keys is busy or dead.
+        case _ where map.routes?.soleStandaloneServer != nil: self = .oneMaster
         default: self = Self.answeredAlike.contains { ASCII.equalsIgnoringCase(name, $0) } ? .anyMaster : .oneMaster
         }
     }
