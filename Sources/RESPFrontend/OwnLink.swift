@@ -291,6 +291,7 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
+    var awaitedReplyCount: Int? { client.session.areOwnRepliesCounted ? client.session.ownAwaitedCount : 0 }
     var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
 
     func owedReplyCount(on link: UpstreamLink) -> Int {
@@ -480,6 +481,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.
     private func repliesWereRead() {
+        link?.repliesArrived()
         if !client.session.isBlocking { link?.forgetStreamEnds() }
         if !touched.isEmpty, client.session.hasAllRun { touched = TouchedKeys() }
         if leavesIfOutdated() { return client.processPending() }

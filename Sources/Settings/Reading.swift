@@ -43,6 +43,8 @@ extension Settings {
         package var lagMax: Lag
         /// The zone or the address range whose replicas are preferred; empty for none.
         package var zone: String
+        /// Whether a script that is called with keys uses no others.
+        package var scriptsDeclareKeys: Bool
 
         /// Whether reads wait for nothing but go to the master until a replica has what the client has written. Where the master may not be
         /// asked, or is asked anyway, there is no choice.
@@ -56,13 +58,16 @@ extension SettingKey {
         "Which servers answer reads; the guide Routes explains the words")
     package static let redisReadOwnWrites = SettingKey(
         "redis.read_own_writes", .boolean, default: "true",
-        "With prefer_replica and any: whether a client reads from the master until a replica has what the client has written")
+        "With prefer_replica and any: whether what was written through this instance is read at the master until the replica has it")
+    package static let redisScriptsDeclareKeys = SettingKey(
+        "redis.scripts_declare_keys", .boolean, default: "false",
+        "With read_own_writes: whether scripts use only the keys that they are called with; otherwise a script counts as a write to all keys")
     package static let redisReadMaxLag = SettingKey(
         "redis.read_max_lag", .lag, default: "0",
         "How far behind the master a replica may be to answer reads: a time such as 5s, or bytes such as 1mb; 0 for no limit")
     package static let redisReadZone = SettingKey(
         "redis.read_zone", .text, default: "",
-        "Prefer replicas of this zone (Valkey's availability_zone) or in this address range, such as 10.1.0.0/16; empty for none")
+        "Prefer servers of this zone (Valkey's availability_zone) or in this address range, such as 10.1.0.0/16; empty for none")
 
-    static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisReadMaxLag, redisReadZone]
+    static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisScriptsDeclareKeys, redisReadMaxLag, redisReadZone]
 }

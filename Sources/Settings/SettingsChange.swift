@@ -83,7 +83,7 @@ extension SettingKey {
             .httpTrustedProxies, .httpForwardedHeader, .adminAllow, .adminCommandsAllow, .adminToken, .adminHosts, .listenProxyProtocolFrom,
             .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
             .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
-            .redisReadOwnWrites, .redisCrossSlotTransactions,
+            .redisReadOwnWrites, .redisScriptsDeclareKeys, .redisCrossSlotTransactions,
             .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .writesReportLosses,
             .failoverEmptyMaster,
             .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,

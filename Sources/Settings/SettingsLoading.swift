@@ -220,7 +220,7 @@ extension Settings.Redis {
             reading: Settings.Reading(
                 policy: Settings.Reading.Policy(rawValue: values[.redisReadPolicy].text) ?? .master,
                 findsOwnWrites: values[.redisReadOwnWrites].boolean, lagMax: Settings.Lag(values[.redisReadMaxLag].text) ?? .any,
-                zone: values.text(.redisReadZone) ?? ""),
+                zone: values.text(.redisReadZone) ?? "", scriptsDeclareKeys: values[.redisScriptsDeclareKeys].boolean),
             writes: Settings.Writes(values))
     }
 }

@@ -146,7 +146,8 @@ final class ReplicaWatch {
 
     private func masterObserved(_ event: ServerInterest.Event, _ server: Server, _ group: Group) {
         if case .lost = event { server.isKnown = true }
-        guard case .answered(let answer, _) = event else { return publish(group) }
+        guard case .answered(let answer, let address) = event else { return publish(group) }
+        server.isNear = isNear(address, zone: answer.identity?.zone)
         server.isKnown = true
         guard let report = answer.information.replication, report.isMaster else { return }
         group.named = report.replicas
@@ -242,6 +243,7 @@ final class ReplicaWatch {
         var servers = ReadServers(
             named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,
             isComplete: isComplete)
+        servers.isMasterNear = group.master.flatMap { group.servers[$0]?.isNear } ?? true
         servers.isMasterSlow =
             master?.state == .slow && states.contains { $0.isConnected && group.servers[$0.endpoint]?.interest?.observer.state == .healthy }
         guard servers != group.published else { return }

@@ -60,6 +60,7 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.redisCheckLinks) var redisCheckLinks: GivenFlag?
     @Option(.redisReadPolicy) var redisReadPolicy: GivenFlag?
     @Option(.redisReadOwnWrites) var redisReadOwnWrites: GivenFlag?
+    @Option(.redisScriptsDeclareKeys) var redisScriptsDeclareKeys: GivenFlag?
     @Option(.redisReadMaxLag) var redisReadMaxLag: GivenFlag?
     @Option(.redisReadZone) var redisReadZone: GivenFlag?
     @Option(.redisTLS) var redisTLS: GivenFlag?

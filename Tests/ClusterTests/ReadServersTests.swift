@@ -24,6 +24,23 @@ import Testing
         return counts
     }
 
+    @Test("with any, the master is in a zone like the replicas") func zoneOfMaster() {
+        func answering(isMasterNear: Bool, nearReplica: Int?) -> Set<ReadServers.Choice> {
+            let replicas = [1, 2].map { ReadServers.Replica(node: $0, isConnected: true, coveredUntil: 100, isNear: $0 == nearReplica) }
+            var servers = ReadServers(.any, isConsistent: true, replicas: replicas)
+            servers.isMasterNear = isMasterNear
+            return Set(
+                (0..<6).map { turn in
+                    var history = ReadServers.History()
+                    return servers.choose(&history, turn: turn, now: 200, isMasterServing: true) { _ in true }
+                })
+        }
+        #expect(answering(isMasterNear: true, nearReplica: nil) == [.master])
+        #expect(answering(isMasterNear: true, nearReplica: 1) == [.master, .replica(1)])
+        #expect(answering(isMasterNear: false, nearReplica: 1) == [.replica(1)])
+        #expect(answering(isMasterNear: false, nearReplica: nil) == [.master, .replica(1), .replica(2)])
+    }
+
     @Test("each policy spreads clients evenly over its servers")
     func evenly() {
         #expect(answering(.master) == [.master: 60])

@@ -66,6 +66,7 @@ extension ClusterLinks {
     func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
     var mayAskReplicas: Bool { false }
+    func readCheck(at replica: ClusterMap.Node, of master: ClusterMap.Node) -> ReadCheck? { nil }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { nil }
     func nextTurn(at master: ClusterMap.Node) -> Int { 0 }
 }

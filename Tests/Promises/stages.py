@@ -120,6 +120,8 @@ EVERY_DAY = Stage("every_day", replicas=2)
 THERE_AND_BACK = Stage("there_and_back")
 # Its cells move slots, add masters and stop them. Each leaves the cluster in order, though not as it was.
 MOVING = Stage("moving")
+# Its cells pause the replica and empty the servers.
+LAGGING = Stage("lagging")
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
@@ -139,4 +141,4 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
-STAGES += [JUDGED, MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

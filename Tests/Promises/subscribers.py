@@ -28,13 +28,16 @@ class Subscriber:
         if self.frontend == WEBSOCKET:
             client.request("GET", "/.json", headers=UPGRADE)
             wait_until(lambda: self.has_received("\r\n\r\n"), "the WebSocket is open")
-            text = json.dumps([command, name]).encode()
-            self.socket.sendall(bytes([0x81, 0x80 | len(text), 0, 0, 0, 0]) + text)
+            self.send_frame(command, name)
         elif self.frontend == HTTP:
             client.request("GET", path_of(command, name), headers={"Accept": "text/event-stream"})
         else:
             client.send(command, name)
         wait_until(lambda: self.has_received(name), "the subscription is confirmed")
+
+    def send_frame(self, *command):
+        text = json.dumps(command).encode()
+        self.socket.sendall(bytes([0x81, 0x80 | len(text), 0, 0, 0, 0]) + text)
 
     def poll(self):
         if not self.has_ended and select.select([self.socket], [], [], 0.01)[0]:

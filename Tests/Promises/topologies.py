@@ -178,6 +178,7 @@ class Topology:
 
 
 TAGGED_PROMISES = ("judge.*", "patterns.*", "restoration.*", "libraries.*", "pipelines.*", "transactions.*", "blocking.*", "*.subscription_is_*")
+TAGGED_PROMISES += ("replica_reads.*",)
 
 TOPOLOGIES = [
     Topology("single", OneServer),

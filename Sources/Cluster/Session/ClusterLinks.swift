@@ -68,6 +68,8 @@ public protocol ClusterLinks: AnyObject {
     var mayAskReplicas: Bool { get }
     /// Returns the servers that may answer reads in place of `master`; nil if there is no such rule.
     func readServers(of master: ClusterMap.Node) -> ReadServers?
+    /// Returns what decides which reads `replica` may answer for `master`; nil if it may answer all.
+    func readCheck(at replica: ClusterMap.Node, of master: ClusterMap.Node) -> ReadCheck?
     /// Returns the next number each time, so that clients spread over the replicas of `master`.
     func nextTurn(at master: ClusterMap.Node) -> Int
 }

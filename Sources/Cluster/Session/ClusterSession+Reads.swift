@@ -8,21 +8,66 @@ extension ClusterSession {
     private static let avoidanceMilliseconds = 1000
     /// How long to wait before the same request is refused again, in milliseconds.
     private static let pauseMilliseconds = 10
+    /// How long a pipeline stays with the master after a read of a written key, in milliseconds. Each change of server costs a round trip.
+    private static let diversionMilliseconds = 10
 
     /// Returns the node for a request: the owner of `slot`, or a replica of it. Nil if there is none now.
-    @inline(__always) func server(of slot: Int, isRead: Bool) -> ClusterMap.Node? {
+    @inline(__always) func server(of slot: Int, for request: Span<UInt8>, isRead: Bool) -> ClusterMap.Node? {
         guard let owner = map.owner(of: slot) else { return nil }
         // A replica does not know which keys have left already.
         guard isRead, !map.isMoving(slot) else { return owner }
-        return switch chooseServer(for: owner) {
+        return switch chooseServer(for: request, slot: slot, owner) {
         case .master: owner
         case .replica(let node): node
         case .nobody, .later: nil
         }
     }
 
-    /// Returns the server for a read of keys of `owner`.
-    func chooseServer(for owner: ClusterMap.Node) -> ReadServers.Choice {
+    /// Does the same for one of several keys. Nil also if the other keys of `slot` have a say.
+    @inline(__always) func server(of slot: Int, forKey key: Span<UInt8>, isRead: Bool) -> ClusterMap.Node? {
+        guard let owner = map.owner(of: slot) else { return nil }
+        guard isRead, !map.isMoving(slot) else { return owner }
+        switch usualServer(for: owner) {
+        case .master: return owner
+        case .replica(let node): return links.readCheck(at: node, of: owner)?.allows(key: key) == false || isDiverted(slot, to: owner) ? nil : node
+        case .nobody, .later: return nil
+        }
+    }
+
+    /// Returns the server for a read. Reads of one slot are at one server at a time, or a later one could see older data.
+    private func chooseServer(for request: Span<UInt8>, slot: Int, _ owner: ClusterMap.Node) -> ReadServers.Choice {
+        reads.isChangingServer = false
+        let usual = usualServer(for: owner)
+        guard case .replica(let replica) = usual, let check = links.readCheck(at: replica, of: owner) else { return usual }
+        if !passes(check, request, slot: slot) {
+            reads.divertedAt = now
+            reads.isChangingServer = awaitsReplicaRead(of: slot)
+        } else if isDiverted(slot, to: owner), let divertedAt = reads.divertedAt {
+            reads.isChangingServer = now - divertedAt > Self.diversionMilliseconds
+        } else {
+            return usual
+        }
+        return reads.isChangingServer ? .later : .master
+    }
+
+    private func passes(_ check: ReadCheck, _ request: Span<UInt8>, slot: Int) -> Bool {
+        guard map.routes?.renamesKeys == true, let renamed = rewritten(request, pool: map.pool(ofSlot: slot))?.bytes else {
+            return check.allows(request, commands.table)
+        }
+        return check.allows(renamed.span, commands.table)
+    }
+
+    private func isDiverted(_ slot: Int, to owner: ClusterMap.Node) -> Bool {
+        reads.divertedAt != nil && lanes.contains { $0.node == owner && $0.awaitsRead(of: slot) }
+    }
+
+    /// Returns whether `request` waits for the replies to reads at another server.
+    func awaitsChangeOfServer(_ request: WaitingRequest) -> Bool {
+        request.mayAskReplica && reads.isChangingServer && lanes.contains { $0.awaitsRead(of: request.slot) }
+    }
+
+    /// Returns the server for a read of keys of `owner` that no other client has written.
+    private func usualServer(for owner: ClusterMap.Node) -> ReadServers.Choice {
         guard let servers = links.readServers(of: owner), servers.policy != .master else { return .master }
         // What the client has written must have been answered before a time can be given for it.
         if servers.isConsistent, lanes.contains(where: \.awaitsWrite) || waiting.contains(where: { !$0.mayAskReplica }) { return .master }
@@ -43,7 +88,8 @@ extension ClusterSession {
         guard request.mayAskReplica, case .owner = request.target, request.slot >= 0, !map.isMoving(request.slot),
             let owner = map.owner(of: request.slot)
         else { return nil }
-        switch chooseServer(for: owner) {
+        let bytes = request.request
+        switch chooseServer(for: bytes.span, slot: request.slot, owner) {
         case .master: return nil
         case .later: return false
         case .nobody:

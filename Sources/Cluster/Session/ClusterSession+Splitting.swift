@@ -86,7 +86,7 @@ extension ClusterSession {
             guard let key = reader.nextBulkString(in: request) else { return false }
             for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
             let slot = map.slot(of: request.extracting(key))
-            guard slot != ShardMap.noSlot, let node = server(of: slot, isRead: mayAskReplica),
+            guard slot != ShardMap.noSlot, let node = server(of: slot, forKey: request.extracting(key), isRead: mayAskReplica),
                 isClear || !mustWait(slot, for: node, isRead: mayAskReplica)
             else { return false }
             groups.add(start..<reader.offset, slot: slot, node: node)

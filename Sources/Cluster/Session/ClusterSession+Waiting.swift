@@ -114,7 +114,7 @@ extension ClusterSession {
     /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
     private func awaitsReplies(_ request: WaitingRequest) -> Bool {
         if hasFormerPlans || request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
-        if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) { return true }
+        if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) || awaitsChangeOfServer(request) { return true }
         return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
     }
 

@@ -84,6 +84,8 @@ public struct ClientSession: ~Copyable {
     public var isInTransaction: Bool { pinBox?.session.isInTransaction ?? false }
     /// Whether all that was sent on the own link has certainly run.
     public var hasAllRun: Bool { pinBox?.session.hasAllRun ?? true }
+    /// Whether a reply will tell that the last request on the own link has run.
+    public var areOwnRepliesCounted: Bool { pinBox?.session.isUnconfirmed != true && !isEndless }
     /// Notes that a router, not the own link, keeps the client's large replies apart from other clients.
     public mutating func forgetLargeReplies() { largeCountdown = 0 }
 

@@ -99,6 +99,7 @@ final class Worker {
             PoolCaches.keep(pool.caches, at: context.pools[index])
         }
         for (pool, planned) in zip(context.pools, plan.pools) { if let routing = planned.routing { pool.cluster?.rulesChanged(routing) } }
+        context.readPoliciesChanged()
         context.awaitsDocuments = plan.awaitsDocuments
         let former = context.services
         let formerRules = http.rules

@@ -3,6 +3,10 @@ public final class ReadHistory {
     /// When a master last answered a write of the client, in monotonic milliseconds; 0 for never. One time for all masters, because slots
     /// move between them.
     public private(set) var wroteAt = 0
+    /// When a read of the client last went to a master because of another client's write, in monotonic milliseconds; nil for never.
+    public var divertedAt: Int?
+    /// Whether its next read waits for the replies to those at another server.
+    public var isChangingServer = false
     /// By master. There are few.
     private var masters: [(node: ClusterMap.Node, history: ReadServers.History)] = []
 

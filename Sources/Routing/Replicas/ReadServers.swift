@@ -60,6 +60,8 @@ public struct ReadServers: Sendable, Equatable {
     public let isMasterSilent: Bool
     /// Whether the master is slow while a replica is healthy. New reads avoid the master then; those in flight stay.
     public var isMasterSlow = false
+    /// Whether the master is in the zone that is preferred, or none is.
+    public var isMasterNear = true
     /// Whether every replica has been asked. Before that, the first reads wait a moment.
     public let isComplete: Bool
 
@@ -124,8 +126,9 @@ public struct ReadServers: Sendable, Equatable {
         let known = replicas.filter { ($0.isConnected || mayAskCutOff) && $0.coveredUntil >= needed }
         let serving = known.filter { isServing($0.node) }
         let near = serving.filter(\.isNear)
-        let candidates = near.isEmpty ? serving : near
-        let count = candidates.count + (policy == .any && hasMaster ? 1 : 0)
+        let countsMaster = policy == .any && hasMaster && (isMasterNear || near.isEmpty)
+        let candidates = near.isEmpty && !(countsMaster && isMasterNear) ? serving : near
+        let count = candidates.count + (countsMaster ? 1 : 0)
         guard count > 0 else {
             guard policy == .replica else { return .master }
             // Its links may just have been cut, as happens to every server in a failover.

@@ -194,7 +194,7 @@ public struct Dispatcher {
         let keepsOrder = map.isRouted || unit == .commands(1) && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
         guard keepsOrder, let plan = RunPlan(requests, run, unit, map), plan.isVerbatim,
-            let server = group.server(for: plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client),
+            let server = group.server(for: requests, plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client),
             client.inFlight == 0 || server == link?.pool.index
         else {
             if client.inFlight > 0 { detourCount = .max }

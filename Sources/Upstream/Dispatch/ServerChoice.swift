@@ -8,7 +8,22 @@ extension ServerGroup {
     /// - Parameters:
     ///   - onlyReads: whether the link could give the requests back before their replies have come.
     ///   - awaitsWrite: whether the client has a write in flight.
-    func server(for plan: RunPlan, _ unit: RunPlan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client) -> ClusterMap.Node? {
+    @inline(__always) func server(
+        for requests: Span<UInt8>, _ plan: RunPlan, _ unit: RunPlan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client
+    ) -> ClusterMap.Node? {
+        guard let server = usualServer(for: plan, unit, onlyReads: onlyReads, awaitsWrite: awaitsWrite, client) else { return nil }
+        guard server != plan.master, context.readCheck(at: server, of: plan.master)?.allows(requests, map.commands.table) == false else {
+            return server
+        }
+        // The rest of a pipeline follows, because a change of link costs a round trip.
+        lastRead?.server = plan.master
+        return plan.master
+    }
+
+    /// Returns the server for keys that no other client has written.
+    private func usualServer(for plan: RunPlan, _ unit: RunPlan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client) -> ClusterMap
+        .Node?
+    {
         if client.inFlight > 0, plan.replicaReads == .all, onlyReads, !awaitsWrite, let last = lastRead, last.client == client.owner,
             last.master == plan.master, last.turn == context.loop.turnStamp
         {

@@ -150,6 +150,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if translation == .cursor { link?.identifyServer() }
     }
 
+    public var awaitedReplyCount: Int? { session.ledger.count }
     public var hasOnlyBlockingCommand: Bool { (isOwn || isDedicated) && session.awaitsOnlyBlockingCommand }
 
     public var loginChance: LoginChance {
@@ -452,6 +453,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             if translations?.isEmpty == true { translations = nil }
         }
         if confirmsWrites { link?.confirmed?.answered(count) }
+        if context.recentWrites != nil { link?.repliesArrived() }
         if !writes.isEmpty { writes.answered(count, .shared) }
         guard timedSince != 0 else { return }
         timedRepliesLeft &-= count

@@ -3,6 +3,7 @@ import Bytes
 import EventLoop
 import Forwarding
 import RESP
+import Routing
 
 /// A connection to the master: opened, authenticated by ``UpstreamSession``, then a pipe for its owner's bytes. The pool lends it
 /// to one owner after another.
@@ -80,6 +81,9 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var wait: WaitInFlight?
     /// Where the streams ended when the last blocking read began; nil unless that read has a `$`.
     private var streamEnds: StreamEndsReader?
+    /// Nil unless reads at replicas must find what the link writes.
+    private var writes: LinkWrites?
+    private let server: RecentWrites.Server
     /// Nil until the link has settled, and unless writes are confirmed.
     private(set) var confirmed: ConfirmedLink?
     public var confirmsWrites: Bool { confirmed != nil }
@@ -94,12 +98,14 @@ public final class UpstreamLink: StreamSocketDelegate {
         ownLogin = .init(user: handshake.user, password: handshake.password)
         trail = pool.settings.checksLinks ? LinkTrail() : nil
         generation = route.generation
+        server = route.server
         startedAt = pool.loop.nowMilliseconds
         let socket =
             pool.inMemoryTransport?(self) ?? pool.promotions.take(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
         socket.watermarkBytes = pool.settings.redis.linkBufferBytes
         self.socket = socket
+        followWrites()
         startSettleDeadline("\(route.address)")
     }
 
@@ -138,12 +144,15 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Lends the settled link to `owner` after `preparation`, whose replies are discarded.
     func lend(to owner: any UpstreamLinkOwner, _ state: SessionState, _ preparation: LinkPreparation) {
         precondition(isReady, "Cannot lend a link that is not settled")
-        self.owner = owner
+        lend(to: owner)
         prepare(state, preparation)
     }
 
     /// Lends the settled link to `owner` as it is.
-    func lend(to owner: any UpstreamLinkOwner) { self.owner = owner }
+    func lend(to owner: any UpstreamLinkOwner) {
+        writes?.abandoned(now: MonotonicClock.nowMilliseconds())
+        self.owner = owner
+    }
 
     /// Gives the link this `state` by `preparation`, whose replies are discarded. Nothing may be in flight. If the server may
     /// refuse, the link is not ready until it has accepted. Does nothing to a link that is not ready.
@@ -232,7 +241,10 @@ public final class UpstreamLink: StreamSocketDelegate {
     public func sendWait(_ request: UnsafeRawBufferPointer, about client: RequestLedger.Owner) {
         let wait = WaitInFlight(request, of: client, pool, version: session.serverVersion)
         self.wait = wait
+        // What makes the server wait changes no key of a client.
+        let followed = writes.take()
         send(wait.requests)
+        writes = followed
     }
 
     /// Returns whether the server's own answer to a WAIT of `client` within a transaction is true.
@@ -331,6 +343,34 @@ public final class UpstreamLink: StreamSocketDelegate {
         end(reason)
     }
 
+    // MARK: Writes that reads at replicas must find
+
+    private func followWrites() {
+        guard let table = pool.context.recentWrites, !pool.settings.isReplica else { return }
+        writes = LinkWrites(to: server, table, pool.context.commands.catalog)
+    }
+
+    /// Begins or ceases to follow writes after a reload.
+    func recentWritesChanged() {
+        let now = MonotonicClock.nowMilliseconds()
+        writes.take()?.abandoned(now: now)
+        followWrites()
+        writes?.overlookedWrites(until: now)
+    }
+
+    @inline(never) private func noteWrites(in bytes: UnsafeRawBufferPointer) {
+        guard let awaited = owner?.awaitedReplyCount else { return }
+        writes?.sent(
+            bytes.bindMemory(to: UInt8.self).span, awaited: awaited, scriptsDeclareKeys: pool.settings.redis.reading.scriptsDeclareKeys,
+            now: pool.loop.nowMilliseconds)
+    }
+
+    /// Notes that ``UpstreamLinkOwner/awaitedReplyCount`` has fallen. Call it before sending more.
+    @inline(__always) public func repliesArrived() {
+        // The time of the turn may be from before the master ran what it has answered.
+        writes?.answered(awaited: owner?.awaitedReplyCount ?? 0, now: MonotonicClock.nowMilliseconds())
+    }
+
     // MARK: StreamSocketDelegate
 
     public func streamOpened(_ socket: StreamSocket) {
@@ -369,13 +409,20 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Sends at the end of the turn. The link must be ready.
     public func send(_ bytes: UnsafeRawBufferPointer) {
         precondition(isReady, "Cannot send on a link that is not settled")
-        if trail != nil { trail?.note(bytes) }
+        note(bytes)
         transmit(bytes)
+    }
+
+    @inline(__always) private func note(_ bytes: UnsafeRawBufferPointer) {
+        if trail != nil { trail?.note(bytes) }
+        if writes != nil { noteWrites(in: bytes) }
     }
 
     /// Sends `count` whole reads. The owner must report every reply to ``confirmed``.
     @inline(__always) func send(reads: UnsafeRawBufferPointer, count: Int) {
-        if confirmed?.bypasses(reads, count: count) == true { socket?.send(reads) } else { send(reads) }
+        guard confirmed?.bypasses(reads, count: count) == true else { return send(reads) }
+        if writes != nil { noteWrites(in: reads) }
+        socket?.send(reads)
     }
 
     /// Sends writes that need neither a replica nor a marker. Nothing else may be sent on the link.
@@ -402,7 +449,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     public func sendNow(_ bytes: UnsafeRawBufferPointer) {
         guard confirmed == nil, !pool.holdsWrites else { return send(bytes) }
         precondition(isReady, "Cannot send on a link that is not settled")
-        if trail != nil { trail?.note(bytes) }
+        note(bytes)
         socket?.sendNow(bytes)
     }
 
@@ -523,6 +570,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         endSettleDeadline()
         if let knownID { pool.context.forgetLinkID(knownID.id, as: knownID.number, pool: pool.index) }
         knownID = nil
+        writes.take()?.abandoned(now: MonotonicClock.nowMilliseconds())
         unsentAtEnd = socketBytes
         socket = nil
         pool.links.forget(self, wasSettling: wasSettling)

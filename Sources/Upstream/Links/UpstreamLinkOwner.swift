@@ -21,6 +21,9 @@ public protocol UpstreamLinkOwner: AnyObject {
     var hasOnlyBlockingCommand: Bool { get }
     /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
     func owedReplyCount(on link: UpstreamLink) -> Int
+    /// How many replies clients await, those to what is being sent included; 0 if replies do not tell what has run. Nil if the owner
+    /// sends no requests of clients. Otherwise the owner calls ``UpstreamLink/repliesArrived()``.
+    var awaitedReplyCount: Int? { get }
     /// Whether the link can log in again after a change of the password.
     var loginChance: LoginChance { get }
     /// Goes on with another link, after `LoginChance.onNewLink`.
@@ -36,6 +39,7 @@ extension UpstreamLinkOwner {
     public func linkIsEnding(_ link: UpstreamLink) {}
     public var hasOnlyBlockingCommand: Bool { false }
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
+    public var awaitedReplyCount: Int? { nil }
     public var loginChance: LoginChance { .notNow }
     public func linkTakesRequestsAgain() {}
     public func replace(_ link: UpstreamLink) {}

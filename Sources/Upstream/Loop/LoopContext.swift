@@ -5,6 +5,7 @@ import Forwarding
 import Logging
 import Logs
 import Observability
+import Routing
 import Settings
 
 /// Events of a loop's links and clients, for the loop's worker.
@@ -82,6 +83,8 @@ public final class LoopContext {
     public private(set) lazy var writes = ClientWrites(self)
     public private(set) lazy var markers = MarkerCollector(self)
     public var reads = ClientReads()
+    /// The keys that clients of any loop have written; nil unless reads at replicas must find them.
+    var recentWrites: RecentWrites?
     public var memory: MemoryBounds
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0

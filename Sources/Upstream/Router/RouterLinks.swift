@@ -345,6 +345,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// A replica does not track keys for the client.
     var mayAskReplicas: Bool { tracking == nil }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }
+    func readCheck(at replica: ClusterMap.Node, of master: ClusterMap.Node) -> ReadCheck? { context.readCheck(at: replica, of: master) }
     func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }
 
     func prepareRerun(of request: [UInt8], at node: ClusterMap.Node?) -> Bool {

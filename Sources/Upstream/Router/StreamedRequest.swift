@@ -201,8 +201,9 @@ final class StreamedRequest: UpstreamLinkOwner {
     }
 
     private func end(_ outcome: Outcome) {
-        link.take()?.discard()
         phase = .over(outcome)
+        if case .reply = outcome { link?.repliesArrived() }
+        link.take()?.discard()
         outdateCache()
     }
 
@@ -228,6 +229,8 @@ final class StreamedRequest: UpstreamLinkOwner {
             }
         }
     }
+
+    var awaitedReplyCount: Int? { if case .sending = phase { 1 } else { 0 } }
 
     func owedReplyCount(on link: UpstreamLink) -> Int {
         guard case .sending = phase, link.heldBackBytes == 0 else { return 0 }
