@@ -33,6 +33,7 @@ func shardMap(_ routes: KeyRoutes.Route...) -> ShardMap {
         case .split, .acrossSlots: return [map.master(of: key.span) ?? -1]
         case .oneMaster, .anyMaster, .channelMaster, .scan: return [map.masters[0]]
         case .every(_, let pools): return Set(map.pools.filter { pools.contains($0.index) }.flatMap(\.masters))
+        case .sweep(let slots): return Set(slots.compactMap(map.owner))
         case .refused: return []
         }
     }

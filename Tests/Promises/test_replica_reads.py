@@ -8,7 +8,7 @@ from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from stages import LAGGING
 from subscribers import WEBSOCKET, Subscriber
-from topologies import Routed
+from topologies import Routed, Standalone
 
 # A pool with replica reads can have no cache.
 SETTINGS = {"redis.read_policy": "prefer_replica", "threads": 3, "thread_fill": 0, "cache.keys": None}
@@ -129,7 +129,7 @@ def test_key_that_a_script_composes_is_found(cell):
     app.expect_return_to_replica()
 
 
-@promise(LAGGING, [RESP2], where=lambda layout: layout.has_databases or layout.has_shards)
+@promise(LAGGING, [RESP2], where=lambda layout: layout is not Standalone)
 def test_script_that_declares_its_keys_leaves_others_to_the_replica(cell):
     app = Application(cell, DECLARED)
     with app.lag():
@@ -157,7 +157,7 @@ def test_emptied_database_is_found_empty(cell, command):
     app.expect_return_to_replica()
 
 
-@promise(LAGGING, [RESP2, HTTP], where=lambda layout: layout.has_databases)
+@promise(LAGGING, [RESP2, HTTP], where=lambda layout: layout.has_databases or layout is Standalone)
 def test_write_in_another_database_is_found(cell):
     app = Application(cell, database=3)
     with app.lag():

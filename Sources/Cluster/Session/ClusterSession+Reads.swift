@@ -12,11 +12,11 @@ extension ClusterSession {
     private static let diversionMilliseconds = 10
 
     /// Returns the node for a request: the owner of `slot`, or a replica of it. Nil if there is none now.
-    @inline(__always) func server(of slot: Int, for request: Span<UInt8>, isRead: Bool) -> ClusterMap.Node? {
+    @inline(__always) func server(of slot: Int, for request: Span<UInt8>, as sent: ServerRequest?, isRead: Bool) -> ClusterMap.Node? {
         guard let owner = map.owner(of: slot) else { return nil }
         // A replica does not know which keys have left already.
         guard isRead, !map.isMoving(slot) else { return owner }
-        return switch chooseServer(for: request, slot: slot, owner) {
+        return switch chooseServer(for: request, as: sent, slot: slot, owner) {
         case .master: owner
         case .replica(let node): node
         case .nobody, .later: nil
@@ -35,11 +35,13 @@ extension ClusterSession {
     }
 
     /// Returns the server for a read. Reads of one slot are at one server at a time, or a later one could see older data.
-    private func chooseServer(for request: Span<UInt8>, slot: Int, _ owner: ClusterMap.Node) -> ReadServers.Choice {
+    private func chooseServer(for request: Span<UInt8>, as sent: @autoclosure () -> ServerRequest?, slot: Int, _ owner: ClusterMap.Node)
+        -> ReadServers.Choice
+    {
         reads.isChangingServer = false
         let usual = usualServer(for: owner)
         guard case .replica(let replica) = usual, let check = links.readCheck(at: replica, of: owner) else { return usual }
-        if !passes(check, request, slot: slot) {
+        if !passes(check, request, as: sent()) {
             reads.divertedAt = now
             reads.isChangingServer = awaitsReplicaRead(of: slot)
         } else if isDiverted(slot, to: owner), let divertedAt = reads.divertedAt {
@@ -50,10 +52,8 @@ extension ClusterSession {
         return reads.isChangingServer ? .later : .master
     }
 
-    private func passes(_ check: ReadCheck, _ request: Span<UInt8>, slot: Int) -> Bool {
-        guard map.routes?.renamesKeys == true, let renamed = rewritten(request, pool: map.pool(ofSlot: slot))?.bytes else {
-            return check.allows(request, commands.table)
-        }
+    private func passes(_ check: ReadCheck, _ request: Span<UInt8>, as sent: ServerRequest?) -> Bool {
+        guard let renamed = sent?.bytes else { return check.allows(request, commands.table) }
         return check.allows(renamed.span, commands.table)
     }
 
@@ -89,7 +89,7 @@ extension ClusterSession {
             let owner = map.owner(of: request.slot)
         else { return nil }
         let bytes = request.request
-        switch chooseServer(for: bytes.span, slot: request.slot, owner) {
+        switch chooseServer(for: bytes.span, as: rewritten(bytes.span, pool: map.pool(ofSlot: request.slot)), slot: request.slot, owner) {
         case .master: return nil
         case .later: return false
         case .nobody:

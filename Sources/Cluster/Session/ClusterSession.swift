@@ -229,14 +229,15 @@ public final class ClusterSession {
     /// - Parameter frame: that of a request whose first argument is its only key; otherwise nil.
     func sendAtOnce(_ request: Span<UInt8>, slot: Int, isVerbatim: Bool, onlyKeyOf frame: RequestFrame? = nil, _ options: SubmitOptions) -> Bool {
         let isRead = options.mayAskReplica
-        guard options.areUsual, let node = server(of: slot, for: request, isRead: isRead), !mustWait(slot, for: node, isRead: isRead),
+        guard options.areUsual else { return false }
+        let sent = isVerbatim ? nil : rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
+        guard let node = server(of: slot, for: request, as: sent, isRead: isRead), !mustWait(slot, for: node, isRead: isRead),
             links.canSend(to: node)
         else { return false }
         let index = laneIndex(of: node)
         let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
         pending.append(lane: index)
         if !isVerbatim {
-            let sent = rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
             if let preparation = sent?.preparation { prepare(node, by: preparation) }
             noteSent(request, as: sent, awaited, isMirrored: true)
             if let bytes = sent?.bytes {

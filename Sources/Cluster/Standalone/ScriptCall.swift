@@ -6,7 +6,6 @@ import Routing
 /// A script may use keys that it has not declared, so it must not run while the slot is at two masters. Each call therefore declares two or more
 /// keys of which one does not exist: both masters refuse such a command until the slot has moved.
 struct ScriptCall {
-    private static let absentSuffix = Array(":mastergate-absent".utf8)
     private static let bareCommand = Array("return redis.pcall(unpack(ARGV))".utf8)
     private static let wrappedCommand = WrappedScript.text(of: bareCommand)
     private static let sweepPage = Array(
@@ -41,7 +40,7 @@ struct ScriptCall {
     private func beginning(_ name: [UInt8], _ script: [UInt8], keys: [[UInt8]]) -> [[UInt8]] {
         // A user who may use the first key is likely to be allowed a longer name too.
         let first = keys.first ?? server.hashTag + server.sampleKey
-        let declared = (keys.isEmpty ? [first] : keys) + [first + Self.absentSuffix]
+        let declared = (keys.isEmpty ? [first] : keys) + [first + StandaloneServer.absentSuffix]
         return [name, script, Self.digits(declared.count)] + declared
     }
 

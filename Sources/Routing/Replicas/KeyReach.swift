@@ -36,6 +36,8 @@ struct KeyReach {
         for position in stride(from: 1, through: min(positions.last, argumentCount - 1), by: 1) {
             guard let argument = reader.nextBulkString(in: bytes) else { return false }
             guard position >= positions.first, (position - positions.first).isMultiple(of: positions.step) else { continue }
+            // The keys of such a call only tie it to a slot. It may stand for FLUSHDB.
+            if isScript, StandaloneServer.isAbsentKey(bytes.extracting(argument)) { return false }
             body(RecentWrites.Subject(key: bytes.extracting(argument)))
         }
         return true
