@@ -52,6 +52,7 @@ let package = Package(
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
         pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
         pure("Observability", ["RESP", "Bytes"]),
+        pure("Migration", ["RESP"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
         .target(name: "EventLoop", dependencies: ["CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),
@@ -88,7 +89,8 @@ let package = Package(
         .target(
             name: "Watch",
             dependencies: [
-                "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings", "Observability",
+                "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings",
+                "Observability",
                 "Access", "RESP",
                 "Bytes",
                 .product(name: "Logging", package: "swift-log"),
@@ -107,11 +109,17 @@ let package = Package(
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
+        .target(
+            name: "Migrator",
+            dependencies: [
+                "Migration", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Sentinel", "Settings", "Observability", "Access",
+                "RESP", "Bytes",
+            ], swiftSettings: hot),
         .target(name: "LocalCluster", dependencies: ["EventLoop", "RESP", "Bytes"], swiftSettings: strict),
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Watch", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+                "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -135,6 +143,7 @@ let package = Package(
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
         tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("DurabilityTests", ["Durability", "Sentinel", "Forwarding", "RESP", "Bytes", "TestSupport"]),
+        tests("MigrationTests", ["Migration", "TestSupport"]),
         tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),

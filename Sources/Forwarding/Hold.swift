@@ -14,6 +14,8 @@ public enum Hold: String, Hashable, Sendable {
     case pause
     /// A reload is about to cut the links, and waits for the replies that they are owed.
     case reload
+    /// The pool may have moved, and its target is being asked.
+    case move
 
     /// The reason as shown to clients.
     public var reason: String {
@@ -23,6 +25,7 @@ public enum Hold: String, Hashable, Sendable {
         case .succession: "another master is being confirmed"
         case .restart: "the master is gone, or is back without its data"
         case .pause: "the service is paused"
+        case .move: "the pool of moves_to is being asked whether it has taken over"
         case .reload: "the configuration is being changed"
         }
     }

@@ -276,7 +276,7 @@ private final class ServerLife {
         guard let note = predecessor.note else {
             return log.warning("the former process is of an earlier release: its clients keep their servers, and cannot be paused")
         }
-        guard Destinations(text: note).conflict(with: Destinations(settings)) else { return }
+        guard Destinations(text: note).conflict(with: Destinations(configuration.written.settings)) else { return }
         let reason = "it would use other servers or routes than the connected clients: change those by a reload, and the rest by an upgrade"
         predecessor.decline(reason)
         throw IOError("upgrade", detail: reason)
@@ -311,7 +311,7 @@ private final class ServerLife {
         if let upgradeObstacle { return done(.failed(upgradeObstacle)) }
         control.tenure = .handingOver
         let sockets = fronts.map(\.socket) + (admin?.sockets ?? []) + (sentinelFront?.sockets ?? [])
-        upgrade.begin(loop, sockets, Destinations(settings)) { [unowned self] outcome in
+        upgrade.begin(loop, sockets, Destinations(configuration.written.settings)) { [unowned self] outcome in
             switch outcome {
             case .serves(let processID, let channel):
                 orders = channel.map { SuccessorOrders(control, $0) }

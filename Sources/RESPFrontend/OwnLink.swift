@@ -336,7 +336,7 @@ final class OwnLink: UpstreamLinkOwner {
             context.countBytes(read.passed, to: client.owner)
             socket.sendNow(UnsafeRawBufferPointer(rebasing: rest[..<read.passed]))
             if let replacement = read.replacement { client.answer(replacement) }
-            if read.isDisowned { return leave(disowned: link) }
+            if read.isDisowned { return leave(disowned: link, isFenced: read.isFenced) }
             start += read.handled ?? read.passed
         }
         repliesWereRead()
@@ -344,7 +344,11 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     /// Gives up a link whose server has not run the first request in flight.
-    private func leave(disowned link: UpstreamLink) {
+    private func leave(disowned link: UpstreamLink, isFenced: Bool) {
+        if isFenced {
+            link.discard()
+            return lost(unsentBytes: .max, firstRanNot: true, isFenced: true)
+        }
         isSettlingRest = link.confirmsWrites && client.session.awaitedCount > 1
         if isSettlingRest { return link.abandon("the server is no master") }
         let unsentBytes = link.unsentBytes
@@ -388,6 +392,8 @@ final class OwnLink: UpstreamLinkOwner {
         var handled: Int?
         /// Whether the reply after the passed bytes says that the server is not a usable master.
         var isDisowned = false
+        /// Whether that is taken for a migration's fence, behind which no later request has run either.
+        var isFenced = false
         /// What the client gets in place of the reply after the passed bytes.
         var replacement: [UInt8]?
     }
@@ -411,7 +417,9 @@ final class OwnLink: UpstreamLinkOwner {
                 return RepliesRead(passed: bytes.count)
             }
             let reply = span.extracting(start..<end)
-            if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) { return RepliesRead(passed: start, isDisowned: true) }
+            if marker == UInt8(ascii: "-"), isWhole, isNoMaster(reply, on: link) {
+                return RepliesRead(passed: start, isDisowned: true, isFenced: pool.settings.isMoving && NotMasterReply.isOfFence(reply))
+            }
             report(reply, marker: marker, after: earlierBytes)
             if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
             var replacement = isWhole && client.session.awaitsInformation ? presentingCluster(reply) : nil
@@ -442,7 +450,8 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Returns whether `reply` says that the server ran nothing because it is not a usable master.
     private func isNoMaster(_ reply: Span<UInt8>, on link: UpstreamLink) -> Bool {
-        guard client.session.isNextAnsweredByServer else { return false }
+        let isFencedScript = pool.settings.isMoving && client.session.isNextScript && NotMasterReply.isOfFence(reply)
+        guard client.session.isNextAnsweredByServer || isFencedScript else { return false }
         let isBlocking = client.session.isBlocking
         if NotMasterReply.wantsReplicas(reply) { return pool.awaitsReplicas && client.session.awaitsOneReplyAlone }
         if link.isUnblocking { return isBlocking && NotMasterReply.isUnblocking(reply) }
@@ -625,7 +634,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Handles the loss of the link, or a server that refuses to run anything.
     ///
     /// - Parameter firstRanNot: whether the server said that it did not run the first request in flight.
-    private func lost(unsentBytes: Int, firstRanNot: Bool = false, closedBy generation: UInt64? = nil) {
+    private func lost(unsentBytes: Int, firstRanNot: Bool = false, isFenced: Bool = false, closedBy generation: UInt64? = nil) {
         noteForReplicas()
         client.session.timePassed(now: context.loop.nowMilliseconds)
         let (awaited, wasBlocked) = (client.session.ownAwaitedCount, client.session.isBlocking)
@@ -634,7 +643,8 @@ final class OwnLink: UpstreamLinkOwner {
         var sent: [[UInt8]] = []
         client.session.withOwnRequests { sent = KeptRequest.all(in: $0) }
         let verdicts = client.session.ownLinkLost(
-            unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot, isForReload: isOutdated || pool.isBeingReplaced)
+            unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot,
+            isForReload: isFenced || isOutdated || pool.isBeingReplaced)
         for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
         guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }), !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked)
         else {

@@ -29,6 +29,7 @@ package struct MasterSightings: Sendable {
     /// Returns why none of the sentinels that have answered after `since` could lead a failover; nil if one could.
     package func failoverObstacle(since: Int) -> String? {
         let obstacles = all.values.filter { $0.askedAt > since && $0.master != nil }.map(\.failoverObstacle)
+        if obstacles.contains(SentinelReport.disarmed) { return SentinelReport.disarmed }
         return obstacles.contains(nil) ? nil : obstacles.compactMap(\.self).min()
     }
 

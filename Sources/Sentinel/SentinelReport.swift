@@ -36,8 +36,11 @@ package struct SentinelReport: Sendable, Equatable {
     /// How many of the peers it does not reach. They count all the same when a leader is elected.
     package var lostPeerCount = 0
 
+    static let disarmed = "a migration has disarmed sentinels, so automatic failover is off; if none runs, undo that by `mastergate migrate --abort`"
+
     /// Why this sentinel could not be elected to lead a failover; nil if it could.
     var failoverObstacle: String? {
+        if SentinelQuorum(quorum).isDisarmed { return Self.disarmed }
         let known = peers.count + 1
         let needed = max(quorum, known / 2 + 1)
         guard lostPeerCount > 0, known - lostPeerCount < needed else { return nil }

@@ -9,6 +9,8 @@ extension Settings {
         package var source: Source
         package var sentinel: Sentinel
         package var redis: Redis
+        /// Nil without `moves_to`.
+        package var move: Move?
 
         /// The routes to other pools; empty for a pool with servers.
         package var routes: [Route] { if case .routes(let routes, _) = source { routes } else { [] } }
@@ -70,6 +72,7 @@ extension Settings {
     package func scoped(to pool: Pool) -> Settings {
         var own = self
         (own.source, own.sentinel, own.redis) = (pool.source, pool.sentinel, pool.redis)
+        own.isMoving = pool.move != nil
         return own
     }
 
@@ -107,7 +110,7 @@ extension ResolvedSettings {
 
     /// Returns the settings as they apply to one of `pools`.
     func ofPool(_ name: String) -> ResolvedSettings {
-        scoped(.pools, name, unshared: [.upstream, .cluster, .sentinelAddresses, .sentinelMasterNames], groups: Self.credentialGroups)
+        scoped(.pools, name, unshared: [.upstream, .cluster, .sentinelAddresses, .sentinelMasterNames, .movesTo], groups: Self.credentialGroups)
     }
 
     /// Returns the settings as they apply to one of `services`.

@@ -43,8 +43,8 @@ extension Settings {
 }
 
 extension SettingKey {
-    /// Settings that are lists of mappings, and can only be given in a configuration file.
-    static let fileKeys: [SettingKey] = [routes, faults]
+    /// Settings that are mappings or lists of them, and can only be given in a configuration file.
+    static let fileKeys: [SettingKey] = [routes, faults, movesTo]
 
     /// Settings that only pools and services have.
     static let innerKeys: [SettingKey] = [hosts]
@@ -62,7 +62,19 @@ extension SettingsFile {
     private static let routesMax = 4096
 
     mutating func readList(_ node: YAMLNode, _ key: SettingKey) {
+        if key.type == .move { return readMove(node, key) }
         if key.type == .faults { readFaults(node, key) } else { readRoutes(node, key) }
+    }
+
+    /// Reads `moves_to`: a pool's name, or a route for all keys.
+    private mutating func readMove(_ node: YAMLNode, _ key: SettingKey) {
+        var target: Settings.Route?
+        switch node.content {
+        case .scalar(let pool) where !pool.isEmpty: target = Settings.Route(prefix: "", removesPrefix: false, pool: pool)
+        case .mapping(let members) where members.allSatisfy({ ["pool", "hash_tag", "standalone"].contains($0.key) }): target = route(node, key.path)
+        default: add(node.place, key.path, "expected \(key.type.expectation)")
+        }
+        if let target { add(SettingEntry(key, value: .routes([target]), node.place, in: name)) }
     }
 
     private mutating func readRoutes(_ node: YAMLNode, _ key: SettingKey) {

@@ -3,7 +3,8 @@ extension Settings.Service {
     ///
     /// - Parameter pools: gets another pool for each service whose keys are in several.
     static func all(_ values: ResolvedSettings, _ pools: inout PoolList) -> [Self] {
-        let (named, given) = (pools.all.map(\.name), values[.routes].routes)
+        let named = pools.givenNames
+        let given = values[.routes].routes
         var services: [Self] = []
         let faults = values[.faults].faults.filter { $0.frequency > 0 }
         // Without routes, the faults are those of the only pool.
@@ -22,7 +23,7 @@ extension Settings.Service {
             let cache = Settings.Cache(values.ofMainPool(of: routes).ofService(name))
             for index in routes.indices {
                 let former = routes[index].pool
-                routes[index] = routes[index].adapted(to: own, service: name, &pools)
+                routes[index] = pools.redirected(routes[index]).adapted(to: own, service: name, &pools)
                 for fault in faults.indices where faults[fault].pool == former { faults[fault].pool = routes[index].pool }
             }
             let isDocumented = values.documentedServices.contains(name)
@@ -38,6 +39,8 @@ extension Settings.Service {
             let cache = Settings.Cache(values.ofMainPool(of: [route]))
             services.append(Self(name: name, pool: place(of: [route], [], service: name, &pools), credentials: nil, cache: cache))
         }
+        // A fenced master reports no change, so a cache would miss the writes of instances that have moved first.
+        for index in services.indices where pools.isMoving(services[index].pool) { services[index].cache = nil }
         return services
     }
 
@@ -49,7 +52,8 @@ extension Settings.Service {
     private static func place(
         of routes: [Settings.Route], _ faults: [Settings.Fault], service: String?, isDocumented: Bool = false, _ pools: inout PoolList
     ) -> Int {
-        var routes = routes
+        var routes = routes.map { pools.redirected($0) }
+        let faults = faults.map { pools.redirected($0) }
         for index in routes.indices {
             routes[index].asksReplicas = pools[routes[index].pool]?.isReadThroughSession == true
         }
@@ -62,6 +66,7 @@ extension Settings.Service {
         let main = routes.first(where: \.prefix.isEmpty) ?? first
         guard var pool = pools[main.pool] ?? pools.all.first else { return 0 }
         (pool.name, pool.source, pool.isDescribed) = (service.map { "\($0).routes" } ?? "routes.default", .routes(routes, faults: faults), true)
+        pool.move = nil
         pools.append(pool)
         return pools.all.count - 1
     }
@@ -72,7 +77,9 @@ extension Settings.Route {
     fileprivate func adapted(to own: ResolvedSettings, service: String, _ pools: inout PoolList) -> Self {
         guard let original = pools[pool] else { return self }
         var copy = original
-        if own.isSet(.redisReadPolicy, by: service) { copy.redis.reading.policy = .init(rawValue: own[.redisReadPolicy].text) ?? .master }
+        if own.isSet(.redisReadPolicy, by: service), copy.move == nil {
+            copy.redis.reading.policy = .init(rawValue: own[.redisReadPolicy].text) ?? .master
+        }
         if own.isSet(.redisCrossSlotTransactions, by: service), case .cluster = copy.source {
             copy.redis.splitsTransactions = own[.redisCrossSlotTransactions].text == "split"
         }

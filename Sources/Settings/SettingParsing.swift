@@ -64,7 +64,7 @@ extension SettingType {
                 throw SettingFault("a rule holds the mask of a printed configuration, not a password")
             }
             return .rules([rule])
-        case .routes:
+        case .routes, .move:
             guard text.isEmpty else { throw expected(text) }
             return .routes([])
         case .faults:

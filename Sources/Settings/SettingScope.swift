@@ -11,7 +11,10 @@ package struct SettingScope: Hashable, Sendable {
         var keys: [(path: String, base: SettingKey)] { self == .pools ? Self.poolKeys : Self.serviceKeys }
 
         private static let poolKeys: [(path: String, base: SettingKey)] =
-            [("servers", .upstream), ("cluster", .cluster), ("sentinel.master_name", .sentinelMasterNames), ("hosts", .hosts)]
+            [
+                ("servers", .upstream), ("cluster", .cluster), ("sentinel.master_name", .sentinelMasterNames), ("hosts", .hosts),
+                ("moves_to", .movesTo),
+            ]
             + SettingKey.sentinelKeys.filter { $0.path != SettingKey.sentinelMasterNames.path }.map { ($0.path, $0) }
             + SettingKey.redisKeys.filter { key in !commonKeys.contains { $0.path == key.path } }.map {
                 (String($0.path.dropFirst("redis.".count)), $0)

@@ -48,6 +48,8 @@ package enum SettingType: Equatable, Sendable {
     case routes
     /// Faults to inject. Only read from a file.
     case faults
+    /// The pool that takes over, with the options of a route. Only read from a file.
+    case move
 
     /// Whether it accepts several items, as a sequence or separated by commas.
     package var isList: Bool {
@@ -56,6 +58,9 @@ package enum SettingType: Equatable, Sendable {
         default: false
         }
     }
+
+    /// Reads a duration as a setting has it; nil if `text` is none within `range`.
+    package static func milliseconds(_ text: String, in range: ClosedRange<Int>) -> Int? { try? duration(range).parse(text).number }
 
     var isSecret: Bool { self == .secret || self == .secrets }
 
@@ -86,6 +91,7 @@ package enum SettingType: Equatable, Sendable {
         case .origins: "a list of origins scheme://host[:port] without a path, or *"
         case .rules: "a list of rules such as 'ip=10.0.0.0/8 -* +get'"
         case .routes: "a list of routes such as [{prefix: \"user:\", pool: users}, {pool: main}]"
+        case .move: "the name of a pool, or a mapping such as {pool: new, hash_tag: jobs, standalone: true}"
         case .faults: "a list of faults such as [{type: error, percentage: 5, commands: [GET]}]"
         }
     }
@@ -117,6 +123,7 @@ package enum SettingType: Equatable, Sendable {
         case .rules: "rule,..."
         case .routes: "routes"
         case .faults: "faults"
+        case .move: "pool"
         }
     }
 }

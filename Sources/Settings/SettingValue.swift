@@ -49,6 +49,7 @@ package enum SettingValue: Equatable, Sendable {
             return list(listeners.map(\.description))
         case .ranges(let ranges): return list(ranges.map(\.description))
         case .texts(let texts): return list(texts)
+        case .routes(let routes) where type == .move: return routes.first?.yaml ?? QuotedText.yaml("")
         case .routes(let routes): return "[" + routes.map(\.yaml).joined(separator: ", ") + "]"
         case .faults(let faults): return "[" + faults.map(\.yaml).joined(separator: ", ") + "]"
         case .rules(let rules): return list(rules.map { $0.text(showsLogin: showsSecrets) })

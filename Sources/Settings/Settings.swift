@@ -39,6 +39,8 @@ package struct Settings: Sendable, Equatable {
     package var source: Source
     package var sentinel: Sentinel
     package var redis: Redis
+    /// Whether that one pool has `moves_to`.
+    package var isMoving = false
     /// All pools; never empty.
     package var pools: [Pool]
     /// All services; never empty. The first one serves listeners without a name.

@@ -2,7 +2,7 @@ import Access
 
 /// The settings with their sources.
 package struct LoadedSettings: Sendable {
-    package let settings: Settings
+    package private(set) var settings: Settings
     package let resolved: ResolvedSettings
     /// All files that were read, and the files named in settings that take effect on a reload, such as certificates.
     package let files: [String]
@@ -21,6 +21,16 @@ package struct LoadedSettings: Sendable {
 
     /// The effective configuration for people and for `--config`, with secrets masked; see ``ResolvedSettings/yaml``.
     package var yaml: String { resolved.yaml }
+
+    /// Returns the settings after these cutovers: the old pools are gone, and whatever led to one leads to its target.
+    package func following(_ cutovers: [Settings.PlannedMove]) -> LoadedSettings {
+        guard !cutovers.isEmpty else { return self }
+        var list = PoolList(Settings.Pool.all(resolved), moved: Set(cutovers.map(\.source.name)))
+        var next = self
+        next.settings.services = Settings.Service.all(resolved, &list)
+        next.settings.pools = list.all
+        return next
+    }
 }
 
 extension Settings {
@@ -38,6 +48,7 @@ extension Settings {
         settings.readTokens(resolved, noting, &errors)
         settings.kubernetes = Settings.Kubernetes(resolved, input, &errors)
         errors += SettingsValidation(settings, resolved, isComplete: !errors.hasErrors).errors
+        errors += MoveValidation(settings: settings, resolved: resolved).errors
         let documents = input.documents
         // What is wrong with documents may be the cause.
         guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }) }
@@ -139,14 +150,21 @@ extension Settings.Pool {
             var names = sentinel.masterNames
             if case .fixed(let servers) = source { names = [names.first ?? servers.map(\.description).joined(separator: ",")] }
             if case .cluster = source { names = [names.first ?? "cluster"] }
-            pools = names.map { Self(name: $0, isDescribed: false, source: source, sentinel: sentinel, redis: redis) }
+            pools = names.map {
+                Self(name: $0, isDescribed: false, source: source, sentinel: sentinel, redis: redis, move: Settings.Move(values, of: $0))
+            }
         }
         for name in described {
             let own = values.ofPool(name)
             var sentinel = Settings.Sentinel(own)
             if sentinel.masterNames.isEmpty { sentinel.masterNames = [SettingKey.sentinelMasterNames.defaultText] }
-            pools.append(Self(name: name, isDescribed: true, source: Settings.Source(own), sentinel: sentinel, redis: Settings.Redis(own)))
+            pools.append(
+                Self(
+                    name: name, isDescribed: true, source: Settings.Source(own), sentinel: sentinel, redis: Settings.Redis(own),
+                    move: Settings.Move(own, of: name)))
         }
+        // The fence of a cutover does not reach the replicas.
+        for index in pools.indices where pools[index].move != nil { pools[index].redis.reading.policy = .master }
         return pools
     }
 }

@@ -20,6 +20,8 @@ package final class RoutePublisher {
     /// Whether the next route leads to other servers. Until it opens, the present one is used, and has a history.
     private var awaitsOtherServers = false
     weak var replication: ReplicationWatch?
+    /// Called before the route leads to another master, in time for a hold.
+    var willOpen: (() -> Void)?
 
     init(pool: Int, to sink: any RouteSink, _ log: Logger) {
         self.pool = pool
@@ -41,6 +43,7 @@ package final class RoutePublisher {
         let isOfOtherServers = exchange(&awaitsOtherServers, with: false)
         guard exchange(&place, with: next) != next else { return round.generation }
         if isOfOtherServers { replication?.forgetHistory() }
+        willOpen?()
         replication?.routeWillOpen()
         let actions = round.routed(to: next)
         // The fence comes first: nothing that ends now may let the former route be used once more.

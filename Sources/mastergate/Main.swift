@@ -60,7 +60,7 @@ struct Mastergate: ParsableCommand {
         subcommands: [
             RunCommand.self, DemoCommand.self, CheckConfigCommand.self, ConvertConfigCommand.self, ReferenceCommand.self, HealthCommand.self,
             StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self, ResumeCommand.self,
-            RulesCommand.self,
+            RulesCommand.self, MigrateCommand.self,
         ],
         defaultSubcommand: RunCommand.self)
 

@@ -23,6 +23,7 @@ import Testing
         "Gateway": ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"],
         "Settings": ["Rendering", "Access", "Bytes", "CYAML"],
         "Observability": ["RESP", "Bytes"],
+        "Migration": ["RESP"],
         "Compression": ["Bytes", "CZlib"],
         "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
@@ -39,7 +40,8 @@ import Testing
             "WebSocket", "Access", "RESP", "Bytes",
         ],
         "Watch": [
-            "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings", "Observability", "Access",
+            "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings",
+            "Observability", "Access",
             "RESP",
             "Bytes",
             "Logging",
@@ -51,9 +53,14 @@ import Testing
             "Kubernetes",
             "Sentinel", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
+        "Migrator": [
+            "Migration", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Sentinel", "Settings", "Observability", "Access", "RESP",
+            "Bytes",
+        ],
         "LocalCluster": ["EventLoop", "RESP", "Bytes", "Glibc"],
         "mastergate": [
-            "Proxy", "HTTPFrontend", "Watch", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes", "ArgumentParser", "Logging",
+            "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+            "ArgumentParser", "Logging",
             "Glibc",
         ],
     ]

@@ -14,7 +14,12 @@ public struct DisownedRequests {
     /// Whether the server was asked to end blocking commands, so that those that ended have taken nothing.
     private let endsWaits: Bool
 
-    public init(endsWaits: Bool = false) { self.endsWaits = endsWaits }
+    private let expectsFence: Bool
+
+    public init(endsWaits: Bool = false, expectsFence: Bool = false) {
+        self.endsWaits = endsWaits
+        self.expectsFence = expectsFence
+    }
 
     /// Bytes received of the current reply.
     public var partialBytes: Int { partial.count }
@@ -28,7 +33,8 @@ public struct DisownedRequests {
     /// Adds the reply to `request`. `rest` is the part that was not passed to ``append(_:)``.
     public mutating func answered(_ owner: RequestLedger.Owner, _ request: [UInt8], _ rest: Span<UInt8>, kinds: CommandKinds) {
         let reply = takeReply(rest)
-        let isServersWord = KeptRequest.kind(of: request.span, kinds).isAnsweredByServer
+        let kind = KeptRequest.kind(of: request.span, kinds)
+        let isServersWord = kind.isAnsweredByServer || expectsFence && kind.callsScript && NotMasterReply.isOfFence(reply.span)
         let ranNot =
             isServersWord
             && (NotMasterReply.matches(reply.span) || NotMasterReply.isForcedUnblocking(reply.span)

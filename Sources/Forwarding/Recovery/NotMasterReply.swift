@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 
 /// The error replies of a server that ran nothing because it is not a usable master.
 ///
@@ -15,6 +16,12 @@ public enum NotMasterReply {
     /// Returns whether `reply` says that nothing ran because the server is a replica, or its data is not ready.
     public static func matches(_ reply: Span<UInt8>) -> Bool {
         isReadOnly(reply) || reply.begins(with: "-LOADING ") || reply.begins(with: "-MASTERDOWN ") || reply.begins(with: "-REDIRECT ")
+    }
+
+    /// Returns whether `reply` has the very words of a server that a migration has fenced. Ask only where a fence is expected: a script
+    /// could return them after a write.
+    public static func isOfFence(_ reply: Span<UInt8>) -> Bool {
+        (isReadOnly(reply) || reply.begins(with: "-MASTERDOWN ")) && ErrorOrigin.isRefusalOfScript([UInt8](reply))
     }
 
     /// Returns whether `reply` says that a node of a cluster ran nothing: it does not own the slot, or cannot serve it now.

@@ -74,6 +74,7 @@ public struct ClientSession: ~Copyable {
     public var mayReceivePushes: Bool { pinBox?.session.mayReceivePushes ?? false }
     /// Whether an error as the next reply on the own link would be the server's own, not a script's.
     public var isNextAnsweredByServer: Bool { pinBox?.sent.firstKind?.isAnsweredByServer ?? false }
+    public var isNextScript: Bool { pinBox?.sent.firstKind?.callsScript ?? false }
     /// Whether the client awaits one reply on its own link, and has no state there.
     public var awaitsOneReplyAlone: Bool { pinBox.map { $0.session.awaited.count == 1 && $0.session.leavesNothing } ?? false }
     /// Whether a part of an incomplete request was sent to Redis.

@@ -33,6 +33,8 @@ public struct SharedLinkSession: ~Copyable {
     public struct Trust {
         /// Whether an error such as `-READONLY` shows that the server is no usable master.
         public var believesDenials: Bool
+        /// Whether a migration may fence the server, so that its refusal of a script is believed too.
+        public var expectsFence: Bool
         /// Whether `-NOREPLICAS` is temporary: the master was promoted a moment ago.
         public var awaitsReplicas: Bool
         /// Whether the server was asked to end blocking commands, so that `-UNBLOCKED` shows that nothing was taken.
@@ -47,13 +49,14 @@ public struct SharedLinkSession: ~Copyable {
         let clientTally: CommandTally?
 
         public init(
-            believesDenials: Bool, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false,
+            believesDenials: Bool, expectsFence: Bool = false, awaitsReplicas: Bool = false, endsWaits: Bool = false, isClusterNode: Bool = false,
             isReplica: Bool = false, isShared: Bool = false, clientTally: CommandTally? = nil
         ) {
             (self.isReplica, self.isShared) = (isReplica, isShared)
             self.clientTally = clientTally
             self.isClusterNode = isClusterNode
             self.believesDenials = believesDenials
+            self.expectsFence = expectsFence
             self.awaitsReplicas = awaitsReplicas
             self.endsWaits = endsWaits
         }
@@ -262,7 +265,7 @@ public struct SharedLinkSession: ~Copyable {
         switch outcome.refusal {
         case .denied(let isReadOnly) where trust().believesDenials:
             guard let (owner, request) = ledger.takeFirst() else { break }
-            var disowned = DisownedRequests(endsWaits: trust().endsWaits)
+            var disowned = DisownedRequests(endsWaits: trust().endsWaits, expectsFence: trust().expectsFence)
             disowned.refused(owner, transaction: request)
             self.disowned = disowned
             return .denied(isReadOnly: isReadOnly, next: start)
@@ -319,6 +322,7 @@ public struct SharedLinkSession: ~Copyable {
             if nextKind.callsScript { return NotMasterReply.isOfClusterNode(toScript: error, isReplica: trust.isReplica) ? .refuses : .passes }
             return NotMasterReply.isOfClusterNode(error) || (trust.endsWaits && NotMasterReply.isUnblocking(error)) ? .refuses : .passes
         }
+        if trust.expectsFence, trust.believesDenials, nextKind.callsScript, NotMasterReply.isOfFence(error) { return .denies }
         guard nextKind.isAnsweredByServer else { return .passes }
         if NotMasterReply.wantsReplicas(error) { return trust.awaitsReplicas && ledger.isNextAlone ? .lacksReplicas : .passes }
         if trust.endsWaits { return NotMasterReply.isUnblocking(error) ? .denies : .passes }
@@ -336,7 +340,7 @@ public struct SharedLinkSession: ~Copyable {
             return .lacksReplicas(owner, request: request, next: next)
         }
         tally.countError(KeptRequest.kind(of: request.span, kinds))
-        var disowned = DisownedRequests(endsWaits: trust.endsWaits)
+        var disowned = DisownedRequests(endsWaits: trust.endsWaits, expectsFence: trust.expectsFence)
         disowned.answered(owner, request, error, kinds: kinds)
         self.disowned = disowned
         return .denied(isReadOnly: NotMasterReply.isReadOnly(error), next: next)

@@ -1,3 +1,4 @@
+import Forwarding
 import Observability
 import Watch
 
@@ -22,6 +23,7 @@ enum Readiness {
     /// Returns why `pool` cannot be used; nil if it can.
     static func problem(of pool: WatchedPool, _ control: ControlPlane) -> String? {
         let routes = pool.context.routes
+        if routes.holds.contains(.move) { return control.moves.problem(of: pool) ?? Hold.move.reason }
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
         let masterProblem = pool.watch.masterProblem.map { "the master \($0)" }
         if pool.watch.topology.masterState == .loading { return masterProblem }
@@ -74,6 +76,7 @@ enum Readiness {
         if let problem = pool.watch.masterProblem { return "the master \(problem)" }
         if let problem = pool.watch.cluster?.problem ?? control.pools.writeFacts(of: pool).compactMap(\.problem).first { return problem }
         if pool.watch.topology.isPaused { return "paused" }
+        if let problem = control.moves.problem(of: pool) { return problem }
         return pool.settings.source == .sentinels && !pool.watch.topology.hasQuorum
             ? "no majority of sentinels answers" : pool.watch.topology.failoverObstacle
     }

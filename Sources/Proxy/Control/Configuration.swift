@@ -7,10 +7,11 @@ import Settings
 final class Configuration {
     /// Settings that were read again, and are not in force yet.
     struct Candidate {
+        fileprivate let written: LoadedSettings
         let loaded: LoadedSettings
         let changedKeys: [String]
-        /// The files as they were then. A later change needs another reload.
-        fileprivate let stamps: [FileStamp?]
+        /// The files as they were then; nil if none was read. A later change needs another reload.
+        fileprivate let stamps: [FileStamp?]?
     }
 
     /// Why none of the new settings is applied.
@@ -18,7 +19,10 @@ final class Configuration {
         let reasons: [String]
     }
 
+    /// The settings in force: the written ones, after the cutovers.
     private(set) var current: LoadedSettings
+    private(set) var written: LoadedSettings
+    private var cutovers: [Settings.PlannedMove] = []
     private let threshold: LogThreshold
     let problems: RecentProblems
     let logWriter: LogWriter
@@ -34,6 +38,7 @@ final class Configuration {
         _ load: @escaping (FollowedObjects) throws(SettingsErrors) -> LoadedSettings
     ) {
         current = loaded
+        written = loaded
         self.threshold = threshold
         self.problems = problems
         self.logWriter = logWriter
@@ -64,14 +69,30 @@ final class Configuration {
         } catch {
             throw Refusal(reasons: error.errors.map(\.description))
         }
-        let change = SettingsChange(from: current, to: fresh)
+        let change = SettingsChange(from: written, to: fresh)
         guard change.errors.isEmpty else { throw Refusal(reasons: change.errors.map(\.description)) }
-        return Candidate(loaded: fresh, changedKeys: change.keys.map(\.path), stamps: fresh.files.map { FileStamp($0) })
+        return Candidate(
+            written: fresh, loaded: fresh.following(cutovers(in: fresh)), changedKeys: change.keys.map(\.path),
+            stamps: fresh.files.map { FileStamp($0) })
+    }
+
+    func noteCutover(of move: Settings.PlannedMove) { cutovers.append(move) }
+
+    /// Returns the settings after all cutovers so far. No file is read, because a mistake there must not keep clients from moving.
+    func afterCutovers() -> Candidate {
+        Candidate(written: written, loaded: written.following(cutovers(in: written)), changedKeys: ["moves_to"], stamps: nil)
+    }
+
+    private func cutovers(in loaded: LoadedSettings) -> [Settings.PlannedMove] {
+        loaded.settings.plannedMoves.filter { cutovers.contains(where: $0.continues) }
     }
 
     func adopt(_ candidate: Candidate) {
         current = candidate.loaded
-        stamps = candidate.stamps
+        written = candidate.written
+        cutovers = cutovers(in: written)
+        guard let read = candidate.stamps else { return }
+        stamps = read
         isLastReadingGood = true
     }
 

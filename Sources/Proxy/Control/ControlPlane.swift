@@ -57,6 +57,7 @@ final class ControlPlane {
     var lastQuestion = 0
     private(set) lazy var polls = Polls(loop)
     private(set) lazy var reloads = Reloads(self)
+    private(set) lazy var moves = Moves(self)
     private(set) lazy var former = FormerProcess(loop)
     var tenure = Tenure.inCharge
     /// The names of the pools for which an operator awaits a failover.
@@ -88,6 +89,7 @@ final class ControlPlane {
         loop.slept = { [unowned self] in loopSlept($0) }
         noteDocumentProblems(since: [])
         pools.apply(settings, tls) { _ in }
+        moves.start()
         routingChanged()
         followDocuments()
     }
@@ -104,6 +106,7 @@ final class ControlPlane {
 
     func stop() {
         documents?.stop()
+        moves.stop()
         pools.stop()
     }
 
@@ -163,6 +166,8 @@ final class ControlPlane {
     func settingsChanged(_ tls: TLSContexts) {
         noteServiceNames()
         self.tls = tls
+        moves.stop()
+        defer { moves.start() }
         pools.apply(settings, tls) { beginning in
             while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
             // Clients that move to a new pool must find it paused at once: they may have waited for longer than a failover may take.
@@ -293,6 +298,7 @@ struct ControlDoor: ControlEvents {
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
             guard !control.pools.all[pool].isGone else { return }
             control.pools.all[pool].watch.masterDoubted("a reply that no master gives")
+            control.moves.ask()
         }
     }
 

@@ -49,19 +49,30 @@ final class Reload {
         }
     }
 
+    /// Applies the cutovers of `moves_to`. Former processes see those by themselves.
+    func beginCutover() {
+        let candidate = configuration.afterCutovers()
+        holdPools(for: candidate) { [self] in
+            configuration.adopt(candidate)
+            control.settingsChanged(tls)
+            releasePools()
+        }
+    }
+
     /// Refuses other servers unless the clients of every process will follow.
     private func checkOtherProcesses(for candidate: Configuration.Candidate) {
         let hasOthers = control.tenure.isShared || control.former.isRunning
         guard hasOthers, Destinations(control.settings).conflict(with: Destinations(candidate.loaded.settings)) else {
-            return holdPools(for: candidate)
+            return holdPools(for: candidate) { [self] in tellFormerProcess(of: candidate) }
         }
         guard !control.tenure.isShared else { return refuse(["servers and routes cannot change during an upgrade"]) }
         control.former.give(.check) { [self] answer in
-            if let problem = answer.problem { refuse([problem]) } else { holdPools(for: candidate) }
+            if let problem = answer.problem { return refuse([problem]) }
+            holdPools(for: candidate) { [self] in tellFormerProcess(of: candidate) }
         }
     }
 
-    private func holdPools(for candidate: Configuration.Candidate) {
+    private func holdPools(for candidate: Configuration.Candidate, then proceed: @escaping () -> Void) {
         held = control.pools.losingLinks(by: candidate.loaded.settings)
         for pool in held { pool.context.routes.hold(.reload) }
         tellWorkers(replaced: held)
@@ -70,13 +81,17 @@ final class Reload {
         let limit = min(ControlPlane.quietLimitMilliseconds, control.settings.failover.holdMilliseconds / 2)
         control.awaitReplies(from: held, until: control.loop.nowMilliseconds + limit) { [self] owed in
             if owed > 0 { log.warning("the reload cuts off commands that the former servers have not answered", metadata: ["commands": "\(owed)"]) }
-            control.former.give(candidate.changedKeys.isEmpty ? .reread : .reload) { [self] answer in
-                if let problem = answer.problem, !problems.contains(problem) {
-                    log.error("the reload may not hold for all clients", metadata: ["error": "\(problem)"])
-                    problems.append(problem)
-                }
-                apply(candidate)
+            proceed()
+        }
+    }
+
+    private func tellFormerProcess(of candidate: Configuration.Candidate) {
+        control.former.give(candidate.changedKeys.isEmpty ? .reread : .reload) { [self] answer in
+            if let problem = answer.problem, !problems.contains(problem) {
+                log.error("the reload may not hold for all clients", metadata: ["error": "\(problem)"])
+                problems.append(problem)
             }
+            apply(candidate)
         }
     }
 
@@ -98,6 +113,10 @@ final class Reload {
         for warning in configuration.current.allWarnings where !formerWarnings.contains(warning) { log.warning("\(warning)") }
         control.noteDocumentProblems(since: former.documentProblems)
         configuration.applyLogLevel()
+        releasePools()
+    }
+
+    private func releasePools() {
         // The watches publish maps and cut links at the end of the turn, and that must come first.
         control.loop.atTurnEnd { [self] in
             for pool in held { pool.context.routes.release(.reload) }

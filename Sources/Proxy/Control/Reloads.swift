@@ -3,6 +3,7 @@ final class Reloads {
     private unowned let control: ControlPlane
     private var waiting: [(Reload.Outcome) -> Void] = []
     private var isRunning = false
+    private var isCutoverDue = false
 
     init(_ control: ControlPlane) { self.control = control }
 
@@ -19,15 +20,22 @@ final class Reloads {
         }
     }
 
+    /// Leads the clients of pools that have moved to their targets.
+    func followCutovers() {
+        isCutoverDue = true
+        runNext()
+    }
+
     private func runNext() {
-        guard !isRunning, !waiting.isEmpty else { return }
+        guard !isRunning, isCutoverDue || !waiting.isEmpty else { return }
         isRunning = true
-        let served = exchange(&waiting, with: [])
+        let isCutover = exchange(&isCutoverDue, with: false)
+        let served = isCutover ? [] : exchange(&waiting, with: [])
         let reload = Reload(control) { [self] outcome in
             for done in served { done(outcome) }
             isRunning = false
             runNext()
         }
-        reload.begin()
+        if isCutover { reload.beginCutover() } else { reload.begin() }
     }
 }

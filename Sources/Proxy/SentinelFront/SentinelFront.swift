@@ -28,7 +28,8 @@ final class SentinelFront {
         }
     }
 
-    var settings: Settings { control.settings }
+    /// As written, so that clients still find a master by its name after a cutover.
+    var settings: Settings { control.configuration.written.settings }
 
     private func admit(_ accepted: AcceptedSocket) {
         if let ip = accepted.peer.ip, !settings.listen.allowlist.contains(ip) { return accepted.refuse(with: []) }

@@ -434,7 +434,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Which errors of this server are trusted.
     private func trust(for user: (any FrontConnection)?) -> SharedLinkSession.Trust {
         SharedLinkSession.Trust(
-            believesDenials: pool.believesDenials, awaitsReplicas: pool.awaitsReplicas, endsWaits: link?.isUnblocking == true,
+            believesDenials: pool.believesDenials, expectsFence: pool.settings.isMoving, awaitsReplicas: pool.awaitsReplicas,
+            endsWaits: link?.isUnblocking == true,
             isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, isShared: !isOwn && !isDedicated,
             clientTally: otherPool(of: user)?.tally)
     }

@@ -10,6 +10,8 @@ public struct UpstreamSettings: Sendable {
     let failover: Settings.Failover
     var login: ChangingLogin.Login
     var verifiesRole: Bool
+    /// Whether the pool has `moves_to`.
+    package var isMoving: Bool
     public var linksMax: Int
     /// Name of shared links; none when empty.
     var sharedLinkName: [UInt8]
@@ -65,6 +67,7 @@ public struct UpstreamSettings: Sendable {
     package init(_ settings: Settings) {
         (redis, client, failover) = (settings.redis, settings.client, settings.failover)
         login = ChangingLogin.Login(settings.redis.credentials)
+        isMoving = settings.isMoving
         verifiesRole = settings.source.verifiesRole
         confirmsWrites = settings.redis.writes.areConfirmed
         let reading = settings.redis.reading

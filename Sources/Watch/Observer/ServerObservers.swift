@@ -19,6 +19,9 @@ final class ServerObservers {
         return interest
     }
 
+    /// Returns the name that the certificate of an observed server must carry.
+    func serverName(of server: Endpoint) -> String? { observers[server]?.serverName }
+
     func closeUnused() {
         for (server, observer) in observers where observer.isUnused {
             observer.close()

@@ -56,6 +56,8 @@ package final class ReplicationWatch {
     private weak var successor: ReplicationWatch?
     /// Whether the master has given its slots away, so that nobody will take over.
     private var isRetired = false
+    /// Whether a migration has fenced the master, and its target has all writes.
+    private var hasMoved = false
     /// Whether the master has replicas, or may get some. Without them it has no stream, and is not asked.
     var expectsReplicas = true { didSet { if expectsReplicas, !oldValue { connect() } } }
     /// The server that the route leads to. Set it before the route opens.
@@ -104,6 +106,7 @@ package final class ReplicationWatch {
 
     /// Called before the loops hear of it.
     func routeOpens(to address: SocketAddress, serverName: String, generation: UInt64) {
+        hasMoved = false
         if address != process?.address {
             if !confirms { admission.open() }
             goodReplicasDueAt = now + limit / 4 * 3
@@ -127,6 +130,9 @@ package final class ReplicationWatch {
         admission.open()
         connect()
     }
+
+    /// Confirms all that the master has answered: the replicas of the migration's target have it, and the master's own will tell no more.
+    func dataMoved() { if !exchange(&hasMoved, with: true) { connect() } }
 
     /// Notes that the next route leads to servers that have nothing to do with the present one.
     func forgetHistory() {
@@ -166,8 +172,11 @@ package final class ReplicationWatch {
         // A loop waits for its round until its links are cut, so only one for links that will be may go unanswered.
         let asked = all.filter { if case .round(_, let generation) = $0.request { generation == place?.generation && !hasEnded } else { true } }
         if let successor { return successor.add(asked) }
-        guard !isRetired else {
+        guard !isRetired, !hasMoved else {
             for one in asked {
+                if case .round(let ticket, let generation) = one.request {
+                    context.events.tell(loop: one.loop, .confirmed(ticket: ticket, generation: generation), ofPool: one.pool)
+                }
                 if case .settle(let ticket, _, _, _) = one.request {
                     context.events.tell(loop: one.loop, .settled(ticket: ticket, time: nil), ofPool: one.pool)
                 }

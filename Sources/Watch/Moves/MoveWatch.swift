@@ -1,0 +1,114 @@
+import Bytes
+import EventLoop
+import Forwarding
+import Logging
+import Migration
+import RESP
+import Sentinel
+import Settings
+
+/// Looks out for the cutover of one `moves_to`: for the fence at the source, and for the record at the target.
+///
+/// A master that is new to this instance may be a leftover of the old servers, so it gets no command until the target has denied the move.
+/// After the move, the watch only restores a record that gets lost.
+package final class MoveWatch {
+    package let move: Settings.PlannedMove
+    /// The pool and the services' copies of it; empty after the move.
+    private let sources: [WatchedPool]
+    private let target: WatchedPool
+    private let moved: () -> Void
+    private lazy var records = TargetRecords(target, MoveRecord(identity: move.identity)) { [unowned self] in decide() }
+    private var roles: [Endpoint: RepeatedQuestion] = [:]
+    private var fenced: Set<Endpoint> = []
+    private var lostMaster: Endpoint?
+    private var timer: LoopTimer?
+    private var loggedProblem: String?
+    package private(set) var hasMoved: Bool
+
+    package init(_ move: Settings.PlannedMove, sources: [WatchedPool], target: WatchedPool, moved: @escaping () -> Void) {
+        self.move = move
+        self.sources = sources
+        self.target = target
+        self.moved = moved
+        hasMoved = sources.isEmpty
+        for source in sources { source.context.routes.willOpen = { [unowned self] in holdUntilTargetAnswers() } }
+        let interval = move.source.redis.probeIntervalMilliseconds
+        timer = LoopTimer(target.context.loop, milliseconds: interval, repeating: true) { [unowned self] in ask() }
+        ask()
+    }
+
+    /// Why this instance cannot tell where the clients belong; nil if it can.
+    package var problem: String? {
+        guard !hasMoved else { return nil }
+        if verdict == .nowhere { return "a migration has fenced the master, but the pool \(target.name) has no complete copy; check moves_to" }
+        return records.problem.map { "the record of moves_to in the pool \(target.name) is out of reach (\($0)); mend that, or remove moves_to" }
+    }
+
+    package func stop() {
+        timer = nil
+        records.close()
+        for question in roles.values { question.close() }
+        for source in sources { source.context.routes.willOpen = nil }
+    }
+
+    package func ask() {
+        records.read()
+        guard let source = sources.first else { return }
+        // An instance that starts after the fence adopts no master, so the sentinels' claims count.
+        let topology = source.watch.topology
+        let claims = topology.master.map { [$0] } ?? topology.sentinels.compactMap(\.claim)
+        let servers = Set(source.settings.source.servers + claims.map(\.endpoint))
+        for server in roles.keys where !servers.contains(server) { roles.removeValue(forKey: server)?.close() }
+        fenced.formIntersection(servers)
+        for server in servers {
+            if roles[server] == nil { roles[server] = RepeatedQuestion(source.context, server) }
+            roles[server]?.ask(["ROLE"]) { [unowned self] in roleAnswered($0, by: server) }
+        }
+    }
+
+    private var verdict: MoveVerdict {
+        MoveVerdict(isSourceFenced: !fenced.isEmpty, records: records.states, haveAllAnswered: records.haveAllAnswered)
+    }
+
+    private func roleAnswered(_ reply: ReplyValue, by server: Endpoint) {
+        if let error = reply.errorText {
+            // A master that restarts from a fresh configuration file has no fence.
+            let isInUse = sources.first?.context.replication.master == server
+            if isInUse, !error.hasPrefix("BUSY"), exchange(&lostMaster, with: server) != server { holdUntilTargetAnswers() }
+            return
+        }
+        if lostMaster == server { lostMaster = nil }
+        if !SourceFence.isShown(byRole: reply) {
+            fenced.remove(server)
+        } else if fenced.insert(server).inserted {
+            holdUntilTargetAnswers()
+        }
+    }
+
+    private func holdUntilTargetAnswers() {
+        hold()
+        records.forgetAnswers()
+        records.read()
+    }
+
+    private func hold() { for source in sources { source.context.routes.hold(.move) } }
+
+    private func releaseHeldReplies() {
+        for replication in sources.map(\.context.replication) where replication.master.map(fenced.contains) == true { replication.dataMoved() }
+    }
+
+    private func decide() {
+        if verdict == .target { releaseHeldReplies() }
+        guard !hasMoved else { return records.writeMoved() }
+        if exchange(&loggedProblem, with: problem) == nil, let problem { sources.first?.context.log.warning("\(problem)") }
+        switch verdict {
+        case .source: for source in sources { source.context.routes.release(.move) }
+        case .targetOnceRecorded: records.writeMoved()
+        case .target:
+            hasMoved = true
+            hold()
+            moved()
+        case .unknown, .nowhere: break
+        }
+    }
+}

@@ -1,0 +1,42 @@
+import ArgumentParser
+import Migration
+import Migrator
+import Settings
+
+/// `mastergate migrate`: moves a pool's data and clients to the pool that its `moves_to` names.
+struct MigrateCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "migrate", abstract: "Copy a live dataset to the pool that moves_to names, and cut over with clients connected.",
+        discussion: """
+            Reads the same configuration as the running instances, which all need moves_to first. By default it checks, copies, verifies \
+            and rehearses, changes nothing at the source, and prints the expected pause.
+            """)
+
+    private static let pauseRange = 100...20_000
+
+    @Argument(help: "The pool to move; without it, the only one with moves_to") var pool: String?
+    @Option(help: ArgumentHelp("Read settings from this YAML file (MASTERGATE_CONFIG)", valueName: "file")) var config: String?
+    @Flag(help: "After the copy, fence the old master for good, so that all instances move their clients") var cutover = false
+    @Flag(help: "Undo an unfinished run: end it, rearm the sentinels, and remove its copy from the target") var abort = false
+    @Option(help: ArgumentHelp("The longest time for which writes may wait", valueName: "duration")) var pause = "900ms"
+
+    func run() throws {
+        guard !cutover || !abort else { throw ValidationError("give --cutover or --abort, not both") }
+        guard let milliseconds = SettingType.milliseconds(pause, in: Self.pauseRange) else {
+            throw ValidationError("--pause \(pause): expected a duration from 100ms to 20s")
+        }
+        let settings = try SettingsSource(config: config).loadOrExit().settings
+        let goal: MigrationRun.Goal = abort ? .abort : cutover ? .cutover : .rehearsal
+        let driver = try MigrationDriver(move(in: settings), settings, goal, PauseBudget(pauseMilliseconds: milliseconds))
+        guard driver.run() else { throw ExitCode.failure }
+    }
+
+    private func move(in settings: Settings) throws -> Settings.PlannedMove {
+        let moves = settings.plannedMoves.filter { pool == nil || $0.source.name == pool }
+        guard let move = moves.first else {
+            throw ValidationError("the configuration has no pools.\(pool ?? "NAME").moves_to; set it to the new pool, and reload every instance")
+        }
+        guard moves.count == 1 else { throw ValidationError("name the pool to move: \(moves.map(\.source.name).joined(separator: " or "))") }
+        return move
+    }
+}

@@ -1,0 +1,431 @@
+"""`mastergate migrate` moves a live dataset, and instances with `moves_to` follow with their clients."""
+
+import os
+import subprocess
+import time
+from unittest import mock
+
+import pytest
+import servers
+from clients import RESP2, is_error
+from matrix import expect, expect_equal, needs_version, promise
+from migrations import STEPS, Move, output_of, restart
+from processes import HOST, eventually, wait_until
+from selection import thorough
+from stages import CALM
+from topologies import OneServer
+
+LIBRARY = "#!lua name=greetings\nredis.register_function('greet', function() return 'hello' end)"
+LATER = 4_000_000_000_000
+DATASET = [
+    ["SET", "text", "a\r\nb", "PXAT", LATER],
+    ["SET", "", ""],
+    ["SET", b"\xff\x00", "binary"],
+    ["RPUSH", "list", *range(1500)],
+    ["SADD", "set", *(f"m{number}" for number in range(1500))],
+    ["HSET", "hash", *range(3000)],
+    ["ZADD", "scores", 0.1, "a", "-inf", "b", 1e300, "c"],
+    ["PFADD", "visitors", "a", "b"],
+    ["XGROUP", "CREATE", "empty", "group", 0, "MKSTREAM"],
+    *(["XADD", "stream", f"{number}-1", "field", number] for number in range(1, 13)),
+    ["XGROUP", "CREATE", "stream", "group", 0],
+    ["XREADGROUP", "GROUP", "group", "worker", "COUNT", 3, "STREAMS", "stream", ">"],
+    ["XDEL", "stream", "2-1", "12-1"],
+]
+READS = [
+    ["MGET", "text", "", b"\xff\x00", "key:99"],
+    ["PEXPIRETIME", "text"],
+    ["LRANGE", "list", 0, -1],
+    ["SORT", "set", "ALPHA"],
+    ["HMGET", "hash", *range(3000)],
+    ["ZRANGEBYSCORE", "scores", 0.1, 0.1],
+    ["PFCOUNT", "visitors"],
+    ["XPENDING", "empty", "group"],
+    ["XRANGE", "stream", "-", "+"],
+    ["XPENDING", "stream", "group"],
+]
+
+
+def alone(**variants):
+    """These promises need two sets of servers, so each starts its own."""
+    return promise(CALM, [RESP2], where=lambda layout: layout is OneServer, **variants)
+
+
+@pytest.fixture(autouse=True)
+def recent_server():
+    needs_version(7, 0, feature="a migration")
+
+
+def fill(server):
+    for command in DATASET:
+        server.direct.must(*command)
+    return [server.direct.must(*read) for read in READS]
+
+
+def status(gate):
+    return gate.admin("GET", "/?format=json")
+
+
+@alone(way=["server_to_sentinels", "sentinels_to_cluster", "server_to_tag", "sentinels_to_standalone"])
+def test_a_cutover_keeps_all_data_and_clients(cell, way):
+    with Move(cell) as move:
+        move.arrange(*way.split("_to_"))
+        before = fill(move.source)
+        move.load()
+        blocked = move.connect()
+        blocked.send("BLPOP", "jobs", 0)
+        subscriber = move.connect()
+        subscriber.must("SUBSCRIBE", "news")
+        output = move.migrate("--cutover")
+        expect("will follow: 2" in output, output)
+        move.check_writes()
+        client = move.connect()
+        expect_equal(client.pipeline(*READS), before, "the data")
+        client.must("RPUSH", "jobs", "one")
+        expect_equal(blocked.receive(), ["jobs", "one"], "the blocked client's reply")
+        subscriber.patience = 0.2
+        heard = eventually(lambda: client.must("PUBLISH", "news", "moved") is not None and subscriber.message() == ["message", "news", "moved"])
+        expect(heard, "the subscription is lost")
+        expect(is_error(move.source.direct.call("GET", "text"), "MASTERDOWN"), "the source still answers")
+        move.gates[0].await_ready()
+
+
+@alone(feature=["top_level", "confirmed_writes", "cache", "replica_reads", "prefix", "service"])
+def test_a_cutover_works_with_other_settings(cell, feature):
+    with Move(cell) as move:
+        move.arrange("sentinels", "sentinels")
+        move.settings |= {
+            "top_level": move.old.pool() | {"moves_to": "new", "pools": {"new": move.new.home.pool()}},
+            "confirmed_writes": {"writes.confirm": "replicas"},
+            "cache": {"cache.keys": ["key:*"]},
+            "replica_reads": {"redis.read_policy": "replica"},
+            "prefix": {"routes": [{"prefix": "script", "pool": "old"}, {"pool": "old"}]},
+            "service": {"services": {"shop": {"routes": [{"pool": "old"}], "writes.report_losses": False}}},
+        }[feature]
+        move.load()
+        reader = move.connect()
+        expect_equal([reader.call("GET", "key:1") for _ in range(3)], ["value:1"] * 3, "the value before")
+        move.migrate("--cutover")
+        move.target.direct.must("SET", "key:1", "new")
+        move.new.home.settle()
+        expect_equal(reader.call("GET", "key:1"), "new", "the value afterwards")
+        if feature == "replica_reads":
+            move.gates[-1].rewrite({"redis.read_policy": None})
+            move.gates[-1].command("RELOAD")
+        move.check_writes()
+
+
+@alone()
+def test_a_cutover_works_with_passwords_and_tls(cell):
+    with Move(cell) as move:
+        move.arrange(password=servers.PASSWORD)
+        pem = str(move.workspace.folder / "server.pem")
+        key = str(move.workspace.folder / "server.key")
+        request = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=redis -addext subjectAltName=IP:{HOST}"
+        subprocess.run([*request.split(), "-keyout", key, "-out", pem], check=True, capture_output=True)
+        for name, server in [("old", move.source), ("new", move.target)]:
+            port = move.workspace.port()
+            if is_error(server.direct.call("CONFIG", "SET", "tls-cert-file", pem, "tls-key-file", key, "tls-ca-cert-file", pem, "tls-port", port)):
+                pytest.skip("the server has no TLS")
+            move.settings["pools"][name] |= {"servers": [f"{HOST}:{port}"], "tls": True, "tls_ca": pem, "tls_cert": pem, "tls_key": key}
+        move.settings["pools"]["old"] |= {"password": servers.PASSWORD}
+        move.settings["pools"]["new"] |= {"user": servers.WRITER[0], "password": servers.WRITER[1]}
+        move.load()
+        expect("secret" not in move.migrate("--cutover"), "a password is printed")
+        move.check_writes()
+
+
+@alone(target=["server", "standalone"])
+def test_every_database_moves(cell, target):
+    with Move(cell) as move:
+        move.arrange(target=target)
+        if target == "standalone":
+            move.target.direct.must("SET", "stranger{b}", "stays")
+        move.serve()
+        client = move.connect()
+        client.pipeline(["SELECT", 1], ["SET", "key:1", "one"], ["SET", "traveller", "far"])
+        move.migrate()
+        output_of(move.disturb("pause", lambda: client.must("MOVE", "traveller", 15)), status=0)
+        expect_equal(client.pipeline(["GET", "key:1"], ["KEYS", "*"]), ["one", ["key:1"]], "database 1")
+        expect_equal(client.pipeline(["SELECT", 15], ["GET", "traveller"]), ["OK", "far"], "database 15")
+        expect_equal(client.pipeline(["SELECT", 0], ["GET", "key:1"], ["DBSIZE"]), ["OK", "value:1", 100], "database 0")
+        expect_equal(move.target.direct.must("EXISTS", "stranger{b}"), int(target == "standalone"), "another application's key")
+
+
+@alone()
+def test_the_last_changes_move_even_if_tracking_is_silent_about_them(cell):
+    with Move(cell) as move:
+        move.arrange()
+        fill(move.source)
+        changes = [["XACK", "stream", "group", "1-1"], ["FUNCTION", "LOAD", LIBRARY], ["PERSIST", "text"], ["DEL", "list"]]
+        output_of(move.disturb("pause", lambda: move.source.direct.pipeline(*changes)), status=0)
+        expect_equal(move.target.direct.must("XPENDING", "stream", "group")[0], 2, "the pending entries")
+        expect_equal(move.target.direct.pipeline(["FCALL", "greet", 0], ["TTL", "text"], ["EXISTS", "list"]), ["hello", -1, 0], "the rest")
+
+
+@alone()
+def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
+    programs = [os.environ.get(name) for name in ("REDIS8_SERVER", "VALKEY_SERVER")]
+    if not all(programs):
+        pytest.skip("needs REDIS8_SERVER and VALKEY_SERVER")
+    with Move(cell) as move:
+        with mock.patch("servers.program", side_effect=programs):
+            move.arrange()
+        before = fill(move.source)
+        move.source.direct.must("HPEXPIREAT", "hash", LATER, "FIELDS", 1, 2)
+        move.load()
+        expect("rebuilt by commands" in move.migrate("--cutover"), "nothing was rebuilt")
+        move.check_writes()
+        expect_equal(move.connect().pipeline(*READS), before, "the data")
+        expect_equal(move.connect().call("HPEXPIRETIME", "hash", "FIELDS", 2, 2, 4), [LATER, -1], "the fields' expiry")
+
+
+@alone()
+def test_a_rehearsal_changes_nothing_at_the_source(cell):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        move.source.direct.must("FUNCTION", "LOAD", LIBRARY)
+
+        def state():
+            return move.source.direct.must("DEBUG", "DIGEST"), (move.source.folder / "conf").read_text(), move.quorum()
+
+        before = state()
+        expect("expected pause:" in move.migrate(), "no pause is told")
+        expect_equal(state(), before, "the source")
+        expect("client|pause" not in move.source.calls(), "the source was paused")
+        move.source.direct.must("DEL", "key:1")
+        move.migrate()
+        expect_equal(move.target.direct.must("DEBUG", "DIGEST"), state()[0], "the second copy")
+
+
+def kill_at(cell, victim, step):
+    with Move(cell) as move:
+        move.arrange("sentinels", append_only=victim in ("source", "target"))
+        move.load()
+        run, stop = move.start_until(step, "--pause", "4s")
+        if victim == "migrate":
+            run.kill()
+            stop.close()
+        elif victim == "instance":
+            move.gates[0].process.kill()
+            move.serve(is_ready=False)
+        else:
+            restart({"source": move.source, "target": move.target, "sentinel": move.old.sentinel}[victim])
+        stop.proceed.set()
+        wait_until(lambda: run.child.poll() is not None, "the run has ended")
+        move.await_writes()
+        move.migrate("--cutover")
+        move.check_writes(allows_errors=victim not in ("migrate", "sentinel"))
+        expect_equal(move.target.direct.must("DBSIZE"), 101 + len(move.writers), "the keys at the target")
+
+
+@alone(step=list(STEPS))
+def test_a_killed_run_costs_no_write(cell, step):
+    kill_at(cell, "migrate", step)
+
+
+@alone(victim=["instance", "source", "target", "sentinel"], step=list(STEPS))
+@thorough
+def test_no_killed_process_costs_a_write(cell, victim, step):
+    kill_at(cell, victim, step)
+
+
+@alone(cause=["stall", "unpause"])
+def test_the_fence_fails_once_writes_have_gone_on(cell, cause):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        move.load()
+        run, stop = move.start_until("fence", "--pause", "3s" if cause == "stall" else "20s")
+        if cause == "unpause":
+            move.source.direct.must("CLIENT", "UNPAUSE")
+        move.await_writes()
+        stop.proceed.set()
+        expect("without a cutover" in output_of(run, status=0), "the first attempt has succeeded")
+        move.check_writes()
+
+
+@alone(target=["sentinels", "cluster"], step=["copy", "drain"])
+def test_a_failover_at_the_target_ends_the_run(cell, target, step):
+    with Move(cell) as move:
+        move.arrange("sentinels", target)
+
+        def fail_over():
+            move.new.home.replace_master()
+            wait_until(lambda: move.new.home.replicas[0].info("replication")["role"] == "master", "the replica is promoted")
+
+        move.expect_refusal(move.disturb(step, fail_over, "--pause", "3s"), "the pool new")
+        expect_equal(move.quorum(), 1, "the quorum")
+
+
+@alone()
+def test_a_failover_at_the_source_ends_the_run(cell):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        move.serve()
+        move.source.direct.must("SET", "text", "kept")
+        move.old.settle()
+        run = move.disturb("disarm", move.old.replace_master)
+        expect("failover" in output_of(run, status=1), "the cause is not told")
+        move.source.kill()
+        move.old.await_master()
+        move.source = move.old.master
+        wait_until(lambda: str(move.source.port) in move.old.sentinel.direct.must("SENTINEL", "MASTER", "mymaster"), "the failover is over")
+        expect_equal(move.connect().call("APPEND", "text", "!"), 5, "a write at the next master")
+        move.migrate("--cutover")
+        expect_equal(move.connect().call("GET", "text"), "kept!", "the value")
+
+
+@alone()
+@thorough
+def test_the_replicas_of_the_target_confirm_the_last_round(cell):
+    with Move(cell) as move:
+        move.arrange(target="sentinels")
+        move.expect_refusal(move.disturb("drain", move.new.home.replicas[0].process.freeze, "--pause", "1s"), "did not confirm")
+
+
+@alone(event=["eviction", "target_flush", "stranger", "source_flush", "swap"])
+def test_whatever_spoils_the_copy_ends_the_run(cell, event):
+    with Move(cell) as move:
+        move.arrange()
+        eviction = [["CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", 1], ["CONFIG", "SET", "maxmemory", 0]]
+        step, server, commands, words = {
+            "eviction": ("drain", move.target, eviction, "has evicted keys"),
+            "target_flush": ("drain", move.target, [["FLUSHALL"]], "FLUSHALL"),
+            "stranger": ("verify", move.target, [["SET", "key:7", "other"]], '"key:7" differs'),
+            "source_flush": ("pause", move.source, [["FLUSHDB"]], "FLUSHDB"),
+            "swap": ("pause", move.source, [["SWAPDB", 0, 1]], "SWAPDB"),
+        }[event]
+        move.expect_refusal(move.disturb(step, lambda: server.direct.pipeline(*commands)), words)
+
+
+@alone(obstacle=["keys", "tagged_keys", "database", "functions", "rights", "sentinels", "other_run"])
+def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
+    with Move(cell) as move:
+        move.arrange(target="cluster" if obstacle == "database" else "server")
+        if obstacle in ("tagged_keys", "functions"):
+            move.settings["pools"]["old"]["moves_to"] = {"pool": "new", "hash_tag": "b", "standalone": True}
+        server, command, words = {
+            "keys": (move.target, ["SET", "theirs", 1], 'not empty: it has the key "theirs"'),
+            "tagged_keys": (move.target, ["SET", "db3:{b}theirs", 1], 'not empty: it has the key "db3:{b}theirs"'),
+            "database": (move.source, ["MOVE", "key:1", 3], "keys in database 3"),
+            "functions": (move.source, ["FUNCTION", "LOAD", LIBRARY], "function library greetings"),
+            "rights": (move.source, ["ACL", "SETUSER", "default", "-replicaof"], "refuses REPLICAOF"),
+            "sentinels": (move.source, ["SUBSCRIBE", "__sentinel__:hello"], "sentinels watch"),
+            "other_run": (move.source, ["CLIENT", "SETNAME", "mastergate-migrate"], "another migration"),
+        }[obstacle]
+        client = server.connect()
+        move.callback(client.close)
+        client.must(*command)
+        move.expect_refusal(move.start("--cutover"), words)
+        output_of(move.start("--abort"), status=0)
+        expect_equal(move.target.direct.must("DBSIZE"), int(server is move.target), "the keys at the target")
+
+
+@alone()
+def test_a_module_type_is_refused_by_name(cell):
+    with Move(cell) as move:
+        move.arrange()
+        if is_error(move.source.direct.call("VADD", "vectors", "VALUES", 2, 1, 1, "a")):
+            pytest.skip("the server has no module with a type")
+        move.expect_refusal(move.start("--cutover"), '"vectors" has the type vectorset')
+
+
+@alone()
+def test_a_big_hot_key_is_refused_by_name(cell):
+    with Move(cell) as move:
+        move.arrange()
+        move.source.direct.must("SETRANGE", "big", 30_000_000, "x")
+        run = move.start("--cutover", "--pause", "900ms")
+        for _ in range(1_000_000):
+            if run.child.poll() is not None:
+                break
+            move.source.direct.pipeline(*[["SETBIT", "big", 0, bit] for bit in (0, 1)] * 100)
+        move.expect_refusal(run, '"big"', "--pause")
+
+
+@alone()
+def test_disarmed_sentinels_show_until_the_run_is_aborted(cell):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        gate = move.serve()
+        run, stop = move.start_until("pause")
+        expect(eventually(lambda: "migrate --abort" in status(gate)), "the status is silent")
+        output_of(move.start("--abort"), status=0)
+        stop.proceed.set()
+        move.expect_refusal(run, "is lost")
+        expect_equal(move.quorum(), 1, "the quorum")
+        expect_equal(move.target.direct.pipeline(["DBSIZE"], ["FUNCTION", "LIST"]), [0, []], "the target")
+        move.migrate("--cutover")
+        expect("cannot be aborted" in output_of(move.start("--abort"), status=1), "an abort after the cutover")
+        expect_equal([move.quorum(), move.target.direct.must("DBSIZE")], [1001, 100], "the quorum and the keys")
+
+
+@alone()
+def test_a_run_that_has_lost_the_source_cannot_overwrite_its_successor(cell):
+    with Move(cell) as move:
+        move.arrange()
+        run, stop = move.start_until("copy")
+        move.source.direct.must("CLIENT", "KILL", "TYPE", "normal")
+        move.source.direct.must("SET", "key:1", "newer")
+        move.migrate("--cutover")
+        stop.proceed.set()
+        output_of(run, status=1)
+        expect_equal(move.target.direct.must("GET", "key:1"), "newer", "the value")
+
+
+@alone()
+def test_an_instance_asks_the_target_before_it_uses_an_unfenced_source(cell):
+    with Move(cell) as move:
+        move.arrange()
+        move.migrate("--cutover")
+        move.target.direct.must("FLUSHALL")
+        move.source.kill()
+        move.source.start()
+        move.target.process.freeze()
+        gate = move.serve(is_ready=False)
+        client = cell.open(gate)
+        client.send("SET", "text", "new")
+        wait_until(lambda: "upstream answers" in gate.log(), "the source is found")
+        time.sleep(0.3)
+        move.target.process.thaw()
+        expect_equal(client.receive(), "OK", "the write")
+        expect_equal([server.direct.must("KEYS", "*") for server in (move.source, move.target)], [[], ["text"]], "the keys")
+        client.must("FUNCTION", "FLUSH")
+        expect(eventually(lambda: move.target.direct.must("FUNCTION", "LIST")), "the record is not restored")
+
+
+@alone()
+def test_no_client_moves_to_a_target_that_has_lost_the_copy(cell):
+    with Move(cell) as move:
+        move.arrange()
+        gate = move.serve()
+        output_of(move.disturb("fence", lambda: restart(move.target)), status=1)
+        expect(eventually(lambda: "no complete copy" in status(gate)), "the status is silent")
+        expect("no complete copy" in output_of(move.start("--cutover"), status=1), "the next run is silent")
+        move.source.direct.must("REPLICAOF", "NO", "ONE")
+        expect_equal(move.connect().call("GET", "key:1"), "value:1", "the value at the source")
+
+
+@alone()
+def test_moves_to_comes_and_goes_by_reloads(cell):
+    with Move(cell) as move:
+        move.arrange()
+        pools = move.settings["pools"]
+        move.settings = {"pools": {"old": move.old.pool()}}
+        move.load()
+
+        def reload(wanted):
+            for gate in move.gates:
+                gate.rewrite({"pools": wanted})
+                expect(not is_error(gate.command("RELOAD")), "the reload is refused")
+            move.await_writes()
+
+        move.settings = {"pools": pools}
+        reload(pools)
+        move.gates[0].file.write_text("a mistake")
+        move.migrate("--cutover")
+        move.await_writes()
+        move.source.kill()
+        reload(pools)
+        reload({"new": pools["new"]})
+        move.check_writes()
