@@ -13,6 +13,7 @@
 # make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
 # make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
+# make migration-rate   how fast and in how much memory a million keys move to a cluster, beside redis-cli --cluster import
 # make sanitize     every Swift test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
@@ -38,7 +39,7 @@
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 # make release-check   the long checks that CI leaves out: conformance, fuzz, sanitize and job-queues
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
@@ -155,6 +156,9 @@ bench: build
 
 round-trips: dependencies $(BUILT)
 	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
+
+migration-rate: build
+	@python3 -B Tests/Tools/migration-rate.py
 
 sanitize: dependencies
 	Tests/Tools/sanitize.sh $(SANITIZE)
