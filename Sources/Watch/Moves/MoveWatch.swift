@@ -107,6 +107,7 @@ package final class MoveWatch {
         case .target:
             hasMoved = true
             hold()
+            ask()
             moved()
         case .unknown, .nowhere: break
         }
