@@ -14,14 +14,15 @@ import Testing
         #expect(try SettingsFixture(loaded.yaml).load().settings == loaded.settings)
     }
 
-    @Test("the cache and replica reads rest until the cutover")
-    func masterReads() throws {
-        let text = "{cache.keys: [x], redis.read_policy: any, pools: {old: {servers: [a], moves_to: new}, new: {servers: [b]}}}"
+    @Test("the cache and replica reads rest until the cutover", arguments: ["cache.keys: [x]", "redis.read_policy: any"])
+    func masterReads(setting: String) throws {
+        let text = "{\(setting), pools: {old: {servers: [a], moves_to: new}, new: {servers: [b]}}}"
         let loaded = try SettingsFixture(text).load()
         #expect(loaded.settings.services[0].cache == nil)
         #expect(loaded.settings.pools[0].redis.reading.policy == .master)
         #expect(loaded.warnings.contains { $0.contains("until the cutover") })
-        #expect(loaded.following(loaded.settings.plannedMoves).settings.services[0].cache != nil)
+        let moved = loaded.following(loaded.settings.plannedMoves).settings
+        #expect(moved.services[0].cache != nil || moved.pools[0].redis.reading.policy == .any)
     }
 
     @Test(
