@@ -67,6 +67,12 @@ def write_silently(app):
     wait_until(lambda: app.cell.stored(app.key) == "new", "the write has run")
 
 
+def write_inline(app):
+    app.writer.must("WATCH", app.key)
+    app.writer.socket.sendall(f"SET {app.key} new\r\n".encode())
+    assert app.writer.receive() == "OK"
+
+
 def write_over_websocket(app):
     socket = Subscriber(app.cell, app.gate, "ECHO", "open", WEBSOCKET)
     socket.send_frame("SET", app.key, "new")
@@ -79,6 +85,7 @@ WRITES = {
     "renamed": lambda app: app.writer.must("RENAME", app.other, app.key),
     "transaction": lambda app: app.writer.transaction(("SET", app.key, "new")),
     "watched": write_watched,
+    "inline": write_inline,
     "silent": write_silently,
     "large": lambda app: app.writer.must("SET", app.key, "new" * 7_000_000),
     "http": lambda app: app.cell.connect(app.gate, HTTP).must("SET", app.key, "new"),
@@ -192,6 +199,34 @@ def test_write_is_found_before_the_writer_has_its_reply(cell):
         expect_equal(app.readers[0].call("GET", app.key), "new", "GET")
 
 
+@promise(LAGGING, [RESP2], state=["blocked", "queuing"])
+def test_writer_that_leaves_keeps_no_key_at_the_master(cell, state):
+    app = Application(cell)
+    if state == "blocked":
+        app.writer.send("BRPOPLPUSH", cell.key("source"), app.key, 0)
+        wait_until(lambda: cell.home.master.info("clients")["blocked_clients"] == "1", "the client is blocked")
+    else:
+        app.writer.pipeline(("WATCH", app.key), ("MULTI",), ("EVAL", SET_DECLARED, 1, app.key))
+    app.writer.close()
+    app.expect_return_to_replica()
+
+
+@promise(LAGGING, [RESP2], writes=["unconfirmed", "confirmed"])
+def test_subscriber_finds_what_a_message_announces(cell, writes):
+    # The first confirmed write of a link waits for the replica before it is sent, so the writer must keep its link.
+    app = Application(cell, {"writes.confirm": "replicas", "redis.shared_links": 1} if writes == "confirmed" else {})
+    app.writer.must("SET", app.other, "new")
+    subscriber = cell.home.master.connect()
+    subscriber.must("CONFIG", "SET", "notify-keyspace-events", "K$")
+    subscriber.must("SUBSCRIBE", f"__keyspace@0__:{cell.layout.stored_name(app.key)}")
+    # A confirmed write has no reply while the replica lags.
+    with contextlib.closing(subscriber), app.lag():
+        app.writer.send("SET", app.key, "new")
+        assert subscriber.message()[-1] == "set"
+        app.expect_reply("new", "GET", app.key)
+    app.expect_return_to_replica()
+
+
 @promise(LAGGING, [RESP2])
 def test_unwritten_keys_stay_with_the_replica_under_load(cell):
     app = Application(cell)
@@ -242,7 +277,13 @@ def test_any_reads_in_its_own_zone(cell, near):
         if each.direct.call("CONFIG", "SET", "availability-zone", "here" if each is server else "there") != "OK":
             pytest.skip("zones need Valkey")
     gate = cell.own_gate(SETTINGS | {"redis.read_policy": "any", "redis.read_zone": "here"})
-    before = server.calls().get("get", 0)
-    for _ in range(12):
-        cell.connect(gate).must("GET", cell.key())
-    expect_equal(server.calls().get("get", 0) - before, 12, "reads in the zone")
+    clients = [cell.connect(gate) for _ in range(12)]
+
+    def all_read_in_zone():
+        before = server.calls().get("get", 0)
+        for client in clients:
+            client.must("GET", cell.key())
+        return server.calls().get("get", 0) - before == len(clients)
+
+    # The first reads may come before the replica is known.
+    expect(eventually(all_read_in_zone), "reads leave the zone")

@@ -90,7 +90,7 @@ public struct ReadServers: Sendable, Equatable {
         let hasMaster = isMasterServing && !isMasterSilent && !isMasterSlow
         if policy == .master || (policy == .preferMaster && hasMaster) { return .master }
         if !isComplete, replicas.isEmpty { return .later }
-        if history.server == History.master, hasMaster { return .master }
+        if history.server == History.master, hasMaster, !hasNearerReplica { return .master }
         let needed = neededCoverage(history, hasMaster: hasMaster)
         // Keys that move between shards would not be old there, but missing.
         func lacksKeys(_ replica: Replica) -> Bool { replica.coveredUntil < reshardedAt && hasMaster }
@@ -102,6 +102,8 @@ public struct ReadServers: Sendable, Equatable {
         let choice = chooseAnew(&history, turn: turn(), now: now, hasMaster: hasMaster, isServing: isServing)
         return replicas.contains { lacksKeys($0) && choice == .replica($0.node) } ? .master : choice
     }
+
+    private var hasNearerReplica: Bool { !isMasterNear && replicas.contains { $0.isNear && $0.isConnected } }
 
     /// Returns whether replicas answer that do not follow their master. Without a master, none does, and each is as good as it gets. With
     /// one, such a replica may be empty and about to copy everything.
