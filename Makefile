@@ -30,7 +30,7 @@
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
 # make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
-# make job-queues   workers of rq, celery, huey, dramatiq (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed; then applications on a cluster
+# make job-queues   workers of rq, celery, huey, dramatiq, BullMQ, Channels (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed; then applications on a cluster, and a migration
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks

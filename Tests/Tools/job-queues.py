@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Job queues behind Mastergate while the master changes: rq, celery, huey, dramatiq and sidekiq, each with a worker of its own.
+"""Job queues behind Mastergate while the master changes: rq, celery, huey, dramatiq, BullMQ, Django Channels and sidekiq, each with a worker.
 
-    make job-queues                            # a minute and a half
+    make job-queues                            # a few minutes
     python3 Tests/Tools/job-queues.py --only rq,celery
     … job-queues.py --broker HOST:PORT --report FILE COMMAND …
 
@@ -26,7 +26,7 @@ from loopback import wait_for
 from soak import ROOT, Cluster, Redis, free_ports, start, wait
 
 VENV = os.path.join(ROOT, '.build', 'job-queues')
-PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]']
+PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]', 'bullmq', 'channels-redis', 'django', 'django-redis', 'django-cacheops']
 PATIENCE = 30.0
 # Seconds from a job's being enqueued to its being done, when queues work beside a Mastergate that somebody else ends.
 WITHIN = 4.0
@@ -93,6 +93,42 @@ if __name__ == '__main__':
     serve(job.send)
 '''
 
+BULLMQ = r'''
+from notes import BROKER, note, serve
+import asyncio, bullmq, sys
+
+async def work():
+    bullmq.Worker('application', lambda job, token: asyncio.to_thread(note, job.name, job.data['seconds']), {'connection': BROKER, 'concurrency': 2})
+    await asyncio.Future()
+
+async def connect():
+    return bullmq.Queue('application', {'connection': BROKER})
+
+run = asyncio.new_event_loop().run_until_complete
+if 'worker' in sys.argv:
+    run(work())
+else:
+    queue = run(connect())
+    serve(lambda name, seconds: run(queue.add(name, {'seconds': seconds})))
+'''
+
+CHANNELS = r'''
+from notes import BROKER, note, serve
+from channels_redis.core import RedisChannelLayer
+import asyncio, redis, sys
+# By default, redis-py 8 gives up on a reply after as many seconds as the layer blocks.
+# The layer does not reconnect by itself when a crash ends its blocked connection.
+layer = RedisChannelLayer(hosts=[{'address': BROKER, 'socket_timeout': 30, 'retry_on_error': [redis.ConnectionError]}], capacity=1000)
+
+run = asyncio.new_event_loop().run_until_complete
+if 'worker' in sys.argv:
+    while True:
+        note(*run(layer.receive('jobs'))['job'])
+else:
+    run(layer.group_add('workers', 'jobs'))
+    serve(lambda *job: run(layer.group_send('workers', {'type': 'job', 'job': job})))
+'''
+
 SIDEKIQ = r'''
 require 'sidekiq'
 Sidekiq.configure_server { |settings| settings.redis = {url: ENV['BROKER']} }
@@ -131,6 +167,8 @@ QUEUES = {
     'celery': ('application.py', CELERY, lambda broker: [VENV + '/bin/celery', '-A', 'application', 'worker', '-c', '2', '-l', 'info']),
     'huey': ('application.py', HUEY, lambda broker: [VENV + '/bin/huey_consumer', 'application.queue', '-w', '2']),
     'dramatiq': ('application.py', DRAMATIQ, lambda broker: [VENV + '/bin/dramatiq', 'application', '-p', '1', '-t', '2']),
+    'bullmq': ('application.py', BULLMQ, lambda broker: [VENV + '/bin/python', 'application.py', 'worker']),
+    'channels': ('application.py', CHANNELS, lambda broker: [VENV + '/bin/python', 'application.py', 'worker']),
     'sidekiq': ('application.rb', SIDEKIQ, lambda broker: ['sidekiq', '-r', './application.rb', '-c', '2']),
 }
 
@@ -258,7 +296,7 @@ def report(queue, what, waiting):
     missing = [name for name in queue.enqueued if name not in done]
     twice = sum(done[name] > 1 for name in queue.enqueued)
     is_well = alive and not missing and not queue.refused
-    print('%s %-8s master %s: %d jobs, %d of them open just before, %d done, %d more than once; longest wait to enqueue %.1f s'
+    print('%s %-8s master %s: %d jobs, %d of them open just before, %d done, %d more than once; longest wait to enqueue %.2f s'
           % ('ok    ' if is_well else 'FAILED', queue.name, what, len(queue.enqueued), waiting, len(queue.enqueued) - len(missing), twice, queue.longest), flush=True)
     if not alive:
         print('       the worker has ended with %s' % queue.worker.returncode)
@@ -344,9 +382,11 @@ def become(options, names, folder):
 
 
 def install():
-    if not os.path.exists(VENV + '/bin/dramatiq'):
+    mark = os.path.join(VENV, 'has ' + ' '.join(PACKAGES))
+    if not os.path.exists(mark):
         venv.create(VENV, with_pip=True, clear=True)
         subprocess.run([VENV + '/bin/pip', 'install', '-q'] + PACKAGES, check=True)
+        open(mark, 'w').close()
 
 
 def move_and_kill(options, names, folder):
