@@ -31,6 +31,13 @@ struct MoveValidation {
         resolved.names(.services).map(resolved.ofService).filter { $0[.routes].routes.contains { $0.pool == pool.name } }
     }
 
+    /// A run removes the target's keys as a former run's copy, so they must be nobody else's.
+    private func sharesKeys(_ move: Settings.Move) -> Bool {
+        let written = ([resolved] + resolved.names(.services).map(resolved.ofService)).flatMap { $0[.routes].routes }
+        let others = written + settings.plannedMoves.filter { $0.source.name != move.origin }.map(\.route)
+        return others.contains { $0.pool == move.route.pool && (move.route.hashTag.isEmpty || $0.hashTag == move.route.hashTag) }
+    }
+
     private func problem(of move: Settings.Move, _ pool: Settings.Pool) -> String? {
         let name = move.route.pool
         guard let target = settings.pools.first(where: { $0.name == name && $0.routes.isEmpty }) else { return "there is no pool \(name)" }
@@ -41,6 +48,7 @@ struct MoveValidation {
         if let mirror = routes.flatMap(\.mirrors).first(where: { $0.pool == name || $0.pool == pool.name }) {
             return "the pool \(mirror.pool) is a mirror, whose writes would mix with the copy; remove the mirror first"
         }
+        if sharesKeys(move) { return "a route or another move uses the same keys of the pool \(name); give this move a hash_tag of its own" }
         let moving = Set(settings.pools.filter { $0.move == move }.map(\.name))
         if !move.route.hashTag.isEmpty, routes.contains(where: { moving.contains($0.pool) && !$0.hashTag.isEmpty }) {
             return "a route to \(pool.name) has a hash_tag already, which its keys keep; give only the pool's name"

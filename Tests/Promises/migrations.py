@@ -228,8 +228,12 @@ class Move(contextlib.ExitStack):
         expect_equal(self.source.info("replication")["role"], "master", "the source's role")
 
     def quorum(self) -> int:
-        view = self.old.sentinel.direct.must("SENTINEL", "MASTER", "mymaster")
-        return int(view[view.index("quorum") + 1])
+        return quorum_of(self.old.sentinel)
+
+
+def quorum_of(sentinel: Daemon) -> int:
+    view = sentinel.direct.must("SENTINEL", "MASTER", "mymaster")
+    return int(view[view.index("quorum") + 1])
 
 
 def output_of(run: Process, status: int) -> str:

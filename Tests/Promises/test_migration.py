@@ -1,6 +1,7 @@
 """`mastergate migrate` moves a live dataset, and instances with `moves_to` follow with their clients."""
 
 import os
+import signal
 import subprocess
 import time
 from unittest import mock
@@ -8,8 +9,9 @@ from unittest import mock
 import pytest
 import servers
 from clients import RESP2, is_error
+from groups import Group
 from matrix import expect, expect_equal, needs_version, promise
-from migrations import STEPS, Move, output_of, restart
+from migrations import STEPS, Move, output_of, quorum_of, restart
 from processes import HOST, eventually, wait_until
 from selection import thorough
 from stages import CALM
@@ -219,12 +221,12 @@ def kill_at(cell, victim, step):
         expect_equal(move.target.direct.must("DBSIZE"), 101 + len(move.writers), "the keys at the target")
 
 
-@alone(step=list(STEPS))
+@alone(step=["fence", "record"])
 def test_a_killed_run_costs_no_write(cell, step):
     kill_at(cell, "migrate", step)
 
 
-@alone(victim=["instance", "source", "target", "sentinel"], step=list(STEPS))
+@alone(victim=["migrate", "instance", "source", "target", "sentinel"], step=list(STEPS))
 @thorough
 def test_no_killed_process_costs_a_write(cell, victim, step):
     kill_at(cell, victim, step)
@@ -258,6 +260,7 @@ def test_a_failover_at_the_target_ends_the_run(cell, target, step):
 
 
 @alone()
+@thorough
 def test_a_failover_at_the_source_ends_the_run(cell):
     with Move(cell) as move:
         move.arrange("sentinels")
@@ -404,6 +407,51 @@ def test_no_client_moves_to_a_target_that_has_lost_the_copy(cell):
         expect("no complete copy" in output_of(move.start("--cutover"), status=1), "the next run is silent")
         move.source.direct.must("REPLICAOF", "NO", "ONE")
         expect_equal(move.connect().call("GET", "key:1"), "value:1", "the value at the source")
+
+
+@alone()
+def test_sentinels_that_the_configuration_omits_are_disarmed_too(cell):
+    with Move(cell) as move, Group(cell) as group:
+        move.arrange()
+        move.source = group.master
+        move.settings["pools"]["old"] = {"sentinel.addresses": [group.sentinels[0].address], "moves_to": "new"}
+        group.sentinels[2].kill()
+        move.expect_refusal(move.start("--cutover"), group.sentinels[2].address)
+        group.sentinels[2].start()
+        group.sentinels[2].direct.must("PING")
+        move.migrate("--cutover")
+        expect_equal([quorum_of(sentinel) for sentinel in group.sentinels], [1001] * 3, "the quorums")
+
+
+@alone()
+def test_an_instance_that_starts_after_the_fence_completes_the_move(cell):
+    with Move(cell) as move:
+        move.arrange("sentinels", "cluster")
+        run, stop = move.start_until("record")
+        run.kill()
+        stop.close()
+        restart(move.source)
+        move.serve()
+        expect_equal(move.connect().call("DBSIZE"), 100, "the keys")
+
+
+@alone()
+def test_upgrades_work_before_and_after_a_cutover(cell):
+    with Move(cell) as move:
+        move.arrange(target="standalone")
+        move.load()
+
+        def upgrade():
+            successor = os.pidfd_open(int(move.gates[-1].admin("PUT", "/upgrade").split()[1]))
+            move.callback(os.close, successor)
+            move.callback(signal.pidfd_send_signal, successor, signal.SIGKILL)
+
+        upgrade()
+        # A former process stays for as long as it has a client.
+        move.connect().must("PING")
+        move.migrate("--cutover")
+        upgrade()
+        move.check_writes()
 
 
 @alone()

@@ -31,6 +31,7 @@ import Testing
             ("upstream: a, moves_to: other", "there is no pool other"),
             ("upstream: b, moves_to: new", "the same servers"),
             ("cluster: [a], moves_to: new", "a cluster cannot be moved"),
+            ("upstream: a, moves_to: new, routes: [{pool: mymaster}, {prefix: x, pool: new}]", "uses the same keys"),
             ("moves_to: new", "exactly one master"),
             ("upstream: a, moves_to: {pool: new, prefix: x}", "expected the name of a pool"),
             ("upstream: a, moves_to: new, routes: [{pool: mymaster, mirrors: [{pool: new}]}]", "is a mirror"),
