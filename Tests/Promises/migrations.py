@@ -165,7 +165,7 @@ class Move(contextlib.ExitStack):
         self.target = self.new.home.master
         pool = self.new.settings() if self.new.has_shards else self.new.home.pool()
         self.settings = {"pools": {"old": self.old.pool() | {"moves_to": ROUTES.get(target, "new")}, "new": pool}}
-        self.source.direct.must("DEBUG", "POPULATE", 100)
+        self.source.direct.pipeline(*(["SET", f"key:{number}", f"value:{number}"] for number in range(100)))
 
     def serve(self, is_ready: bool = True) -> Gate:
         gate = Gate(self.workspace, self.cell.scene.program, self.settings | {"threads": 2})
