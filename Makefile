@@ -37,7 +37,7 @@
 #                   to the gateway as the JavaScript SDK of Upstash does (root, or sudo: installs it)
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
-# make release-check   the long checks that CI leaves out: conformance, fuzz, sanitize and job-queues
+# make release-check   the long checks that CI leaves out: conformance, fuzz, sanitize, job-queues, browser and kubernetes
 
 .PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
@@ -234,6 +234,8 @@ release-check:
 	$(MAKE) fuzz
 	$(MAKE) sanitize
 	$(MAKE) job-queues
+	$(MAKE) browser
+	$(MAKE) kubernetes
 
 # Installs by apt what is not there; says nothing when all is.
 dependencies:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Puts the program, its manual page and its completions below a folder, for `make install`, `make dist` and the Debian package.
+# Puts the program, its manual and its completions below a folder, for `make install`, `make dist` and the Debian package.
 #
 #   install.sh PROGRAM FOLDER
 #   install.sh --remove FOLDER
@@ -9,11 +9,13 @@ program=$1
 debian=$(dirname "$0")/debian
 binary=$2/bin/mastergate
 manual=$2/share/man/man1/mastergate.1
+guides=$2/share/doc/mastergate/manual
 bash=$2/share/bash-completion/completions/mastergate
 zsh=$2/share/zsh/${ZSH_FOLDER:-site-functions}/_mastergate
 fish=$2/share/fish/vendor_completions.d/mastergate.fish
 
 if [ "$program" = --remove ]; then
+    rm -rf "$guides"
     exec rm -f "$binary" "$manual" "$bash" "$zsh" "$fish"
 fi
 [ -x "$program" ] || { echo "there is no program at $program: run make build" >&2; exit 1; }
@@ -35,3 +37,9 @@ install -D -m 0644 "$made/manual" "$manual"
 install -D -m 0644 "$made/bash" "$bash"
 install -D -m 0644 "$made/zsh" "$zsh"
 install -D -m 0644 "$made/fish" "$fish"
+
+# In the folders of the source tree, so that the links between the pages work.
+root=$(dirname "$0")/..
+(cd "$root" && find README.md docker/README.md k8s/README.md .github/C*.md .github/SECURITY.md Sources/*/*.docc -type f) | while read -r page; do
+    install -D -m 0644 "$root/$page" "$guides/$page"
+done
