@@ -54,6 +54,13 @@ SCRIPTS = [
     "local function down(n) if n == 0 then return 0 end return down(n - 1) end return down(100000)",
     "local keys = {} for i = 1, 7000 do keys[i] = 'k' .. i end return redis.call('exists', unpack(keys))",
     "return rawget(_G, 'server') and server.call('get', ARGV[2])",
+    "#!lua flags=no-cluster\nreturn redis.call('get', KEYS[1])",
+    "#!lua flags=no-cluster,no-writes\r\nreturn redis.call('del', KEYS[1])",
+    "return _G.redis.call('get', _G.KEYS[1])",
+    "return loadstring([[return loadstring('return redis.call(...) -- inner')('get', ...)]])('k')",
+    "local pieces = {[[('get', 'k')]], 'return redis.call'} return load(function() return table.remove(pieces) end)()",
+    "return {select(2, loadstring('end')), select(2, pcall(loadstring('error(1)')))}",
+    "redis.call('set', 1.1, 1) redis.call('s' .. 'et', 1e18, 0.1) return {redis.call('keys', '1.*'), redis.call('get', 1e18)}",
     "",
 ]
 
@@ -126,7 +133,7 @@ def test_scripts_keep_their_results_digests_and_line_numbers(cell):
     for script in SCRIPTS:
         call = ["EVALSHA", digest(script).upper(), 1, "k", "a", "k"]
         exists = ["SCRIPT", "EXISTS", digest(script), "none"]
-        commands += [call, exists, ["SCRIPT", "LOAD", script], exists, call, ["MULTI"], ["EVAL", script, *call[2:]], ["EXEC"]]
+        commands += [call, exists, ["SCRIPT", "LOAD", script], exists, call, ["MULTI"], ["EVAL", script, *call[2:]], exists, ["EXEC"]]
     commands += [
         ["SCRIPT", "FLUSH"],
         call,
@@ -134,6 +141,8 @@ def test_scripts_keep_their_results_digests_and_line_numbers(cell):
         ["EVALSHA", digest(COUNT), 0, "n"],
         ["EVAL_RO", COUNT, 0, "n"],
         ["EVAL", COUNT, 2],
+        ["EVAL", COUNT, "00", "n"],
+        ["SELECT", -1],
     ]
     expect_as_on_a_plain_server(cell, route, commands)
 

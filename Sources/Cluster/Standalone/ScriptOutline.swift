@@ -9,6 +9,8 @@ struct ScriptOutline {
     private(set) var strings: Set<[UInt8]> = []
     /// Whether it uses Valkey's name for the `redis` object.
     private(set) var namesServer = false
+    /// Whether it may reach that object as a global: through `_G`, or in code that it compiles.
+    private(set) var reachesGlobals = false
     /// Where the calls of `redis.call` are that follow a `return`. Lua forgets the line of such a tail call.
     private(set) var returnedCalls: [Range<Int>] = []
 
@@ -22,6 +24,7 @@ struct ScriptOutline {
         for token in LuaTokens(body) {
             if token.kind == .string, token.text.count <= Self.nameBytesMax { strings.insert(token.text.map(ASCII.lowercased)) }
             if token.isCode("server") { namesServer = true }
+            if token.isCode("_G") || token.isCode("loadstring") || token.isCode("load") { reachesGlobals = true }
             if token.isCode("(") { parenthesisOpened() } else { noteAlias() }
             if token.isCode(")") { parenthesisClosed(at: token.text.endIndex) }
             recent.insert(token, at: 0)

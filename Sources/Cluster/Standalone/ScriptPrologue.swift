@@ -9,12 +9,40 @@ enum ScriptPrologue {
     /// Key positions do not say enough about these.
     static let ownCommands: Set = ["keys", "scan", "dbsize", "randomkey", "flushdb", "flushall", "swapdb", "select", "move", "copy"]
 
-    /// In one line, so that the script keeps its line numbers.
-    static let text: String = {
-        let source = [names, keyspace, databases, keys, calls].joined(separator: "\n")
+    static let text = oneLine(["(function(real, positions)", names, keyspace, databases, keys, calls, "end)"].joined(separator: "\n"))
+
+    /// Statements that give the same `redis` object to `_G` and to code that the script compiles. New servers lack `setfenv`.
+    static let globals = oneLine(
+        """
+        local _G, loadstring, load = (function()
+          local own = {}
+          for name, value in pairs(_G) do own[name] = value end
+          own._G = own
+          own.redis = redis
+          own.server = own.server and redis
+          function own.loadstring(source, name)
+            local compiled, problem = loadstring(source, name)
+            if not compiled then return nil, problem end
+            local inScope = loadstring('local _G, loadstring, load, redis, server = ... return function(...) ' .. source .. '\\nend', name or source)
+            return inScope(own, own.loadstring, own.load, redis, rawget(own, 'server'))
+          end
+          function own.load(reader, name)
+            local pieces = {}
+            for piece in reader do
+              if piece == '' then break end
+              pieces[#pieces + 1] = piece
+            end
+            return own.loadstring(table.concat(pieces), name or '=(load)')
+          end
+          return setmetatable(own, {__index = _G, __newindex = _G}), own.loadstring, own.load
+        end)();
+        """)
+
+    /// The script must keep its line numbers.
+    private static func oneLine(_ source: String) -> String {
         let lines = source.split(separator: "\n").map { line in String(line.drop { $0 == " " }) }
-        return "(function(real, positions) \(lines.filter { !$0.hasPrefix("--") }.joined(separator: " ")) end)"
-    }()
+        return lines.filter { !$0.hasPrefix("--") }.joined(separator: " ")
+    }
 
     /// Takes the arguments of ``ScriptCall`` away, and translates names as ``KeyRoutes`` does.
     private static let names = """
@@ -36,10 +64,15 @@ enum ScriptPrologue {
             if start == route.prefix or route.ignoresCase and lower(start) == lower(route.prefix) then return route.isOwn and route end
           end
         end
+        -- Servers differ in how they write fractions and huge numbers.
+        local function spelled(number)
+          local text = string.format('%.17g', number)
+          return text:find('[.e]') and real.acl_check_cmd('echo', text) and real.call('echo', number) or text
+        end
         -- The reason why the next command must not run.
         local refusal
         local function serverName(key, keyTag)
-          if type(key) == 'number' then key = string.format('%.17g', key) end
+          if type(key) == 'number' then key = spelled(key) end
           if type(key) ~= 'string' then return key end
           if not routes[1] then return keyTag .. key end
           local route = routeOf(key)
@@ -160,7 +193,7 @@ enum ScriptPrologue {
             end
             for _, key in ipairs(keys) do isKey[key] = true end
             for i = 1, count do
-              if type(words[i]) == 'number' then words[i] = string.format('%.17g', words[i]) end
+              if type(words[i]) == 'number' then words[i] = spelled(words[i]) end
               if isKey[words[i]] then places[#places + 1] = i end
             end
             -- A value may be spelled like a key. A word is a key if changing the word changes a key.

@@ -45,6 +45,7 @@ struct StandaloneRewriting {
         switch command {
         case .eval, .evalByDigest, .function: return commands.keys(of: request).flatMap { call(command, words, keyCount: $0.count, tagged) }
         case .script: return scriptCommand(words)
+        case .select where Int32(String(decoding: words[1], as: UTF8.self)) ?? 0 < 0: return ServerRequest(refusedWith: DatabaseTag.outOfRange)
         // Only a transaction passes one on, and only for the client's own database.
         case .select: return Decimal.parseIndex(words[1]) == database ? ServerRequest(CommandWriter.encode("SELECT", "0")) : nil
         case .copy where !words.dropFirst(3).contains { CommandWord.equals($0, "DB") }: return nil
@@ -64,6 +65,8 @@ struct StandaloneRewriting {
     private func call(at server: StandaloneServer) -> ScriptCall { ScriptCall(server: server, database: database) }
 
     private func call(_ command: StandaloneCommand, _ words: [[UInt8]], keyCount: Int, _ tagged: KeyRoutes) -> ServerRequest? {
+        // The server will see another number, so it cannot judge this one's spelling.
+        guard Decimal.parseIndex(words[2]) != nil else { return ServerRequest(refusedWith: "ERR value is not an integer or out of range") }
         let keys = words[3..<(3 + keyCount)]
         let servers = keys.isEmpty ? [routes.mainStandaloneServer] : keys.map(server)
         guard servers.allSatisfy({ $0 === servers[0] }) else {

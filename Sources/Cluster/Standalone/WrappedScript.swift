@@ -28,9 +28,10 @@ public final class WrappedScript {
             position = lineEnd + 1
         }
         let outline = ScriptOutline(script[position...])
-        var text = Array(script[..<position])
+        var text = allowingClusters(shebang: script[..<position])
         text += "local redis, __returned = \(ScriptPrologue.text)(redis, {\(keyPositions(ofCommandsAmong: outline.strings))});".utf8
         if outline.namesServer { text += "local server = rawget(_G, 'server') and redis;".utf8 }
+        if outline.reachesGlobals { text += ScriptPrologue.globals.utf8 }
         for call in outline.returnedCalls {
             text += script[position..<call.lowerBound]
             text += "__returned(".utf8
@@ -39,6 +40,19 @@ public final class WrappedScript {
             position = call.upperBound
         }
         return text + script[position...]
+    }
+
+    /// Removes the flag `no-cluster`. It asks for all keys at one server, and the tag provides that.
+    private static func allowingClusters(shebang: ArraySlice<UInt8>) -> [UInt8] {
+        let option = Array("flags=".utf8)
+        let comma = UInt8(ascii: ",")
+        var result = shebang
+        for word in shebang.split(whereSeparator: { $0 <= ASCII.space }).reversed() where word.starts(with: option) {
+            let list = word.dropFirst(option.count)
+            let flags = list.split(separator: comma, omittingEmptySubsequences: false).filter { !$0.elementsEqual("no-cluster".utf8) }
+            result.replaceSubrange(list.indices, with: Array(flags.joined(separator: [comma])))
+        }
+        return Array(result)
     }
 
     /// Lua builds the table at each call, so it has only the commands that the script names.

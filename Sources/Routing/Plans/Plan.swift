@@ -73,7 +73,7 @@ public enum Plan: Equatable {
         case .eval, .evalByDigest, .function:
             guard let server = routes.mainStandaloneServer, commands.keys(of: bytes)?.isEmpty == true else { return nil }
             self = .slot(server.slot(in: map))
-        case .listing:
+        case .script where ASCII.equalsIgnoringCase(bytes.extracting(request.frame.second), "EXISTS"), .listing:
             guard let server = routes.soleStandaloneServer else { return nil }
             self = .slot(server.slot(in: map))
         case .size, .randomKey, .flush:
