@@ -182,6 +182,8 @@ package final class WatchedPools {
             } else {
                 for part in [pool] + nodes { part.leaveServers() }
                 for node in nodes { node.isGone = true }
+                // Their links would wait for a next master to settle their writes.
+                for part in [pool] + nodes where part.isGone { part.context.replication.retire() }
             }
         }
         return undisturbed

@@ -14,8 +14,6 @@ final class Moves {
     func start() {
         let pools = control.pools.current
         for pool in pools where pool.settings.move == nil { pool.context.routes.release(.move) }
-        // Links that the cutover has cut would wait for a next master to settle their writes.
-        for pool in control.pools.all where pool.isGone && pool.settings.move != nil { pool.context.replication.retire() }
         watches = control.configuration.written.settings.plannedMoves.compactMap { move in
             guard let target = pools.first(where: { $0.name == move.target.name }) else { return nil }
             let sources = pools.filter { $0.settings.move?.origin == move.source.name }

@@ -123,7 +123,7 @@ package final class ReplicationWatch {
         connect()
     }
 
-    /// Notes that a node of a cluster is no master any more, and that all slots have other owners; or that the pool has moved.
+    /// Notes that a node of a cluster is no master any more, and that all slots have other owners; or that the pool is gone.
     package func retire() {
         guard successor == nil, !exchange(&isRetired, with: true) else { return }
         admission.forgetStream()
