@@ -28,6 +28,9 @@ package struct MigrationRun: ~Copyable {
         case record
         /// Removes the copy from the target.
         case discard
+
+        /// Whether the source's writes or its failover may be held up after it, and the run can still turn back.
+        package var holdsUpSource: Bool { self == .disarm || self == .pause || self == .drain }
     }
 
     package enum Outcome: Equatable, Sendable {

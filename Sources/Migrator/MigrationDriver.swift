@@ -11,7 +11,9 @@ package struct MigrationDriver {
     private let steps: MigrationSteps
 
     /// - Throws: ``IOError`` with the TLS file that cannot be used.
-    package init(_ move: Settings.PlannedMove, _ settings: Settings, _ goal: MigrationRun.Goal, _ budget: PauseBudget) throws(IOError) {
+    package init(_ move: Settings.PlannedMove, _ settings: Settings, _ goal: MigrationRun.Goal, _ budget: PauseBudget, needsLastingFence: Bool)
+        throws(IOError)
+    {
         self.move = move
         self.goal = goal
         self.budget = budget
@@ -19,7 +21,7 @@ package struct MigrationDriver {
         var upstreamOnly = settings
         upstreamOnly.listen.tls = nil
         upstreamOnly.http.tls = nil
-        steps = MigrationSteps(move, try TLSContexts(upstreamOnly), goal, budget)
+        steps = MigrationSteps(move, try TLSContexts(upstreamOnly), goal, budget, needsLastingFence: needsLastingFence)
     }
 
     /// Returns whether the goal was reached.
@@ -35,17 +37,27 @@ package struct MigrationDriver {
     }
 
     private func outcome(of step: MigrationRun.Step) -> MigrationRun.Outcome {
-        do { return try steps.perform(step) } catch { return .failed("\(error)") }
+        // Until then a signal may simply end the process. From then on, that would leave automatic failover off.
+        if step.holdsUpSource { TerminationSignals.block() }
+        do {
+            let outcome = try steps.perform(step)
+            let canTurnBack = step.holdsUpSource || step == .rehearse
+            return canTurnBack && TerminationSignals.arrived(withinMilliseconds: 0) ? .failed("interrupted") : outcome
+        } catch {
+            return .failed("\(error)")
+        }
     }
 
     private func report(_ ending: MigrationRun.Ending) -> Bool {
         let source = move.source.name
         let target = move.target.name
+        let leftover = steps.hasBegunCopy ? "\nwhat it has copied stays in the pool \(target) until the next run, or --abort" : ""
         switch ending {
         case .rehearsed(let milliseconds):
             Progress.say("expected pause: \(milliseconds) ms")
             Progress.say("the copy stays in the pool \(target): --cutover replaces it and moves the clients, --abort removes it")
         case .moved:
+            if !steps.hasBegunCopy { Progress.say("a former run has made the cutover, so this one has copied nothing") }
             Progress.say("moved: the pool \(target) serves the clients of \(source)")
             Progress.say("now stop the old servers and sentinels for good, and put \(target) in the place of \(source) in the configuration")
             Progress.say("when no instance has moves_to any more, remove the record: \(steps.record.removal.joined(separator: " "))")
@@ -54,8 +66,8 @@ package struct MigrationDriver {
         case .tooSlow:
             return fail(
                 "the changes cannot be copied within a pause of \(budget.pauseMilliseconds) ms: \(steps.lastRound); "
-                    + "allow a longer --pause, or run at a quieter time")
-        case .failed(let reason): return fail("\(reason)\nthis run has moved no client")
+                    + "allow a longer --pause, or run at a quieter time\(leftover)")
+        case .failed(let reason): return fail("\(reason)\nthis run has moved no client\(leftover)")
         case .unfinished(let reason): return fail("\(reason)\nthe cutover may have happened; run --cutover again, which finds out and completes it")
         }
         return true

@@ -12,18 +12,21 @@ final class MigrationSteps {
     private let placement: KeyPlacement
     private let goal: MigrationRun.Goal
     private let budget: PauseBudget
+    private let needsLastingFence: Bool
     private lazy var source = Result { try Source(from, endsOtherRun: goal == .abort) }
     private lazy var target = Result { try Target(to, placement, record) }
     private lazy var copy = Result { try LiveCopy(from: source.get(), to: target.get(), budget) }
     private var pause: LeasedPause?
+    private(set) var hasBegunCopy = false
 
-    init(_ move: Settings.PlannedMove, _ tls: TLSContexts, _ goal: MigrationRun.Goal, _ budget: PauseBudget) {
+    init(_ move: Settings.PlannedMove, _ tls: TLSContexts, _ goal: MigrationRun.Goal, _ budget: PauseBudget, needsLastingFence: Bool) {
         record = MoveRecord(identity: move.identity)
         from = PoolConnector(pool: move.source, tls: tls[pool: move.source.name])
         to = PoolConnector(pool: move.target, tls: tls[pool: move.target.name])
         placement = KeyPlacement(hashTag: move.route.hashTag, isStandalone: move.route.isStandalone)
         self.goal = goal
         self.budget = budget
+        self.needsLastingFence = needsLastingFence
     }
 
     var lastRound: String { (try? copy.get().lastRound) ?? "" }
@@ -53,19 +56,21 @@ final class MigrationSteps {
     private func check(_ source: Source, _ target: Target) throws {
         let preflight = Preflight(source: source, target: target)
         try preflight.check()
+        if needsLastingFence { try preflight.requireConfigurationFile() }
         try discard(source, target)
         try preflight.requireEmptyTarget()
         try FunctionCopier(from: source, to: target).requireNoNamesakes()
         try announce(source, target)
-        // Only an attempt shows whether the server may write its file.
-        if goal == .cutover { try source.link.call("CONFIG", "REWRITE") }
+        if needsLastingFence, goal == .cutover { try preflight.rewriteConfigurationFile() }
         try target.writeRecords(.copying)
+        hasBegunCopy = true
     }
 
     private func announce(_ source: Source, _ target: Target) throws {
         Progress.say("from \(source.title) to \(target.keyOwners.map(\.endpoint.description).joined(separator: ", ")) of \(target.title)")
         let followerCount = try target.masters[0].otherClients(named: record.followerName).count
         Progress.say("instances of Mastergate that have this moves_to and will follow: \(followerCount)")
+        if followerCount == 0 { Progress.say("warning: after a cutover, an instance serves no client of this pool until it has moves_to") }
         if try source.sentinels?.isDisarmed() == true {
             Progress.say("warning: a former run has left automatic failover off; `mastergate migrate --abort` switches it on")
         }
@@ -74,7 +79,8 @@ final class MigrationSteps {
             Progress.say("  switch automatic failover off for good, by adding \(SentinelQuorum.surcharge) to the quorum at \(sentinels.addresses)")
         }
         Progress.say("  pause writes at \(source.link.endpoint) for at most \(budget.pauseMilliseconds) ms")
-        Progress.say("  make that server refuse all reads and writes, and rewrite its configuration file; its data stays")
+        let permanence = needsLastingFence ? "and rewrite its configuration file" : "at least until it restarts"
+        Progress.say("  make that server refuse all reads and writes, \(permanence); its data stays")
     }
 
     private func rehearse() throws -> MigrationRun.Outcome {

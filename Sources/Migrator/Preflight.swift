@@ -40,12 +40,24 @@ struct Preflight {
         }
     }
 
+    func requireConfigurationFile() throws {
+        if try source.link.information("server")["config_file"].isEmpty { throw fenceWouldNotLast("has no configuration file") }
+    }
+
+    /// Only an attempt shows whether the server may write its file.
+    func rewriteConfigurationFile() throws {
+        if let text = try source.link.attempt(["CONFIG", "REWRITE"]).refusalText { throw fenceWouldNotLast("refuses CONFIG REWRITE (\(text))") }
+    }
+
+    private func fenceWouldNotLast(_ reason: String) -> Obstacle {
+        Obstacle(
+            "\(source.title) \(reason), so it would accept writes again if it restarted after the cutover; "
+                + "give it a file that it may write, or keep it from restarting and add --fence-until-restart")
+    }
+
     /// An error within the fence's transaction would undo nothing, so whatever can be known is asked before.
     private func requireFence(_ fields: InfoFields) throws {
         guard fields["cluster_enabled"] != "1" else { throw Obstacle("\(source.title) is a node of a cluster; only a single master can be moved") }
-        guard !fields["config_file"].isEmpty else {
-            throw Obstacle("\(source.title) has no configuration file, so a restart would lift its fence; start it with a file that it may write")
-        }
         _ = try source.link.transaction(SourceFence.commands + [["CLIENT", "PAUSE", "0", "WRITE"], ["CLIENT", "UNPAUSE"]], end: "DISCARD")
         try source.sentinels?.requireAll()
         if source.sentinels == nil, try source.link.call("PUBSUB", "NUMSUB", "__sentinel__:hello").items.last != .integer(0) {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EventLoop
 import Migration
 import Migrator
 import Settings
@@ -19,24 +20,38 @@ struct MigrateCommand: ParsableCommand {
     @Flag(help: "After the copy, fence the old master for good, so that all instances move their clients") var cutover = false
     @Flag(help: "Undo an unfinished run: end it, rearm the sentinels, and remove its copy from the target") var abort = false
     @Option(help: ArgumentHelp("The longest time for which writes may wait", valueName: "duration")) var pause = "900ms"
+    @Flag(help: "Accept an old master that cannot write a configuration file; you must keep it from restarting") var fenceUntilRestart = false
 
-    func run() throws {
+    /// Only an error from here comes with this command's usage.
+    func validate() throws {
         guard !cutover || !abort else { throw ValidationError("give --cutover or --abort, not both") }
+        _ = try budget()
+        guard config != nil || ProcessEnvironment.variables()["MASTERGATE_CONFIG"] != nil else {
+            throw ValidationError("give --config with the file that has moves_to")
+        }
+    }
+
+    private func budget() throws -> PauseBudget {
         guard let milliseconds = SettingType.milliseconds(pause, in: Self.pauseRange) else {
             throw ValidationError("--pause \(pause): expected a duration from 100ms to 20s")
         }
+        return PauseBudget(pauseMilliseconds: milliseconds)
+    }
+
+    func run() throws {
         let settings = try SettingsSource(config: config).loadOrExit().settings
         let goal: MigrationRun.Goal = abort ? .abort : cutover ? .cutover : .rehearsal
-        let driver = try MigrationDriver(move(in: settings), settings, goal, PauseBudget(pauseMilliseconds: milliseconds))
+        let driver = try MigrationDriver(move(in: settings), settings, goal, budget(), needsLastingFence: !fenceUntilRestart)
         guard driver.run() else { throw ExitCode.failure }
     }
 
     private func move(in settings: Settings) throws -> Settings.PlannedMove {
-        let moves = settings.plannedMoves.filter { pool == nil || $0.source.name == pool }
-        guard let move = moves.first else {
+        let names = settings.plannedMoves.map(\.source.name)
+        guard !names.isEmpty else {
             throw ValidationError("the configuration has no pools.\(pool ?? "NAME").moves_to; set it to the new pool, and reload every instance")
         }
-        guard moves.count == 1 else { throw ValidationError("name the pool to move: \(moves.map(\.source.name).joined(separator: " or "))") }
-        return move
+        let moves = settings.plannedMoves.filter { pool == nil || $0.source.name == pool }
+        guard moves.count == 1 else { throw ValidationError("name a pool that has moves_to: \(names.joined(separator: " or "))") }
+        return moves[0]
     }
 }

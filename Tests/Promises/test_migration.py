@@ -232,6 +232,67 @@ def test_no_killed_process_costs_a_write(cell, victim, step):
     kill_at(cell, victim, step)
 
 
+@alone(step=["disarm", "pause", "drain", "fence"])
+def test_an_interrupted_run_turns_back_or_finishes(cell, step):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        run, stop = move.start_until(step)
+        run.child.terminate()
+        stop.proceed.set()
+        if step == "fence":
+            output_of(run, status=0)
+            expect("a former run" in move.migrate(), "a rehearsal claims the cutover")
+        else:
+            move.expect_refusal(run, "interrupted", "--abort")
+            expect_equal([move.quorum(), move.source.direct.call("DEL", "key:1")], [1, 1], "the quorum and a write")
+
+
+@alone(file=["absent", "unwritable"])
+def test_a_source_without_a_configuration_file_moves_only_on_request(cell, file):
+    with Move(cell) as move:
+        move.arrange()
+        folder = move.workspace.subfolder("configuration")
+        (folder / "conf").touch()
+        files = [] if file == "absent" else [str(folder / "conf")]
+        move.source.process.child.args = [servers.program(), *files, "--bind", HOST, "--port", str(move.source.port)]
+        restart(move.source)
+        folder.rename(folder.with_name("elsewhere"))
+        move.load()
+        move.expect_refusal(move.start("--cutover"), "--fence-until-restart")
+        expect("a restart may lift the fence" in move.migrate("--cutover", "--fence-until-restart"), "there is no warning")
+        move.check_writes()
+
+
+@alone()
+def test_a_mistake_is_told_with_its_cure(cell):
+    with Move(cell) as move:
+        move.arrange()
+        expect("has moves_to: old" in output_of(move.start("new"), status=64), "the right pool is not named")
+        expect("mastergate migrate --help" in output_of(move.start("--pause", "5"), status=64), "the usage is another command's")
+        bare = move.workspace.start([cell.scene.program, "migrate"], move.workspace.subfolder("bare"))
+        expect("give --config" in output_of(bare, status=64), "the missing file is not named")
+        expect("until it has moves_to" in move.migrate(), "no instance follows, and there is no warning")
+
+
+@alone(source=["sentinels", "cluster"])
+def test_no_write_waits_for_a_pool_that_a_reload_has_removed(cell, source):
+    with Move(cell) as move:
+        old = move.servers(source)
+        pools = {"new": move.servers("server").home.pool()}
+        move.settings = {"pools": {"old": old.settings() if old.has_shards else old.home.pool()}, "writes.confirm": "replicas", "failover.hold": "8s"}
+        gate = move.serve()
+        client = move.connect()
+        client.must("INCR", old.home.prefix)
+        old.home.master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
+        client.send("INCR", old.home.prefix)
+        wait_until(lambda: old.home.master.info("clients")["blocked_clients"] != "0", "the write is at the master")
+        gate.rewrite({"pools": pools})
+        expect(not is_error(gate.command("RELOAD")), "the reload is refused")
+        client.patience = 3
+        reply = client.receive()
+        expect(is_error(reply, "UNKNOWN"), f"the write gets {reply}")
+
+
 @alone(cause=["stall", "unpause"])
 def test_the_fence_fails_once_writes_have_gone_on(cell, cause):
     with Move(cell) as move:
