@@ -41,9 +41,9 @@
 
 .PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
 
-LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2 liburing
+LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
 PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
-PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev liburing-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux \
+PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux \
     python3-pytest python3-pytest-xdist python3-yaml python3-venv
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.

@@ -31,7 +31,6 @@ let package = Package(
     ],
     targets: [
         .systemLibrary(name: "CLibevent", pkgConfig: "libevent", providers: [.apt(["libevent-dev"])]),
-        .systemLibrary(name: "CLiburing", pkgConfig: "liburing", providers: [.apt(["liburing-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
@@ -56,7 +55,7 @@ let package = Package(
         pure("Migration", ["RESP"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
-        .target(name: "EventLoop", dependencies: ["CLibevent", "CLiburing", "COpenSSL", "Bytes"], swiftSettings: hot),
+        .target(name: "EventLoop", dependencies: ["CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),
         .target(
             name: "Logs",
             dependencies: ["EventLoop", "Rendering", "Observability", "Bytes", .product(name: "Logging", package: "swift-log")],

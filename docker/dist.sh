@@ -13,7 +13,7 @@ rm -rf "$tree"
 "$docker/install.sh" "$1" "$tree"
 strip "$tree/bin/mastergate"
 
-for library in $(ldd "$1" | awk '$1 ~ /^lib(event|yaml|nghttp2|uring|ssl|crypto)/ { print $3 }'); do
+for library in $(ldd "$1" | awk '$1 ~ /^lib(event|yaml|nghttp2|ssl|crypto)/ { print $3 }'); do
     install -D -m 0644 -t "$tree/lib/mastergate" "$library"
     package=$(dpkg -S "*/$(basename "$library")" | head -n 1 | cut -d: -f1)
     install -D -m 0644 "/usr/share/doc/$package/copyright" "$tree/share/doc/mastergate/copyright.$package"

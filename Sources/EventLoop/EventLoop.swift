@@ -1,7 +1,6 @@
 import Bytes
 import CLibevent
 import Glibc
-import Synchronization
 
 /// An object with work for the end of a turn that comes so often that a closure for each time would cost too much.
 public protocol TurnEndWorker: AnyObject {
@@ -12,7 +11,7 @@ public protocol TurnEndWorker: AnyObject {
 ///
 /// A turn waits for events, runs their callbacks, reads from the clients (``GatheredInput``),
 /// runs the actions deferred with ``atTurnEnd(_:)``, sends the buffered output
-/// (by a ``SendRing``, or one `send` per socket) and releases what was closed. A callback may therefore close anything, itself included, without
+/// (one `send` per socket) and releases what was closed. A callback may therefore close anything, itself included, without
 /// freeing an object in use. Everything here belongs to the thread that runs the loop; other threads use ``Mailbox``.
 public final class EventLoop {
     /// Most bytes read from a socket at once.
@@ -27,7 +26,6 @@ public final class EventLoop {
     private var batchPause = BatchPause()
     var gatheredInput = GatheredInput()
     var splicePipe = SplicePipe()
-    private var sendRing: SendRing?
     private var turnEndActions: [() -> Void] = []
     private var turnEndWorkers: [any TurnEndWorker] = []
     private var unsent: [StreamSocket] = []
@@ -95,12 +93,6 @@ public final class EventLoop {
     /// Lets sockets move input to a ``SpliceTarget`` of at least so many bytes; 0 for never. The process must ignore SIGPIPE.
     public func splice(from bytesMin: Int) { splicePipe.bytesMin = bytesMin }
 
-    /// Lets a turn's output leave by a ``SendRing`` if the system allows one. Call it on the loop's thread.
-    public func batchSends(_ isWanted: Bool) { sendRing = isWanted ? sendRing ?? SendRing() : nil }
-
-    /// How this process sends replies, for its status.
-    public static var sendMethod: String { SendRing.openCount.load(ordering: .relaxed) > 0 ? "io_uring" : "send" }
-
     /// Ends ``run()`` after the current turn.
     public func stop() { isStopping = true }
 
@@ -159,13 +151,10 @@ public final class EventLoop {
         runningWorkers.popAll()
     }
 
-    private func sendInOneCall(_ sockets: [StreamSocket]) { if sendRing?.send(sockets.span) == false { sendRing = nil } }
-
     private func flushSockets() {
         swap(&unsent, &flushing)
         // The process may have been stopped since the callback began. Whoever must not send any longer learns it now.
         if sleepLimitMilliseconds < .max { noticeSleep() }
-        if flushing.count >= SendRing.socketsMin { sendInOneCall(flushing) }
         for socket in flushing { socket.flush() }
         flushing.popAll()
     }

@@ -170,14 +170,6 @@ public final class StreamSocket: SocketEventHandler {
         if output.count > watermarkBytes { madeExtras.isDrainReportDue = true }
     }
 
-    /// The output that a ``SendRing`` may send before ``flush()``; nil if there is none.
-    @inline(__always) var batchedOutput: UnsafeRawBufferPointer? {
-        guard phase == .open, !output.isEmpty, extras?.isIndirect != true, !isWritingHeld, !isWaitingWritable else { return nil }
-        return output.readable
-    }
-
-    @inline(__always) func noteSent(_ count: Int) { output.consume(count, retainedBytesMax: ByteBufferReserve.blockBytesMax) }
-
     /// Sends the buffered output. Called by the loop at the end of its turn.
     @inline(__always) func flush() {
         isListedUnsent = false
@@ -209,7 +201,7 @@ public final class StreamSocket: SocketEventHandler {
         guard !isWritingHeld else { return }
         while !output.isEmpty {
             switch writeOnce(output.readable) {
-            case .wrote(let count): noteSent(count)
+            case .wrote(let count): output.consume(count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
             case .wouldBlock:
                 watchWritable()
                 return

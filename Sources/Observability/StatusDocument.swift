@@ -23,8 +23,7 @@ package enum StatusDocument {
         var html =
             "<header class=\"\(facts.state.rawValue)\"><p class=\"state\"><span class=\"dot\" aria-hidden=\"true\"></span>\(HTMLText.escaped(facts.stateText))</p>"
         let machine = facts.machine.isEmpty ? "" : " on \(HTMLText.escaped(facts.machine))"
-        html += "<p class=\"meta\">Mastergate \(HTMLText.escaped(facts.version))\(machine), up \(HTMLText.escaped(facts.uptime))"
-        html += ", replies sent with \(HTMLText.escaped(facts.sendMethod))</p>"
+        html += "<p class=\"meta\">Mastergate \(HTMLText.escaped(facts.version))\(machine), up \(HTMLText.escaped(facts.uptime))</p>"
         html += "<p class=\"meta wide\">\(facts.listeners.map(HTMLText.escaped).joined(separator: " · "))</p></header>"
         for master in facts.masters { html += section(master, now: facts.now) }
         html += traffic(facts)

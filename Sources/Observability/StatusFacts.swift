@@ -78,8 +78,6 @@ package struct StatusFacts: Sendable {
     /// Where clients connect, as text.
     package var listeners: [String] = []
     package var uptime = ""
-    /// `io_uring` or `send`.
-    package var sendMethod = ""
     package var state = State.serving
     /// The state as text.
     package var stateText = ""

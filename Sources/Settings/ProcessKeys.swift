@@ -11,9 +11,6 @@ extension SettingKey {
         "batch_pause_us", .integer(0...1000), default: "100",
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
     )
-    package static let ioUring = SettingKey(
-        "io_uring", .boolean, default: "true",
-        "Whether replies to many clients leave in one system call, which saves CPU, where the system allows io_uring")
     package static let spliceMin = SettingKey(
         "splice_min", .size(0...SettingBounds.sizeMax), default: "128kb",
         "Strings in replies of about this size or more go to Redis clients without a copy, which saves CPU; not with TLS; 0 for never")
@@ -49,8 +46,7 @@ extension SettingKey {
 
     static let processKeys: [SettingKey] =
         failoverKeys + writeKeys + [scanRestart] + memoryKeys + [
-            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, ioUring, spliceMin, drainTimeout,
-            upgradeTimeout,
+            logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, spliceMin, drainTimeout, upgradeTimeout,
             readiness,
             reloadOnChange,
             daemonize,

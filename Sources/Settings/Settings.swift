@@ -59,7 +59,6 @@ package struct Settings: Sendable, Equatable {
     package var batchPauseMicroseconds: Int
     /// The least rest of a string that goes to a client without a copy; 0 for never.
     package var spliceBytesMin: Int
-    package var usesIOUring: Bool
     /// The load up to which busy clients gather on one loop; 0 if they do not.
     package var threadFillPercent: Int
     /// Number of worker loops; 0 for one per core.

@@ -113,7 +113,6 @@ extension Settings {
             file: values.text(.logFile) ?? "", syncsEachLine: values[.logFsync].text == "all", queueBytes: values[.logQueue].number)
         threadFillPercent = values[.threadFill].number
         batchPauseMicroseconds = values[.batchPause].number
-        usesIOUring = values[.ioUring].boolean
         spliceBytesMin = values[.spliceMin].number
         mirrorBufferBytes = values[.mirrorBuffer].number
         threads = values[.threads].number

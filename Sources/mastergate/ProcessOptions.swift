@@ -22,7 +22,6 @@ struct ProcessOptions: ParsableArguments {
     @Option(.memoryWait) var memoryWait: GivenFlag?
     @Option(.threadFill) var threadFill: GivenFlag?
     @Option(.batchPause) var batchPause: GivenFlag?
-    @Option(.ioUring) var ioUring: GivenFlag?
     @Option(.spliceMin) var spliceMin: GivenFlag?
     @Option(.mirrorBuffer) var mirrorBuffer: GivenFlag?
     @Option(.cacheKeys) var cacheKeys: [GivenFlag]

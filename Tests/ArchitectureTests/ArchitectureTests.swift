@@ -25,7 +25,7 @@ import Testing
         "Observability": ["RESP", "Bytes"],
         "Migration": ["RESP"],
         "Compression": ["Bytes", "CZlib"],
-        "EventLoop": ["CLibevent", "CLiburing", "COpenSSL", "Bytes", "Glibc", "Musl"],
+        "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
@@ -163,10 +163,7 @@ import Testing
 
     @Test("each C library is imported by one module, and nobody imports Foundation or Dispatch")
     func libraries() {
-        let owners = [
-            "CLibevent": "EventLoop", "CLiburing": "EventLoop", "COpenSSL": "EventLoop", "CYAML": "Settings", "CZlib": "Compression",
-            "CNghttp2": "HTTP2",
-        ]
+        let owners = ["CLibevent": "EventLoop", "COpenSSL": "EventLoop", "CYAML": "Settings", "CZlib": "Compression", "CNghttp2": "HTTP2"]
         let banned: Set = ["Foundation", "FoundationEssentials", "FoundationNetworking", "Dispatch"]
         for file in sources {
             for name in file.imports {

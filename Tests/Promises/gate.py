@@ -27,7 +27,7 @@ SETTINGS = {
 
 
 class Gate:
-    def __init__(self, workspace, program, settings, launcher=()):
+    def __init__(self, workspace, program, settings):
         self.resp_port, self.http_port, self.admin_port = workspace.port(), workspace.port(), workspace.port()
         # None stands for Mastergate's default.
         self.settings = {name: value for name, value in (SETTINGS | settings).items() if value is not None}
@@ -37,7 +37,7 @@ class Gate:
         folder = workspace.subfolder(f"mastergate-{len(workspace.processes)}")
         self.file = folder / "mastergate.yaml"
         self.file.write_text(json.dumps(self.settings, indent=2))
-        self.process = workspace.start([*launcher, program, "--config", self.file], folder)
+        self.process = workspace.start([program, "--config", self.file], folder)
         wait_until(lambda: self.status_of(self.admin_port, "GET", "/livez") == 200, "Mastergate has started")
 
     def await_ready(self):

@@ -42,7 +42,6 @@ extension StatusFacts {
             + settings.http.effectiveAddresses.map { "HTTP \($0.endpoint)" }
             + settings.http.effectiveTLSAddresses.map { "HTTP over TLS \($0.endpoint)\(certificate(.http))" }
         version = control.version
-        sendMethod = EventLoop.sendMethod
         uptime = DurationText.text(now - control.startedAtMilliseconds)
         if let problem = Readiness.problem(control) {
             (state, stateText) = (.unavailable, problem)

@@ -1,4 +1,3 @@
-import EventLoop
 import Observability
 import Rendering
 import Sentinel
@@ -70,7 +69,7 @@ enum StatusPage {
             if let cluster = control.cluster(of: pool) { append(cluster, to: &output) }
             output.append(UInt8(ascii: "}"))
         }
-        output.append(utf8: "],\"send_method\":\"\(EventLoop.sendMethod)\"")
+        output.append(utf8: "]")
     }
 
     private static func append(_ topology: Topology, isAnswering: Bool, failovers: [FailoverRecord], to output: inout [UInt8]) {

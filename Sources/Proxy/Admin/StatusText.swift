@@ -30,7 +30,6 @@ enum StatusText {
                 failover(records[$0], isUnderWay: $0 >= records.endIndex - pool.failoversUnderWay, isDown: isDown, now: now)
             }
         }
-        lines += ["", "replies are sent with \(EventLoop.sendMethod)"]
         for table in report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
         return lines.joined(separator: "\n") + "\n"
     }

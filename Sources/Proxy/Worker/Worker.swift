@@ -71,7 +71,6 @@ final class Worker {
         context.limitRates(plan.rates)
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
-        loop.batchSends(settings.usesIOUring)
         loop.splice(from: settings.spliceBytesMin)
         loop.turnEnded = { [turns] in turns.record($0) }
         sweepTimer = LoopTicker(loop, milliseconds: Self.sweepMilliseconds) { [unowned self] in sweep() }
@@ -189,7 +188,6 @@ final class Worker {
         context.limitRates(plan.rates)
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
-        loop.batchSends(settings.usesIOUring)
         loop.splice(from: settings.spliceBytesMin)
         context.checkMemory()
         let former = http.rules
