@@ -151,11 +151,17 @@ public struct LinkJournal: ~Copyable {
                 entries.last?.ownerBytes = piece.byteCount
                 entries.last?.sentBytes = script.count
             } else {
-                output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + piece.byteCount)]))
+                // What was decided for a plain write holds for those right behind it.
+                let leadsRun = piece.kind == .plain && piece.writes && piece.isFirst && sorter.mayInsert && openMark != nil && conditions.mayWrite
+                let run = leadsRun ? sorter.plainWrites(in: rest.extracting(piece.byteCount..<rest.count)) : (count: 0, byteCount: 0)
+                let byteCount = piece.byteCount + run.byteCount
+                output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + byteCount)]))
                 entries.updateLast {
-                    $0.ownerBytes += piece.byteCount
-                    $0.sentBytes += piece.byteCount
+                    $0.repliesLeft += run.count
+                    $0.ownerBytes += byteCount
+                    $0.sentBytes += byteCount
                 }
+                start += run.byteCount
             }
             start += piece.byteCount
         }
@@ -350,8 +356,12 @@ public struct LinkJournal: ~Copyable {
             if entry.role == .requests {
                 let isHarmless = isFirst && isEnd && Self.showsNoEffect(span.extracting(start..<end), mayBeOfScript: entry.hasScripts)
                 if entry.isHeld, !isHarmless { held.hold(for: ticket(), mark: entry.mark ?? 0, now: now) }
+                // The entry's next replies wait for the same round.
+                let runEnd = isEnd && !isHarmless ? Self.endOfReplies(in: span, from: end, of: &entry) : end
                 if entry.hiding == .byFilter { filter.received(part, isEnd: isEnd, into: &held) } else { held.append(part) }
                 if entry.database != nil, beginning.count < 2 { beginning += part.prefix(2) }
+                if runEnd > end { held.append(UnsafeRawBufferPointer(rebasing: bytes[end..<runEnd])) }
+                end = runEnd
             } else if case .keyspaceScript = entry.role {
                 filter.receivedFromScript(part)
             } else if beginning.count < 256 {
@@ -360,6 +370,16 @@ public struct LinkJournal: ~Copyable {
             if isEnd, !isPush { replyEnded(entry, now: now, ticket) }
             start = end
         }
+    }
+
+    /// Counts off the whole replies from `start` on that `entry` awaits after the current one. Returns where they end.
+    private static func endOfReplies(in bytes: Span<UInt8>, from start: Int, of entry: inout Entry) -> Int {
+        var end = start
+        while entry.repliesLeft > 1, end < bytes.count, bytes[end] != UInt8(ascii: ">"), let next = ReplyFramer.wholeReply(bytes, from: end) {
+            entry.repliesLeft &-= 1
+            end = next
+        }
+        return end
     }
 
     /// Returns whether the server's own reply says that nothing has run.

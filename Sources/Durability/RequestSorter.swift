@@ -60,6 +60,21 @@ struct RequestSorter {
         if piece.kind == .exec || piece.kind == .discard || piece.kind == .reset { isInTransaction = false }
     }
 
+    /// Measures the whole, plain writes that `bytes` begin with. Outside of a transaction they change nothing here, and need no ``take(_:of:)``.
+    func plainWrites(in bytes: Span<UInt8>) -> (count: Int, byteCount: Int) {
+        var count = 0
+        var end = 0
+        var writingRow = -1
+        while let frame = RequestScanner.wholeRequest(bytes.extracting(end..<bytes.count), limits: .checkedBefore) {
+            let request = Request(frame, in: bytes.extracting(end..<bytes.count), kinds)
+            guard request.kind == .plain, let row = request.row, row == writingRow || CommandTable.standard[row].flags.contains(.write) else { break }
+            writingRow = row
+            count &+= 1
+            end &+= frame.byteCount
+        }
+        return (count, end)
+    }
+
     /// Returns whether the transaction that `bytes` begin with is whole, and only reads.
     func isReadOnlyTransaction(_ bytes: Span<UInt8>) -> Bool { isWholeTransaction(bytes, mayWrite: false) }
 

@@ -36,8 +36,9 @@ package struct TrafficFindings: Sendable {
         if incident.outcome == .slow { late.append(incident) } else { failures.append(incident) }
         if late.count > Self.lateMax {
             // Those that have only waited go first. A client that is late again and again, as behind a lagging replica, displaces itself.
-            let older = late.prefix(Self.lateMax / 2)
-            late.remove(at: older.firstIndex { $0.command.cost == .constant } ?? older.firstIndex { $0.client == incident.client } ?? 0)
+            let older = 0..<(Self.lateMax / 2)
+            let displaced = older.first { late[$0].command.cost == .constant } ?? older.first { late[$0].client == incident.client }
+            late.remove(at: displaced ?? 0)
         }
         if failures.count > Self.failuresMax { failures.removeFirst() }
     }

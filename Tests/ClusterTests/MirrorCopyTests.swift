@@ -9,7 +9,9 @@ import Testing
         let routes = KeyRoutes([route("", to: 1), route("u:", to: 1, removes: true, mirror: 2)])
         let requests = lines.flatMap(encoded)
         let copy = MirrorCopy(requests.span, isTransaction: lines.count > 1, routes, .acrossPools, .init(), protocolVersion: 2, draw: 0)
-        return copy?.deliveries(after: Array(reply.utf8)).map(\.bytes).flatMap { KeptRequest.all(in: $0.span) } ?? []
+        var sent: [UInt8] = []
+        Array(reply.utf8).withUnsafeBytes { copy?.forEachDelivery(after: $0) { sent += $0.bytes } }
+        return KeptRequest.all(in: sent.span)
     }
 
     @Test("Each command of a transaction goes by its own keys, if it has run")

@@ -23,6 +23,7 @@ PORTS = " --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --thread
 ROUTED = "get,get_p16,multi,script,hget,hpipe"
 MEASURES = {
     "floor": "get,set,get_p16,set_p16,ping1,c1000,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
+    "threads": "get,get_p16,c1000,hget",
     "routes": ROUTED,
     "replicas": ROUTED,
     "mirror": "set,set_p16",
@@ -69,9 +70,10 @@ class Bench:
         """The programs to compare, the yardstick first."""
         master = f"127.0.0.1:{self.redis}"
         plain = self.mastergate("plain", {"upstream": master})
-        if table == "floor":
+        if table in ("floor", "threads"):
             tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
-            return [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}", plain]
+            floors = [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}"]
+            return [*floors, plain if table == "floor" else plain.replace("--threads 1", "--threads 2")]
         if table == "confirm":
             self.replica(), self.replica()
             return [plain, self.mastergate(table, {"upstream": master, "writes": {"confirm": "replicas"}})]
@@ -124,7 +126,7 @@ def two_loads(load: str, names: list[str], command: str, rounds: int) -> str:
         target = f"{port}:{turns.start(stack, command.format(port=port, http=free_port()), port)}"
 
         def cost(name: str) -> float:
-            return float(statistics.median(cpu / count / 1000 for _, count, cpu, _ in turns.turns(load, turns.MEASURES[name], [target], 3)))
+            return float(statistics.median(cpu / count / 1000 for _, count, cpu, *_ in turns.turns(load, turns.MEASURES[name], [target], 3)))
 
         pairs = [(cost(names[0]), cost(names[1])) for _ in range(rounds)]
     first, second = (statistics.median(costs) for costs in zip(*pairs, strict=True))

@@ -2,7 +2,7 @@
 //
 //     turns CLIENTS DEPTH ROUNDS keep|close PORT:PID...
 //
-// Prints one line for each turn: the proxy's index, requests, its CPU time and the time passed, in nanoseconds.
+// Prints one line for each turn: the proxy's index, requests, and in nanoseconds its CPU time, the time passed and the 99th percentile of latency.
 // Each __rand_int__ in the request becomes a number below 20,000. All replies of one proxy must have the same length.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -17,11 +17,12 @@
 
 enum { PROXIES_MAX = 16, CLIENTS_MAX = 1000, KEYS = 20000, KEY_DIGITS = 12, PLACES_MAX = 4096, TURN_NANOSECONDS = 25000000 };
 
-struct client { int socket; long awaited; };
+struct client { int socket; long awaited, sent_at; };
 struct proxy { int port, poll; clockid_t clock; long reply_bytes; struct client clients[CLIENTS_MAX]; };
 
 static struct proxy proxies[PROXIES_MAX];
 static char request[1 << 16], reply[1 << 18], *places[PLACES_MAX];
+static long latencies[1 << 16];
 static int request_bytes, place_count, client_count, depth, closes;
 
 static long now(clockid_t clock) {
@@ -42,6 +43,7 @@ static void open_client(struct proxy *proxy, struct client *client) {
 static void send_request(struct proxy *proxy, struct client *client) {
     for (int place = 0; place < place_count; place++)
         for (int key = rand() % KEYS, digit = KEY_DIGITS; digit-- > 0; key /= 10) places[place][digit] = '0' + key % 10;
+    client->sent_at = now(CLOCK_MONOTONIC);
     if (write(client->socket, request, request_bytes) != request_bytes) err(1, "port %d", proxy->port);
     client->awaited = proxy->reply_bytes;
 }
@@ -65,8 +67,11 @@ static void prepare(struct proxy *proxy, const char *name) {
     }
 }
 
+static int ascending(const void *one, const void *other) { return (*(long *)one > *(long *)other) - (*(long *)one < *(long *)other); }
+
 static void turn(struct proxy *proxy) {
     long began = now(CLOCK_MONOTONIC), cpu = now(proxy->clock), answered = 0;
+    size_t timed = 0;
     for (int index = 0; index < client_count; index++) send_request(proxy, &proxy->clients[index]);
     for (int busy = client_count; busy > 0;) {
         struct epoll_event events[CLIENTS_MAX];
@@ -79,6 +84,7 @@ static void turn(struct proxy *proxy) {
             if (client->awaited < 0) errx(1, "port %d gives replies of several lengths", proxy->port);
             if (client->awaited > 0) continue;
             answered += depth;
+            if (timed < sizeof latencies / sizeof *latencies) latencies[timed++] = now(CLOCK_MONOTONIC) - client->sent_at;
             if (closes) {
                 close(client->socket);
                 open_client(proxy, client);
@@ -89,7 +95,9 @@ static void turn(struct proxy *proxy) {
     long passed = now(CLOCK_MONOTONIC) - began;
     // The kernel adds up a thread's time when it goes to sleep.
     usleep(500);
-    printf("%d %ld %ld %ld\n", (int)(proxy - proxies), answered, now(proxy->clock) - cpu, passed);
+    cpu = now(proxy->clock) - cpu;
+    qsort(latencies, timed, sizeof *latencies, ascending);
+    printf("%d %ld %ld %ld %ld\n", (int)(proxy - proxies), answered, cpu, passed, latencies[timed * 99 / 100]);
 }
 
 int main(int argc, char **argv) {

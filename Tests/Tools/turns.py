@@ -76,25 +76,28 @@ def front(measure):
 
 
 def turns(load, measure, targets, rounds):
-    """Loads the targets (PORT:PID). Returns for each turn: the target's index, requests, its CPU time and the time passed, in nanoseconds."""
+    """Loads the targets (PORT:PID). Returns for each turn: the target's index, requests, and in nanoseconds its CPU time, the time passed and p99."""
     lines = subprocess.run([load, str(measure.clients), str(measure.depth), str(rounds), measure.ending, *targets],
                            input=(measure.request * measure.depth).encode(), stdout=subprocess.PIPE, check=True).stdout.splitlines()
     return [tuple(map(int, line.split())) for line in lines]
 
 
 def compare(load, measure, targets, rounds):
-    """Returns one cell for each target (PORT:PID): microseconds of CPU per request, the ratio to the first target, and that of the rates."""
+    """Returns one cell for each target (PORT:PID): microseconds of CPU per request, the ratio to the first target, and those of the rates and of p99."""
     costs, times = [[] for _ in targets], [[] for _ in targets]
-    for index, requests, cpu, passed in turns(load, measure, targets, rounds):
+    tails = [[] for _ in targets]
+    for index, requests, cpu, passed, tail in turns(load, measure, targets, rounds):
+        tails[index].append(tail)
         costs[index].append(cpu / requests / 1000)
         times[index].append(passed / requests)
     cells = ['%7.2f' % statistics.median(costs[0])]
-    for cost, passed in zip(costs[1:], times[1:]):
+    for cost, passed, tail in zip(costs[1:], times[1:], tails[1:]):
         ratios = sorted(one / first for one, first in zip(cost, costs[0]))
         outside = max(0, int(rounds / 2 - rounds ** .5))
-        cells.append('%7.2f = %.3f (%.2f to %.2f), rate %.2f' % (
+        cells.append('%7.2f = %.3f (%.2f to %.2f), rate %.2f, p99 %d us = %.2f' % (
             statistics.median(cost), statistics.median(ratios), ratios[outside], ratios[-1 - outside],
-            statistics.median(first / one for one, first in zip(passed, times[0]))))
+            statistics.median(first / one for one, first in zip(passed, times[0])),
+            statistics.median(tail) / 1000, statistics.median(one / first for one, first in zip(tail, tails[0]))))
     return cells
 
 

@@ -20,7 +20,7 @@ enum CommandEffect {
     /// Far below the number of arguments that a server takes.
     private static let membersMax = 10_000
 
-    init?(name: [UInt8]) {
+    init?(name: Span<UInt8>) {
         // GET and SET need no search.
         guard name.count > 3, let known = Self.byName.first(where: { ASCII.equalsIgnoringCase(name, $0.name) }) else { return nil }
         self = known.effect

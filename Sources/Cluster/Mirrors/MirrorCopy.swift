@@ -22,13 +22,16 @@ public final class MirrorCopy {
     }
 
     let sender: Sender
-    /// The name of the command if the replies can be compared; otherwise empty.
-    private(set) var comparedName: [UInt8] = []
+    /// The name of the command if the replies can be compared; otherwise nil.
+    private(set) var comparedName: [UInt8]?
     private let commands: [MirroredCommand]
     private let isTransaction: Bool
     private let routes: KeyRoutes
-    /// The first key of a transaction; otherwise empty.
-    private let firstKey: [UInt8]
+    /// The first key of a transaction; otherwise nil.
+    private let firstKey: [UInt8]?
+    private let onlyReads: Bool
+    /// The mirrors of a single command.
+    private let mirrors: [KeyRoutes.Mirror]?
     /// One throw of the dice for the whole, so that no mirror gets half a transaction.
     private let draw: Int
     /// Nil unless standalone routes lead to the pool that has run it.
@@ -43,28 +46,39 @@ public final class MirrorCopy {
         commands =
             isTransaction
             ? KeptRequest.all(in: requests).compactMap { MirroredCommand($0, table) } : MirroredCommand([UInt8](requests), table).map { [$0] } ?? []
-        firstKey = isTransaction ? commands.lazy.compactMap(\.firstKey).first ?? [] : []
+        firstKey = isTransaction ? commands.lazy.compactMap(\.firstKey).first : nil
+        onlyReads = commands.allSatisfy(\.isRead)
+        mirrors = isTransaction || commands.isEmpty ? nil : commands[0].mirrors(routes, neighbour: nil)
         self.isTransaction = isTransaction
         self.routes = routes
         self.sender = sender
         self.draw = draw
-        guard let first = commands.first, commands.contains(where: { $0.mirrors(routes, neighbour: firstKey).contains(where: isChosen) }) else {
+        guard mirrors?.contains(where: isChosen) ?? commands.contains(where: { $0.mirrors(routes, neighbour: firstKey).contains(where: isChosen) })
+        else {
             return nil
         }
-        if !isTransaction, routes.comparesReplies, first.isComparable(protocolVersion: protocolVersion) {
-            comparedName = first.name
+        if !isTransaction, routes.comparesReplies, commands[0].isComparable(protocolVersion: protocolVersion) {
+            comparedName = commands[0].name
         }
     }
 
     private func isChosen(_ mirror: KeyRoutes.Mirror) -> Bool {
-        draw < mirror.frequency && (!mirror.excludesReads || commands.contains { !$0.isRead })
+        draw < mirror.frequency && mirror.gets(isRead: onlyReads)
     }
 
     /// Whether a ``ReplyOutline`` does not tell enough.
-    var needsWholeReply: Bool { !comparedName.isEmpty || commands.contains(where: \.dependsOnReply) }
+    var needsWholeReply: Bool { comparedName != nil || commands.contains(where: \.dependsOnReply) }
 
-    /// Returns what has run according to the client's `reply`.
-    func deliveries(after reply: [UInt8]) -> [Delivery] {
+    /// Calls `body` with what has run according to the client's `reply`.
+    func forEachDelivery(after reply: UnsafeRawBufferPointer, _ body: (Delivery) -> Void) {
+        guard let mirrors, commands[0].isItsOwnEffect, reply.first != UInt8(ascii: "-") else {
+            return deliveries(after: Array(reply)).forEach(body)
+        }
+        let bytes = routes.renamesKeys ? commands[0].forServers(routes, standalone).bytes : commands[0].request
+        for mirror in mirrors where isChosen(mirror) { body(Delivery(mirror: mirror, bytes: bytes)) }
+    }
+
+    private func deliveries(after reply: [UInt8]) -> [Delivery] {
         var deliveries: [Delivery] = []
         if isTransaction {
             for (command, result) in zip(commands, ReplyMerge.elements(reply)) { add(command, after: Array(result), to: &deliveries) }

@@ -9,8 +9,8 @@ struct MirroredCommand {
     private static let publishing: [StaticString] = ["PUBLISH", "SPUBLISH"]
     private static let scriptChanges: Set = ["script|load", "script|flush", "function|load", "function|flush", "function|delete", "function|restore"]
 
-    let name: [UInt8]
-    private let request: [UInt8]
+    private let namePlace: Range<Int>
+    let request: [UInt8]
     private let table: CommandRoutes
     private let row: Int?
     /// Where its first argument is, if that is its only key.
@@ -25,13 +25,14 @@ struct MirroredCommand {
         guard let frame = KeptRequest.frame(in: request.span) else { return nil }
         self.request = request
         self.table = table
-        name = Array(request[frame.name])
-        knownEffect = CommandEffect(name: name)
+        namePlace = frame.name
+        knownEffect = CommandEffect(name: request.span.extracting(frame.name))
         row = table.table.place(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
         onlyKey = row.flatMap { table.hasOneKey(at: $0, argumentCount: frame.argumentCount) ? frame.second : nil }
     }
 
-    private var traits: CommandTraits { table.route(at: row).traits }
+    var name: [UInt8] { Array(request[namePlace]) }
+    private var traits: CommandTraits { row.map { table.table[$0] } ?? .unknown }
     private var callsScript: Bool { isOne(of: Self.scriptCalls) }
     private var isDivisible: Bool { if case .split = table.route(at: row).route { true } else { false } }
     private func isOne(of names: [StaticString]) -> Bool { names.contains { ASCII.equalsIgnoringCase(name, $0) } }
@@ -39,6 +40,9 @@ struct MirroredCommand {
     var isRead: Bool { traits.isReadOnly }
     /// Whether the server says that it may block, and no command is known that does the same at once. In a transaction nothing blocks.
     var needsTransaction: Bool { knownEffect == nil && traits.flags.contains(.blocking) }
+    /// Whether the mirrors get this very command if it has succeeded.
+    var isItsOwnEffect: Bool { onlyKey != nil && knownEffect == nil && !needsTransaction }
+
     var dependsOnReply: Bool { knownEffect?.dependsOnReply == true }
 
     private var words: [[UInt8]] {
@@ -62,9 +66,9 @@ struct MirroredCommand {
     /// Returns the mirrors of all its keys. Every mirror must have the scripts that later commands call.
     ///
     /// - Parameter neighbour: the key whose route counts if the command has none.
-    func mirrors(_ routes: KeyRoutes, neighbour: [UInt8]) -> [KeyRoutes.Mirror] {
+    func mirrors(_ routes: KeyRoutes, neighbour: [UInt8]?) -> [KeyRoutes.Mirror] {
         let request = request
-        if let onlyKey { return routes.route(of: request.span.extracting(onlyKey))?.mirrors ?? [] }
+        if let onlyKey { return routes.mirrors(of: request.span.extracting(onlyKey)) }
         guard traits.firstKey > 0 || row.flatMap(table.table.name).map(Self.scriptChanges.contains) != true else {
             return routes.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) }
         }
@@ -72,7 +76,7 @@ struct MirroredCommand {
             return []
         }
         guard let keys = table.keys(of: request.span), !keys.isEmpty else {
-            let key = neighbour.isEmpty ? routes.mainStandaloneServer?.sampleKey ?? [] : neighbour
+            let key = neighbour ?? routes.mainStandaloneServer?.sampleKey ?? []
             return isOne(of: ["KEYS", "SCAN", "RANDOMKEY", "DBSIZE"]) ? [] : routes.route(of: key.span)?.mirrors ?? []
         }
         var mirrors: [KeyRoutes.Mirror] = []

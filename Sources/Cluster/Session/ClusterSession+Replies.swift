@@ -28,7 +28,11 @@ extension ClusterSession {
         guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
         var count = 0
         while index + count < ends.count, let next = lane.awaited.first, next.place == head {
-            if let record = pending[head], record.answer != nil || record.outline != nil { break }
+            if let record = pending[head] {
+                guard record.answer == nil, record.outline == nil else { break }
+                let reply = UnsafeRawBufferPointer(rebasing: bytes[(count == 0 ? start : ends[index + count - 1])..<ends[index + count]])
+                if !record.copies.isEmpty { sendCopies(of: record, after: reply) { Array(reply) } }
+            }
             lane.awaited.dropFirst()
             pending.removeFirst()
             count += 1
@@ -56,6 +60,8 @@ extension ClusterSession {
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
+        // The mirrors need a reply that comes early or in pieces.
+        if let record = pending[next.place], !record.copies.isEmpty, record.outline == nil { record.gather() }
         if !isEnd, next.place == head, let record = pending[head] { stopGatheringIfLarge(record, lane) }
         if next.place < head {
             if next.asksStreamEnd { noteStreamEnd(bytes.bindMemory(to: UInt8.self).span, isEnd: isEnd, lane) }
@@ -146,17 +152,20 @@ extension ClusterSession {
     }
 
     /// Sends what has run of the request whose answer is passed on now. So the mirrors get the client's commands in its order.
-    private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
-        let reply = answer.reply
+    private func sendCopies(of record: PendingRequest, after reply: UnsafeRawBufferPointer, serverReply: () -> [UInt8]) {
         record.copies.visit { part, copy in
-            let name = part < 0 ? copy.comparedName : []
-            for delivery in copy.deliveries(after: reply) {
-                let comparison = delivery.mirror.comparesReplies && !name.isEmpty ? links.comparison(of: name.span, at: delivery.mirror.pool) : nil
+            copy.forEachDelivery(after: reply) { delivery in
+                let name = part < 0 && delivery.mirror.comparesReplies ? copy.comparedName : nil
+                let comparison = name.flatMap { links.comparison(of: $0.span, at: delivery.mirror.pool) }
                 comparison?.isAcrossProtocols = protocolVersion == 3
-                comparison?.answered(answer.serverReply)
+                comparison?.answered(serverReply())
                 links.mirror(delivery.bytes, count: delivery.count, of: copy.sender, to: delivery.mirror.pool, comparison)
             }
         }
+    }
+
+    private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
+        answer.reply.withUnsafeBytes { sendCopies(of: record, after: $0) { answer.serverReply } }
     }
 
     func passOnReady() {

@@ -49,7 +49,10 @@ public final class ClusterSession {
     var probedSlots: [Int] = []
     /// The place of the last request about all keys that was sent.
     var lonePlace = -1
-    private(set) lazy var transactions = TransactionRunner(self)
+    /// Nil until it is needed. The getter of a lazy property would count references for each command.
+    private var transactionRunner: TransactionRunner?
+    /// The lanes whose links have accepted a plain request since the last ``flush()``, as bits. The next plain ones need not ask again.
+    private var acceptingLanes: UInt64 = 0
     /// What the client has read and written, on whatever links.
     public var reads = ReadHistory()
     public internal(set) var databases = RequestDatabases()
@@ -66,13 +69,19 @@ public final class ClusterSession {
         self.map = map
     }
 
+    var transactions: TransactionRunner {
+        let runner = transactionRunner ?? TransactionRunner(self)
+        transactionRunner = runner
+        return runner
+    }
+
     /// Whether a transaction is being queued.
-    public var isInTransaction: Bool { transactions.queuedCount != nil }
+    public var isInTransaction: Bool { queuedCount != nil }
     /// Number of commands in it; nil if there is none.
-    public var queuedCount: Int? { transactions.queuedCount }
-    public var queuedBytes: Int { transactions.queuedBytes }
+    public var queuedCount: Int? { transactionRunner?.queuedCount }
+    public var queuedBytes: Int { transactionRunner?.queuedBytes ?? 0 }
     /// Whether keys are watched on a link.
-    public var isWatching: Bool { transactions.isWatching }
+    public var isWatching: Bool { transactionRunner?.isWatching == true }
     /// The nodes that the client has used, in the order of their lanes.
     public private(set) var nodes: [ClusterMap.Node] = []
     /// Returns the number of replies that `node` owes.
@@ -81,7 +90,7 @@ public final class ClusterSession {
     /// Number of unanswered requests.
     public var unansweredCount: Int { pending.count + (holdsUpRequests ? 1 : 0) }
     /// Whether no request may be submitted now.
-    public var holdsUpRequests: Bool { transactions.holdsUpRequests }
+    public var holdsUpRequests: Bool { transactionRunner?.holdsUpRequests == true }
     /// Whether nothing ties the client to its links.
     public var isIdle: Bool { unansweredCount == 0 && !isWatching && lanes.allSatisfy { $0.awaited.isEmpty } }
     /// Whether a request could not be sent yet.
@@ -106,7 +115,8 @@ public final class ClusterSession {
         if !unreadyNodes.isEmpty { unreadyNodes = [] }
         let first = pending.nextPlace
         defer { if given.delayMilliseconds > 0 { delayAnswers(from: first, by: given.delayMilliseconds) } }
-        guard !transactions.take(request, known, given) else { return }
+        if !given.isPlain { acceptingLanes = 0 }
+        guard given.isPlain || !transactions.take(request, known, given) else { return }
         var options = given
         options.mayBlock = known.kind.blocks(request)
         guard let row = known.row else { return run(request, known, .oneMaster, for: expect(options)) }
@@ -216,6 +226,7 @@ public final class ClusterSession {
 
     /// Sends what was submitted.
     public func flush() {
+        acceptingLanes = 0
         for index in lanes.indices where lanes[index].outgoingCount > 0 {
             let lane = lanes[index]
             links.send(lane.outgoing.readable, count: lane.outgoingCount, to: lane.node)
@@ -232,9 +243,8 @@ public final class ClusterSession {
         guard options.areUsual else { return false }
         let sent = isVerbatim ? nil : rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
         guard let node = server(of: slot, for: request, as: sent, isRead: isRead), !mustWait(slot, for: node, isRead: isRead),
-            links.canSend(to: node)
+            let index = acceptingLane(of: node, isPlain: options.isPlain)
         else { return false }
-        let index = laneIndex(of: node)
         let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
         pending.append(lane: index)
         if !isVerbatim {
@@ -249,6 +259,15 @@ public final class ClusterSession {
         return true
     }
 
+    /// Returns the index of the lane of `node`; nil if nothing can be sent there now.
+    @inline(__always) private func acceptingLane(of node: ClusterMap.Node, isPlain: Bool) -> Int? {
+        if let index = nodes.firstIndex(of: node), acceptingLanes >> index & 1 != 0 { return index }
+        guard links.canSend(to: node) else { return nil }
+        let index = laneIndex(of: node)
+        if isPlain { acceptingLanes |= 1 << index }
+        return index
+    }
+
     /// Keeps what the routes in force ask for a request that is sent now.
     ///
     /// - Parameter sent: nil if the server gets the request as it is.
@@ -256,7 +275,7 @@ public final class ClusterSession {
         let copy = isMirrored ? copy(of: request, slot: Int(awaited.slot), isTransaction: false) : nil
         guard sent != nil || copy != nil || pending[awaited.place] != nil else { return }
         let record = pending.record(at: awaited.place)
-        record.scriptedRead = sent?.standsForRead == true ? [UInt8](request) : nil
+        if sent?.standsForRead == true { record.scriptedRead = [UInt8](request) }
         let isChanged = sent != nil || record.page != nil
         record.sent(part: Int(awaited.part), clientForm: isChanged ? [UInt8](request) : nil, rewrite: sent?.rewrite, copy: copy)
     }
@@ -283,7 +302,7 @@ public final class ClusterSession {
         var sender = sender
         sender.database = standalone == nil ? sentDatabase : 0
         let copy = MirrorCopy(requests, isTransaction: isTransaction, routes, commands, sender, protocolVersion: protocolVersion, draw: dice.draw())
-        copy?.standalone = standalone
+        if standalone != nil { copy?.standalone = standalone }
         return copy
     }
 

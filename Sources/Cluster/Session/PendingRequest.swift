@@ -74,7 +74,7 @@ final class PendingRequest {
     func sent(part: Int, clientForm: [UInt8]?, rewrite: ReplyRewrite?, copy: MirrorCopy?) {
         if let clientForm { clientForms[part] = clientForm }
         if let copy { copies[part] = copy }
-        if rewrite != nil || copy != nil { gather() }
+        if rewrite != nil { gather() }
         if rewrite != nil || answer?.rewrites.isEmpty == false { answer?.rewrites[max(0, part)] = rewrite }
     }
 

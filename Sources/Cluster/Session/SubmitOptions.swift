@@ -2,6 +2,8 @@
 public struct SubmitOptions {
     /// Whether it has lost a link before, and may have caused that.
     public var isRerun = false
+    /// Whether it is an ordinary read or write outside of a transaction, which any link of the client can take.
+    public var isPlain = false
     /// Whether the client has sent further requests.
     public var hasMoreInput = false
     /// A request that each server gets right before it, such as CLIENT CACHING.

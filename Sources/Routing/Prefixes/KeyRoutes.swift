@@ -196,6 +196,9 @@ public final class KeyRoutes: Sendable, Equatable {
     /// Returns the pool of `key` without copying its route; nil if it has none.
     public func pool(of key: Span<UInt8>) -> Int? { pool(at: place(of: key)) }
 
+    /// Does the same for its mirrors.
+    public func mirrors(of key: Span<UInt8>) -> [Mirror] { index(of: key).map { routes[$0].mirrors } ?? otherwise?.mirrors ?? [] }
+
     func pool(at place: Int) -> Int? { place >= 0 ? routes[place].pool : otherwise?.pool }
 
     /// Returns whether either pool gets copies of what runs in the other.

@@ -25,6 +25,7 @@ final class MirrorLink {
     private var database: Int? = 0
     private var databases = MirrorDatabases<Copy>()
     private var isWanted = false
+    private var hasWaitingCopies = false
     /// Whether the mirror has refused the client's user.
     private var dropsScripts = false
     /// The scripts that were sent, which a server that was restarted no longer has.
@@ -98,7 +99,7 @@ final class MirrorLink {
             return proceed()
         }
         if isLost { pool.counters.mirrorDropped += 1 } else if isError { pool.counters.mirrorErrors += 1 }
-        guard databases.isAsking, awaitedCount == 0 else { return }
+        guard awaitedCount == 0, databases.isAsking else { return }
         databases.answered(isAccepted: !isError, now: context.loop.nowMilliseconds)
         proceed()
     }
@@ -115,9 +116,14 @@ final class MirrorLink {
     ///
     /// - Parameter comparison: gets the reply to the only request.
     func send(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
-        guard link.unsentBytes + queue.count + databases.waitingBytes + requests.count <= context.settings.mirrorBufferBytes else {
+        guard link.unsentBytes + queue.count + (hasWaitingCopies ? databases.waitingBytes : 0) + requests.count <= context.settings.mirrorBufferBytes
+        else {
             pool.counters.mirrorDropped += count
             return
+        }
+        let isAtTurn = database == self.database && !hasWaitingCopies && !link.isDrainingForLogin
+        if isAtTurn, !dropsScripts, scripting == .allowed || !StreamAddition.isAmong(requests) {
+            return sendAll(requests, count: count, database: database, comparison)
         }
         databases.add((requests, count, database, comparison), database: database, byteCount: requests.count)
         proceed()
@@ -133,6 +139,7 @@ final class MirrorLink {
     }
 
     private func proceed() {
+        defer { hasWaitingCopies = databases.waitingCount > 0 }
         while !link.isDrainingForLogin, !asksAboutScripts(), let step = databases.next(now: context.loop.nowMilliseconds) {
             switch step {
             case .send(var copy):

@@ -230,7 +230,7 @@ public final class Router: MasterWaiter {
         if isBlocking { blockingRequest = [UInt8](bytes) }
         if !manner.isRepeat {
             pool.tally.count(kind)
-            if let row = request.row { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
+            if let row = request.row, group.map.isRouted { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
         }
         var options = SubmitOptions()
         options.isRerun = manner.isRerun
@@ -240,6 +240,7 @@ public final class Router: MasterWaiter {
         } else if !group.map.hasFaults || !injectFault(bytes, request, &options) {
             if manner.needsOwnLinks { links.prefersOwn = true }
             let isPlain = (kind == .read || kind == .plain) && connection == nil && !session.isInTransaction && manner.translation == nil
+            options.isPlain = isPlain && !manner.needsOwnLinks && bytes.count <= ReturnedRequest.largeBytes
             if isPlain { send(bytes, request, options) } else { runUnusual(bytes, request, manner.translation, options) }
         }
         return true

@@ -23,7 +23,9 @@ public final class ServerGroup: MasterWaiter {
     /// By the keys of their links' owners, until they have ended.
     private var routers: [UInt64: Router] = [:]
     /// Links to the pools that get a copy of the clients' commands, by their numbers and the identities of the users there.
-    private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:]
+    private var mirrors: [ClusterMap.Node: [Int: MirrorLink]] = [:] { didSet { lastMirror = nil } }
+    /// The last of these links with the proxy's own user.
+    private var lastMirror: (node: ClusterMap.Node, link: MirrorLink)?
     /// Where the last reads of a pipeline went. The next ones of the same turn of the loop follow them.
     var lastRead: (client: RequestLedger.Owner, master: ClusterMap.Node, turn: Int, server: ClusterMap.Node)?
     private(set) lazy var scripts = GroupScripts(self)
@@ -185,6 +187,9 @@ public final class ServerGroup: MasterWaiter {
 
     /// Sends `count` requests to the mirror `node`.
     func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
+        if sender.credentials == nil, let last = lastMirror, last.node == node {
+            return last.link.send(requests, count: count, database: sender.database, comparison)
+        }
         guard context.pools.indices.contains(node) else { return }
         let mirror = context.pools[node]
         let identity = sender.credentials.map { mirror.users.identity(user: $0.user, password: $0.password) } ?? 0
@@ -197,6 +202,7 @@ public final class ServerGroup: MasterWaiter {
             let known = (members + [pool]).flatMap(\.scripts.known)
             mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity, scripts: known)
         }
+        if identity == 0 { lastMirror = mirrors[node]?[0].map { (node, $0) } }
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
     }
 
