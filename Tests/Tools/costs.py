@@ -106,10 +106,28 @@ def measure(load: str, name: str, commands: list[str], rounds: int) -> str:
         return f"{name:11} " + " |".join(turns.compare(load, turns.MEASURES[name], targets, rounds))
 
 
+def process_of(redis: int) -> str:
+    information = subprocess.check_output(["redis-cli", "-p", str(redis), "INFO", "server"], text=True)
+    return information.split("process_id:")[1].split()[0]
+
+
+def script_time(load: str, redis: int, commands: list[str], rounds: int) -> str:
+    """The master's microseconds for a script of one command behind each proxy."""
+    script = "return(redis.call('get',KEYS[1]))"
+    with contextlib.ExitStack() as proxies:
+        targets = []
+        for command in commands:
+            port = free_port()
+            turns.start(proxies, command.format(port=port, http=free_port()), port)
+            digest = subprocess.check_output(["redis-cli", "-p", str(port), "SCRIPT", "LOAD", script], text=True).strip()
+            targets.append(f"{port}:{process_of(redis)}")
+        calls = {name: turns.Measure(turns.resp(f"{name} {text} 1 key")) for name, text in [("EVALSHA", digest), ("EVAL", script)]}
+        return "\n".join(f"master, {name} " + " |".join(turns.compare(load, call, targets, rounds)) for name, call in calls.items())
+
+
 def master_time(load: str, redis: int, confirming: str, rounds: int) -> str:
     """The master's microseconds for SET and WAIT sent straight to it, and for a confirmed SET."""
-    information = subprocess.check_output(["redis-cli", "-p", str(redis), "INFO", "server"], text=True)
-    process = information.split("process_id:")[1].split()[0]
+    process = process_of(redis)
     waiting = turns.Measure(turns.SET + turns.resp("WAIT 2 0"))
     with contextlib.ExitStack() as proxies:
         port = free_port()
@@ -153,6 +171,8 @@ def main() -> None:
                 continue
             for name in MEASURES[table].split(","):
                 print(measure(load, name, commands, options.rounds), flush=True)
+            if table == "tag":
+                print(script_time(load, bench.redis, commands[1:], options.rounds))
             if table == "confirm":
                 print(master_time(load, bench.redis, commands[1], options.rounds))
 

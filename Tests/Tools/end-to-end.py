@@ -108,7 +108,7 @@ listen redis
 
 
 def nutcracker_words(program, port, redis_port, folder):
-    return [program, '--stats-addr=' + HOST, '--stats-port=%d' % free_port(), '--conf-file=' + write(folder, 'nutcracker.yml', """\
+    return [program, '--output=/dev/stderr', '--stats-addr=' + HOST, '--stats-port=%d' % free_port(), '--conf-file=' + write(folder, 'nutcracker.yml', """\
 pool:
   listen: %s:%d
   redis: true
