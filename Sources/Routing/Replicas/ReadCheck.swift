@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 
 /// Tells whether one replica has all that was written through this process to the keys of a read. Keys have the servers' names.
@@ -30,6 +31,11 @@ public struct ReadCheck {
             start = end
         }
         return true
+    }
+
+    /// Does the same for reads that have a ``RunPlan``, without parsing them again.
+    public func allows(_ reads: Span<UInt8>, _ run: RequestRun, _ unit: RunPlan.Unit, _ commands: CommandRoutes) -> Bool {
+        !lacksUnknownKeys && RequestKeys.forEach(in: reads, run, unit, commands) { key, _ in !lacks(RecentWrites.Subject(key: key)) }
     }
 
     private func allows(read: Span<UInt8>, _ commands: CommandTable) -> Bool {

@@ -12,7 +12,7 @@ extension ServerGroup {
         for requests: Span<UInt8>, _ plan: RunPlan, _ unit: RunPlan.Unit, onlyReads: Bool, awaitsWrite: Bool, _ client: Dispatcher.Client
     ) -> ClusterMap.Node? {
         guard let server = usualServer(for: plan, unit, onlyReads: onlyReads, awaitsWrite: awaitsWrite, client) else { return nil }
-        guard server != plan.master, context.readCheck(at: server, of: plan.master)?.allows(requests, map.commands.table) == false else {
+        guard server != plan.master, context.readCheck(at: server, of: plan.master)?.allows(requests, context.run, unit, map.commands) == false else {
             return server
         }
         // The rest of a pipeline follows, because a change of link costs a round trip.

@@ -17,7 +17,7 @@ extension LoopContext {
         let pool = pools[master]
         guard let recentWrites, let servers = pool.readChoices, servers.isConsistent else { return nil }
         return ReadCheck(
-            recentWrites, master: pool.isServing && !servers.isMasterSilent ? pool.route?.server : nil,
+            recentWrites, master: pool.isServing && !servers.isMasterSilent ? pool.lastServer : nil,
             coveredUntil: servers.replicas.first { $0.node == replica }?.coveredUntil ?? 0,
             scriptsDeclareKeys: pool.settings.redis.reading.scriptsDeclareKeys)
     }

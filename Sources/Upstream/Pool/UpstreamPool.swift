@@ -183,6 +183,8 @@ public final class UpstreamPool {
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }
     var route: MasterRoute? { gate.route }
+    /// That of the last route. Each read at a replica asks for it, and must not copy the route.
+    private(set) var lastServer: RecentWrites.Server?
     /// That of the last route, also while it is held.
     var generation: UInt64? { gate.generation }
     var master: WriteHistory.Master { .init(pool: index, term: links.term.number(census)) }
@@ -260,6 +262,7 @@ public final class UpstreamPool {
     /// Allows links to `route`, and resumes those that were suspended in the same generation.
     public func open(_ route: MasterRoute) {
         if gate.generation != route.generation { links.term.masterChanged() }
+        lastServer = route.server
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         noteHeldWrites()
