@@ -23,6 +23,7 @@ PORTS = " --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --thread
 ROUTED = "get,get_p16,multi,script,hget,hpipe"
 MEASURES = {
     "floor": "get,set,get_p16,set_p16,ping1,c1000,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
+    "threads": "get,get_p16,c1000,hget",
     "routes": ROUTED,
     "replicas": ROUTED,
     "mirror": "set,set_p16",
@@ -69,9 +70,10 @@ class Bench:
         """The programs to compare, the yardstick first."""
         master = f"127.0.0.1:{self.redis}"
         plain = self.mastergate("plain", {"upstream": master})
-        if table == "floor":
+        if table in ("floor", "threads"):
             tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
-            return [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}", plain]
+            floors = [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}"]
+            return [*floors, plain if table == "floor" else plain.replace("--threads 1", "--threads 2")]
         if table == "confirm":
             self.replica(), self.replica()
             return [plain, self.mastergate(table, {"upstream": master, "writes": {"confirm": "replicas"}})]
@@ -104,10 +106,28 @@ def measure(load: str, name: str, commands: list[str], rounds: int) -> str:
         return f"{name:11} " + " |".join(turns.compare(load, turns.MEASURES[name], targets, rounds))
 
 
+def process_of(redis: int) -> str:
+    information = subprocess.check_output(["redis-cli", "-p", str(redis), "INFO", "server"], text=True)
+    return information.split("process_id:")[1].split()[0]
+
+
+def script_time(load: str, redis: int, commands: list[str], rounds: int) -> str:
+    """The master's microseconds for a script of one command behind each proxy."""
+    script = "return(redis.call('get',KEYS[1]))"
+    with contextlib.ExitStack() as proxies:
+        targets = []
+        for command in commands:
+            port = free_port()
+            turns.start(proxies, command.format(port=port, http=free_port()), port)
+            digest = subprocess.check_output(["redis-cli", "-p", str(port), "SCRIPT", "LOAD", script], text=True).strip()
+            targets.append(f"{port}:{process_of(redis)}")
+        calls = {name: turns.Measure(turns.resp(f"{name} {text} 1 key")) for name, text in [("EVALSHA", digest), ("EVAL", script)]}
+        return "\n".join(f"master, {name} " + " |".join(turns.compare(load, call, targets, rounds)) for name, call in calls.items())
+
+
 def master_time(load: str, redis: int, confirming: str, rounds: int) -> str:
     """The master's microseconds for SET and WAIT sent straight to it, and for a confirmed SET."""
-    information = subprocess.check_output(["redis-cli", "-p", str(redis), "INFO", "server"], text=True)
-    process = information.split("process_id:")[1].split()[0]
+    process = process_of(redis)
     waiting = turns.Measure(turns.SET + turns.resp("WAIT 2 0"))
     with contextlib.ExitStack() as proxies:
         port = free_port()
@@ -124,7 +144,7 @@ def two_loads(load: str, names: list[str], command: str, rounds: int) -> str:
         target = f"{port}:{turns.start(stack, command.format(port=port, http=free_port()), port)}"
 
         def cost(name: str) -> float:
-            return float(statistics.median(cpu / count / 1000 for _, count, cpu, _ in turns.turns(load, turns.MEASURES[name], [target], 3)))
+            return float(statistics.median(cpu / count / 1000 for _, count, cpu, *_ in turns.turns(load, turns.MEASURES[name], [target], 3)))
 
         pairs = [(cost(names[0]), cost(names[1])) for _ in range(rounds)]
     first, second = (statistics.median(costs) for costs in zip(*pairs, strict=True))
@@ -151,6 +171,8 @@ def main() -> None:
                 continue
             for name in MEASURES[table].split(","):
                 print(measure(load, name, commands, options.rounds), flush=True)
+            if table == "tag":
+                print(script_time(load, bench.redis, commands[1:], options.rounds))
             if table == "confirm":
                 print(master_time(load, bench.redis, commands[1], options.rounds))
 
