@@ -81,6 +81,8 @@ package struct StatusFacts: Sendable {
     package var state = State.serving
     /// The state as text.
     package var stateText = ""
+    /// The worst come first.
+    package var findings: [Finding] = []
     package var masters: [Master] = []
     /// Whether any service has faults to inject.
     package var hasFaults = false
