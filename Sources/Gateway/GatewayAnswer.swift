@@ -178,9 +178,9 @@ public struct GatewayAnswer: Sendable, CustomStringConvertible {
     public static let outOfMemory = GatewayAnswer(
         status: 503, message: "the proxy is short of memory for large requests (memory.max, memory.unfinished); the command was not run",
         fields: "Retry-After: 1\r\n")
-    /// 503: the same, after the command was run.
+    /// 502: the same, after the command was run. A 503 would invite the client to run it again.
     public static let outOfMemoryForReply = GatewayAnswer(
-        status: 503, message: "the proxy is short of memory for large replies (memory.max); the command was run")
+        status: 502, message: "the proxy is short of memory for large replies (memory.max); the command was run")
     /// 504: the command was sent but no reply arrived, so it may have been run.
     public static let outcomeUnknown = GatewayAnswer(
         status: 504, message: "the connection to the master was lost; whether the command was run is unknown")

@@ -221,7 +221,7 @@ public enum OpenAPIDocument {
         (429, "TooManyRequests", "The client is above its rate of commands; the command was not run."),
         (431, "HeadTooLarge", "The head is larger than http.max_head."),
         (501, "NotOverHTTP", "This command, method or transfer coding does not exist here."),
-        (502, "Unrenderable", "The reply cannot be shown in this format or is larger than http.max_reply, or Redis refuses the user."),
+        (502, "Unrenderable", "The command was run, but its reply does not fit the format, http.max_reply or memory.max; or Redis refuses the user."),
         (503, "NoMaster", "There is no master or no memory at the moment; the command was not run and may be repeated."),
         (504, "Unknown", "The connection to the master was lost; whether the command was run is unknown."),
         (505, "WrongVersion", "The version of HTTP is not spoken."),

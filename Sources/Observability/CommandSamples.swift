@@ -9,7 +9,6 @@ package struct CommandSamples: Sendable {
     }
 
     private static let namesMax = 64
-    private static let keyCharactersMax = 24
 
     private var byName = [String: Count](minimumCapacity: namesMax)
     private var sampleCount = 0
@@ -37,18 +36,6 @@ package struct CommandSamples: Sendable {
     package mutating func answered(_ name: String, microseconds: Int) {
         byName[name]?.timedCount += 1
         byName[name]?.sumMicroseconds += microseconds
-    }
-
-    /// Returns a command for the log, from its name and its key, if any.
-    package static func text(_ arguments: [String]) -> String {
-        guard let name = arguments.first?.uppercased() else { return "" }
-        return arguments.count > 1 ? name + " " + shortened(arguments[1]) : name
-    }
-
-    /// Returns the beginning of a key, up to the first digit: it tells what the key is for, not whose it is.
-    static func shortened(_ key: String) -> String {
-        let beginning = key.prefix(keyCharactersMax).prefix { !$0.isNumber }
-        return beginning.count < key.count ? beginning + "…" : key
     }
 
     /// Adds another loop's samples.

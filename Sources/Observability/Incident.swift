@@ -37,10 +37,12 @@ package enum SlowCommands {
     ///   - late: the commands whose replies came late.
     ///   - logged: what the servers have logged; nil if they do not tell.
     ///   - isLogPartial: whether only some of them tell.
+    ///   - gaps: the times for which a log is lost.
     ///   - awaitsReplicas: whether replies to writes are held, so that a late one shows nothing.
     ///   - links: the addresses that links have come from.
     package static func causes(
-        late: [Incident], logged: [Incident]?, isLogPartial: Bool = false, awaitsReplicas: Bool = false, links: Set<String> = []
+        late: [Incident], logged: [Incident]?, isLogPartial: Bool = false, gaps: [ClosedRange<Int>] = [], awaitsReplicas: Bool = false,
+        links: Set<String> = []
     ) -> [Incident] {
         let scripts = Dictionary(grouping: (logged ?? []).filter { $0.command.cost == .script }, by: \.command)
         // What a transaction or a script has run is logged under its own name. The script is logged too, but EXEC is not.
@@ -60,8 +62,9 @@ package enum SlowCommands {
             let sender = late[index]
             return Incident(.slow, entry.command, client: sender.client, atMilliseconds: sender.atMilliseconds, microseconds: entry.microseconds)
         }
+        func isInGap(_ one: Incident) -> Bool { gaps.contains { $0.contains(one.atMilliseconds) } }
         // What no server has logged has only waited: for a replica, the network, or another command. But EXEC is never logged.
-        let unlogged = logged == nil || isLogPartial ? late : late.filter { $0.command.name == "EXEC" && !awaitsReplicas }
+        let unlogged = logged == nil || isLogPartial ? late : late.filter { $0.command.name == "EXEC" && !awaitsReplicas || isInGap($0) }
         let costMin: ShownCommand.Cost = logged == nil ? .ordinary : .high
         let unexplained = unlogged.filter { one in
             one.command.cost.rawValue >= costMin.rawValue && !(logged ?? []).contains { isNear(one, $0) && $0.microseconds >= one.microseconds / 4 }

@@ -6,7 +6,7 @@
 /// Source: J. Misra and D. Gries, "Finding repeated elements", 1982
 package struct KeySamples: Sendable {
     package struct Key: Sendable, Equatable {
-        /// The beginning of the key, as ``CommandSamples/text(_:)`` shows it.
+        /// The beginning of the key.
         package var text: String
         /// Its part of all sampled reads, in percent.
         package var percent: Int
@@ -41,7 +41,7 @@ package struct KeySamples: Sendable {
         guard sampleCount >= Self.samplesMin else { return [] }
         return counts.map { (key: $0.key, percent: $0.value * 100 / total) }.filter { $0.percent >= Self.percentMin }
             .sorted { ($1.percent, $0.key) < ($0.percent, $1.key) }.prefix(10).map {
-                Key(text: CommandSamples.shortened($0.key), percent: $0.percent)
+                Key(text: ShownKey.beginning($0.key), percent: $0.percent)
             }
     }
 

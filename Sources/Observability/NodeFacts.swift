@@ -13,8 +13,8 @@ package struct NodeFacts: Sendable, Equatable {
     /// Its place in the stream of replication, and how far that is behind its master's.
     package var offset: Int?
     package var lagBytes: Int?
-    /// Its SLOWLOG.
-    package var slow: [Incident]?
+    /// Whether it has answered SLOWLOG.
+    package var tellsSlowLog = false
     package var isAnswering = false
     /// Whether it is a replica that gets nothing from its master.
     package var isCutOff = false

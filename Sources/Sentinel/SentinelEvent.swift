@@ -4,7 +4,7 @@ import Bytes
 package struct SentinelEvent: Sendable, Hashable {
     /// The channel, which is the event's name: `+switch-master`, `+odown`, …
     package let name: String
-    /// The message as received, cut to a maximum length.
+    /// The message without secrets, cut to a maximum length.
     package let details: String
     /// The master concerned; nil for events about the sentinel as a whole, such as `+tilt`.
     package let masterName: String?
@@ -24,9 +24,10 @@ package struct SentinelEvent: Sendable, Hashable {
 
     /// Maximum length kept, in characters; a sentinel's own messages are shorter.
     private static let detailsMax = 512
+    private static let publicOptions = ["down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum", "master-reboot-down-after-period"]
 
     package init(channel: String, payload: String) {
-        let payload = String(payload.prefix(Self.detailsMax))
+        let payload = Self.withoutSecrets(payload.prefix(Self.detailsMax), channel: channel)
         name = channel
         details = payload
         let words = payload.split(separator: " ")
@@ -39,6 +40,15 @@ package struct SentinelEvent: Sendable, Hashable {
         } else {
             masterName = nil
         }
+    }
+
+    /// `+set` repeats the arguments of SENTINEL SET, as `master NAME HOST PORT OPTION VALUE`. A value can be a password, or the secret name
+    /// of a command, so only those of known options are kept.
+    private static func withoutSecrets(_ payload: Substring, channel: String) -> String {
+        guard channel == "+set" else { return String(payload) }
+        let words = payload.utf8.split(separator: ASCII.space, maxSplits: 5).map { String(decoding: $0, as: UTF8.self) }
+        guard words.count == 6, !publicOptions.contains(words[4].lowercased()) else { return String(payload) }
+        return words.dropLast().joined(separator: " ") + " ***"
     }
 
     /// The address of the master concerned as `host:port`, if the event has one; for a switch, that of the old master.

@@ -67,7 +67,10 @@ extension SettingKey {
         "Further host names by which the admin port may be reached, such as mastergate.example; addresses, localhost and names in .svc, .cluster.local and .internal always work"
     )
 
-    static let adminKeys: [SettingKey] = [adminAddress, adminAllow, adminCommandsAllow, adminToken, adminHosts]
+    package static let adminHideKeys = SettingKey(
+        "admin.hide_keys", .boolean, default: "false", "Whether key names are hidden on the admin port and in the access log")
+
+    static let adminKeys: [SettingKey] = [adminAddress, adminAllow, adminCommandsAllow, adminToken, adminHosts, adminHideKeys]
 
     package static let clientUser = SettingKey("client.user", .text, default: "", "The user name that clients must log in with")
     package static let clientPassword = SettingKey(

@@ -332,6 +332,7 @@ package struct Settings: Sendable, Equatable {
         package var token: Secret?
         /// Accepted values of `Host`, besides those that are always accepted.
         package var hosts: [String]
+        package var hidesKeys: Bool
 
         package var exposure: Exposure {
             Exposure(

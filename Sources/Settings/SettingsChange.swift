@@ -86,6 +86,6 @@ extension SettingKey {
             .redisReadOwnWrites, .redisScriptsDeclareKeys, .redisCrossSlotTransactions,
             .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .writesReportLosses,
             .failoverEmptyMaster,
-            .movesTo, .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
+            .adminHideKeys, .movesTo, .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
         ] as [SettingKey]).map(\.path))
 }

@@ -87,7 +87,7 @@ extension Settings {
         let adminAllow = Allowlist(values[.adminAllow].ranges)
         admin = Admin(
             address: values[.adminAddress].listeners.first, allowlist: adminAllow, commandsAllowlist: Allowlist(values[.adminCommandsAllow].ranges),
-            token: values.secret(.adminToken), hosts: values[.adminHosts].texts)
+            token: values.secret(.adminToken), hosts: values[.adminHosts].texts, hidesKeys: values[.adminHideKeys].boolean)
         client = Client(
             largeReplyBytes: values[.clientLargeReply].number, outputLimitBytes: values[.clientOutputLimit].number,
             outputGraceMilliseconds: values[.clientOutputGrace].number,

@@ -1,4 +1,5 @@
 import Access
+import Bytes
 
 /// The file of `http.tokens`: tokens with their rights, as YAML or JSON. The tokens.json of serverless-redis-http works as well.
 ///
@@ -9,17 +10,20 @@ import Access
 ///     }
 ///
 /// Of a connection string, only the user, the password and the database are used. The address of Redis comes from the proxy's own
-/// settings.
+/// settings, so a file that names several servers gets a warning.
 struct TokenFile {
     private(set) var tokens: [AccessToken] = []
     private(set) var errors: [SettingsError] = []
     private let name: String
+    /// The servers that connection strings name.
+    private var servers: Set<String> = []
 
     /// Stands in a file without tokens, which must let nobody in: the last one may have been revoked.
     static let unknownTokens = (try? AccessToken((0..<32).map { _ in UInt8.random(in: 1 ... .max) }, rights: "")).map { [$0] } ?? []
 
     /// Longer files are refused as mistakes.
     private static let countMax = 10_000
+    private static let namedServersMax = 4
 
     init(name: String, bytes: [UInt8]) {
         self.name = name
@@ -39,6 +43,24 @@ struct TokenFile {
             return
         }
         for member in members { read(member) }
+        if servers.count > 1 { warnOfSeveralServers() }
+    }
+
+    private mutating func warnOfSeveralServers() {
+        let named = servers.sorted().prefix(Self.namedServersMax).joined(separator: ", ") + (servers.count > Self.namedServersMax ? ", …" : "")
+        let message =
+            "the tokens name \(servers.count) servers (\(named)), but the host of a connection_string is ignored, so every token reaches the same data; "
+            + "run one Mastergate for each server, with only that server's tokens"
+        errors.append(.warning(.wholeFile(name: name), key: SettingKey.httpTokens.path, message))
+    }
+
+    /// Spells equal addresses alike. What is no address may be a part of a password.
+    private static func server(of url: RedisURL) -> String {
+        let hosts = url.hosts.map { host in
+            host.hasPrefix(Endpoint.unixPrefix)
+                ? host : Endpoint(host.lowercased(), defaultPort: url.isOfSentinels ? 26379 : 6379)?.description ?? "an invalid address"
+        }
+        return hosts.sorted().joined(separator: "+") + (url.masterName.map { "/\($0)" } ?? "")
     }
 
     private mutating func add(_ place: YAMLPlace?, _ message: String) {
@@ -83,6 +105,7 @@ struct TokenFile {
                 // The default user stands for the proxy's own credentials.
                 if let name = url.user, name != "default" { user = RedisUser(name: Array(name.utf8), password: Secret(url.password ?? [])) }
                 database = url.database
+                servers.insert(Self.server(of: url))
             case "srh_id", "max_connections": break
             default: add(member.keyPlace, "unknown key of a token; known are rights, connection_string, srh_id and max_connections")
             }

@@ -14,16 +14,22 @@ package final class NodeSurvey {
     private final class Node {
         var interest: ServerInterest?
         var information = ServerInformation()
-        var slowLog: ReplyValue?
+        var tellsSlowLog = false
         /// When the last report came, in milliseconds since 1970.
         var answeredAt = 0
         var hasEverAnswered = false
+
+        /// In milliseconds since 1970; nil if it does not tell.
+        var startedAt: Int? { information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - $0 * 1000 : nil } }
+        /// How many milliseconds our clock is ahead of the server's.
+        var clockShift: Int { information.number("server_time_usec:").map { answeredAt - $0 / 1000 } ?? 0 }
     }
 
     private let context: WatchContext
     private var nodes: [Endpoint: Node] = [:]
     private var waiters: [() -> Void] = []
     private var timer: LoopTimer?
+    package private(set) var slowLog = SlowLogArchive()
 
     init(_ context: WatchContext) { self.context = context }
 
@@ -33,9 +39,21 @@ package final class NodeSurvey {
         let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.replicas })
         for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.interest?.cancel() }
         for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).interest?.ask() }
-        waiters.append { [self] in done(groups.flatMap { facts(of: $0, pool: name) }) }
+        waiters.append { [self, failovers = pool.failovers] in
+            slowLog.surveyed(now: now, lostAt: lastLossOfLog(masters: groups.compactMap(\.master), failovers))
+            done(groups.flatMap { facts(of: $0, pool: name) })
+        }
         if waiters.count == 1 { timer = LoopTimer(context.loop, milliseconds: Self.patienceMilliseconds) { [self] in finish() } }
         finishIfAnswered()
+    }
+
+    /// Returns when a master last started or died, in milliseconds since 1970.
+    private func lastLossOfLog(masters: [Endpoint], _ failovers: [FailoverRecord]) -> Int? {
+        let deaths = failovers.filter { record in
+            guard let old = nodes.first(where: { $0.key.description == record.oldMaster })?.value else { return true }
+            return old.answeredAt < record.beganAtMilliseconds || old.startedAt ?? 0 > record.beganAtMilliseconds - 1000
+        }
+        return (deaths.map(\.beganAtMilliseconds) + masters.compactMap { nodes[$0]?.startedAt }).max()
     }
 
     private func node(_ endpoint: Endpoint) -> Node {
@@ -46,7 +64,10 @@ package final class NodeSurvey {
                 node.answeredAt = MonotonicClock.wallMilliseconds()
                 node.hasEverAnswered = true
                 node.information = report.information
-                node.slowLog = report.slowLog
+                let entries = report.slowLog?.elements
+                node.tellsSlowLog = entries != nil
+                let shift = node.clockShift
+                slowLog.add((entries ?? []).compactMap { Self.incident($0, at: endpoint, shift: shift) })
             }
             finishIfAnswered()
         }
@@ -84,9 +105,7 @@ package final class NodeSurvey {
         guard let node = nodes[endpoint] else { return facts }
         let information = node.information
         let size = { (name: StaticString) in information.number(name).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
-        // Its clock may differ from ours.
-        let shift = size("server_time_usec:").map { node.answeredAt - $0 / 1000 } ?? 0
-        facts.slow = node.slowLog?.elements?.compactMap { Self.incident($0, shift: shift) }
+        facts.tellsSlowLog = node.tellsSlowLog
         let state = node.interest?.observer.state ?? .unknown
         let isLate = node.interest?.isWaiting == true
         facts.problem = state.problem ?? (isLate ? ServerState.slow.problem : information.refusal.map { _ in "refuses INFO" })
@@ -100,8 +119,9 @@ package final class NodeSurvey {
     }
 
     /// Reads an entry of SLOWLOG. Source: https://redis.io/docs/latest/commands/slowlog-get/
-    private static func incident(_ entry: ReplyValue, shift: Int) -> Incident? {
-        guard let fields = entry.elements, fields.count >= 4, case .integer(let second) = fields[1], case .integer(let microseconds) = fields[2],
+    private static func incident(_ entry: ReplyValue, at server: Endpoint, shift: Int) -> (SlowLogArchive.EntryID, Incident)? {
+        guard let fields = entry.elements, fields.count >= 4, case .integer(let number) = fields[0], case .integer(let second) = fields[1],
+            case .integer(let microseconds) = fields[2],
             (0..<1 << 40).contains(second), (0..<1 << 40).contains(microseconds),
             let command = ShownCommand(words: (fields[3].elements ?? []).prefix(4).compactMap(\.text))
         else { return nil }
@@ -109,6 +129,6 @@ package final class NodeSurvey {
         let client = ClientName(address: peer.map { "\($0) at Redis" } ?? "")
         var incident = Incident(.slow, command, client: client, atMilliseconds: Int(second) * 1000 + shift, microseconds: Int(microseconds))
         incident.peer = peer
-        return incident
+        return (SlowLogArchive.EntryID(server: "\(server)", number: Int(number), second: Int(second)), incident)
     }
 }

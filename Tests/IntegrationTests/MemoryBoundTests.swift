@@ -72,7 +72,7 @@ extension RealServers {
             // JSON encodes each of these bytes as six.
             try redis.client().command([Array("SET".utf8), Array("odd".utf8), [UInt8](repeating: 1, count: 3 << 20)])
             let client = try proxy.http()
-            #expect(try client.get("/GET/odd").status == 503)
+            #expect(try client.get("/GET/odd").status == 502)
             #expect(try client.get("/GET/odd.raw").body.count > 3 << 20)
             #expect(try client.get("/PING.txt").text == "+PONG")
         }

@@ -65,7 +65,7 @@ struct OperatorReportTests {
             (["auth", "user", "secret"], nil), (["set", "user:17", "secret"], "user:17"), (["eval", "secret", "1", "k"], "k"),
             (["eval", "return 1", "0", "secret"], nil), (["get", "session:0123456789abcdef01234567:cart"], "session:0123…:cart"),
         ] as [([String], String?)])
-    func shown(words: [String], key: String?) { #expect(ShownCommand(words: words)?.maskedKey == key) }
+    func shown(words: [String], key: String?) { #expect(ShownCommand(words: words)?.key.map(ShownKey.masked) == key) }
 
     @Test("the leaders by commands, by bytes and by errors outlast any number of other clients")
     func ranking() {
@@ -76,5 +76,30 @@ struct OperatorReportTests {
         for number in 0..<5000 { ranking.add(ClientUse(commands: 2, bytes: 9), of: ClientName(name: "\(number)")) }
         let names = ClientRanking.leading(ranking.clients.map { ($0, $1) }).map(\.0.name)
         #expect(ranking.clients.count <= 512 && names.first == "busy" && names.suffix(2) == ["large", "wrong"])
+    }
+
+    @Test("a late command is named if its master died before the log was read")
+    func lostLog() throws {
+        var archive = SlowLogArchive()
+        archive.surveyed(now: 5000, lostAt: nil)
+        archive.surveyed(now: 60_000, lostAt: 20_000)
+        archive.surveyed(now: 70_000, lostAt: 20_000)
+        let late = try [1000, 10_000, 30_000].map { try slow(["KEYS", "*"], by: "at \($0)", at: $0) }
+        #expect(named(SlowCommands.causes(late: late, logged: [], gaps: archive.gaps)) == ["KEYS at 10000"])
+    }
+
+    @Test("the archive keeps the latest and the slowest entries, each once")
+    func archive() throws {
+        let log = try (0..<1000).map { number in
+            (
+                SlowLogArchive.EntryID(server: "a", number: number, second: number),
+                try slow(["KEYS"], by: "c", at: number, milliseconds: 2000 - number)
+            )
+        }
+        var archive = SlowLogArchive()
+        archive.add(log)
+        archive.add(log)
+        archive.add([])
+        #expect(archive.incidents.map(\.atMilliseconds).reversed() == Array(0..<10) + Array(744..<1000))
     }
 }

@@ -98,6 +98,33 @@ def test_largest_reply_is_named_as_text(cell):
     expect("<b>" not in gate.admin("GET", "/") and "\x1b" not in gate.admin("GET", "/status?format=text"), "the key is not escaped")
 
 
+@promise(CALM, [RESP2, HTTP], keys=["masked", "hidden"])
+def test_secret_part_of_a_key_is_shown_nowhere(cell, keys):
+    gate = cell.own_gate({"admin.hide_keys": keys == "hidden", "log.access": 100})
+    key = cell.layout.client_prefix(cell.home) + "cart:QmxTpLwZkRv_bNcYsHdFgJaE"
+    client = cell.connect(gate)
+    client.must("SET", key, "x" * 2000)
+    client.must("EVAL", BUSY, 1, key)
+    wait_until(lambda: client.pipeline(*[["GET", key]] * 200) and report(gate, "hot_keys"), "the key is hot")
+    assert report(gate, "largest_replies") and eventually(lambda: report(gate, "slowest"))
+    with contextlib.closing(RESPClient(gate.admin_port)) as console:
+        texts = [console.must("MASTERGATE", "SLOWLOG")] + [gate.admin("GET", path) for path in ("/", "/?format=json", "/status?format=text")]
+    expect(all(("(hidden)" if keys == "hidden" else "cart:QmxT…") in text for text in texts), "the key's row is missing somewhere")
+    expect(("cart:" if keys == "hidden" else "QmxTp") not in "".join([*texts, gate.log()]), "the secret is shown")
+
+
+@promise(CRASH, [RESP2], log=["read", "unread"])
+def test_slow_command_outlives_its_master(cell, log):
+    gate, key = cell.own_gate(), cell.key()
+    client = cell.connect(gate)
+    client.must("EVAL", BUSY, 1, key)
+    entry = ("EVAL", address_of(client))
+    assert log == "unread" or entry in slowest(gate, key, entry)
+    yield Moment.REPLACED
+    client.must("GET", key)
+    expect(entry in slowest(gate, key, entry), "the command is forgotten")
+
+
 @promise(CALM, [RESP2])
 def test_password_in_place_of_a_command_is_not_shown(cell):
     gate = cell.own_gate()
@@ -292,3 +319,16 @@ def test_readiness_names_the_cure_for_a_node_that_cannot_be_reached(cell):
     gate = cell.own_gate(leading_nowhere(cell, master) | {"cluster": [cell.home.master.address]})
     parts = [f"no master for slots 10922-16383; {master.address}", "set redis.address_map", "announce-ip"]
     expect(eventually(lambda: all(words in gate.admin("GET", "/readyz") for words in parts)), gate.admin("GET", "/readyz"))
+
+
+@promise(CALM, [HTTP], version=["--http1.1", "--http2-prior-knowledge"], path=["", "pipeline", "multi-exec"], megabytes=["3", "20"])
+def test_reply_above_the_memory_limit_invites_no_retry(cell, version, path, megabytes):
+    """The smaller reply fits into memory, but not as JSON."""
+    gate, key = cell.own_gate({"memory.max": "8mb"}), cell.key()
+    script = ["EVAL", "redis.call('INCR', KEYS[1]) return string.rep(string.char(1), ARGV[1])", 1, key, int(megabytes) << 20]
+    options = ["-sSi", "--noproxy", "*", version, "-H", "Content-Type: application/json", "-d", json.dumps([script] if path else script)]
+    answer = subprocess.run(
+        ["curl", *options, f"http://{HOST}:{gate.http_port}/{path}"], capture_output=True, text=True, timeout=60, check=True
+    ).stdout
+    expect(answer.split()[1] in (["200", "502"] if path else ["502"]) and "the command was run" in answer, answer[:400])
+    expect_equal(cell.connect(gate).call("GET", key), "1", "how often the script ran")

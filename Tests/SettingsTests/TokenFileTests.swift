@@ -66,4 +66,14 @@ import Testing
         #expect(problems.first == problem)
         #expect(problems.allSatisfy { !$0.contains("hush") })
     }
+
+    @Test(
+        "tokens for several servers get a warning without secrets",
+        arguments: [("test", true), ("live:6380", true), ("LIVE:6379/2", false)])
+    func severalServers(other: String, warns: Bool) throws {
+        let text = #"{"hush1": {"connection_string": "redis://:hush@live"}, "hush2": {"connection_string": "redis://u:hush@\#(other)"}}"#
+        let warnings = try Settings.load(SettingsInput(flags: [("upstream", "live"), ("http-tokens", "t.json")]) { _ in Array(text.utf8) }).warnings
+        #expect(warnings.contains { $0.contains("the tokens name 2 servers (live:6379, ") } == warns)
+        #expect(!warnings.joined().contains("hush"))
+    }
 }

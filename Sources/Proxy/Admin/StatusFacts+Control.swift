@@ -26,8 +26,9 @@ extension StatusFacts {
         counters = control.sum(loops.map(\.counters))
         let counted = control.pools.current.map { [counters] in ($0.name, counters.pools.dropFirst($0.context.pool).first ?? PoolCounters()) }
         report = OperatorReport(
-            loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, pools: counted, since: control.startedAtMilliseconds,
-            awaitsReplicas: control.pools.current.contains { $0.settings.redis.writes.areConfirmed })
+            loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, logs: control.pools.current.map(\.survey.slowLog),
+            pools: counted, since: control.startedAtMilliseconds,
+            awaitsReplicas: control.pools.current.contains { $0.settings.redis.writes.areConfirmed }, hidesKeys: control.settings.admin.hidesKeys)
         clients = Array(loops.flatMap(\.clients).sorted { $0.heldBytes > $1.heldBytes }.prefix(LoopFacts.clientsMax))
         machine = MachineName.current()
         let settings = control.settings

@@ -12,12 +12,14 @@ extension LoopContext {
     /// Logs one request, unless there were too many in this second.
     ///
     /// - Parameters:
-    ///   - words: the command's name and its key, if any. The key is shortened.
+    ///   - words: the command's name and its key, if any. The key is shortened or hidden.
     ///   - status: of an HTTP response.
     package func logAccess(_ client: ClientFacts, _ words: [String], _ microseconds: Int, status: Int? = nil) {
         guard accessLog?.takes(now: loop.nowMilliseconds) == true else { return }
+        let name = words.first?.uppercased() ?? ""
+        let command = words.count > 1 && !settings.admin.hidesKeys ? name + " " + ShownKey.beginning(words[1]) : name
         var metadata: Logger.Metadata = [
-            "front": "\(client.front)", "peer": "\(client.address)", "command": "\(CommandSamples.text(words))", "us": "\(microseconds)",
+            "front": "\(client.front)", "peer": "\(client.address)", "command": "\(command)", "us": "\(microseconds)",
         ]
         if !client.user.isEmpty { metadata["user"] = "\(client.user)" }
         if let status { metadata["status"] = "\(status)" }

@@ -57,15 +57,40 @@ REFUSED = "-(NOPERM|ERR unknown|ERR wrong number)"
 ALLOWED = [
     Inherent("`RENAME`, `MSETNX` and the like need all keys in one pool and slot", (*POOLS, "cluster"), rf"(RENAME|MSETNX) {TWO_SHARDS}", "-CROSS"),
     Inherent("`SUNION` and the like need all keys in one pool", POOLS, f"SUNION {TWO_SHARDS}", "-CROSSROUTE"),
-    Inherent("A transaction needs all keys in one pool and slot", (*POOLS, "cluster"), "in MULTI|WATCH", "-CROSS", history=OPEN_TRANSACTION + TWO_SHARDS),
+    Inherent(
+        "A transaction needs all keys in one pool and slot", (*POOLS, "cluster"), "in MULTI|WATCH", "-CROSS", history=OPEN_TRANSACTION + TWO_SHARDS
+    ),
     Inherent("A command for all masters, such as `PUBSUB SHARDCHANNELS`, aborts a transaction", SHARDED, OF_ALL_MASTERS, NOT_ON_ONE_MASTER),
     Inherent("`AUTH`, `SELECT`, `SUBSCRIBE` and most `CLIENT` commands abort a transaction", COLLECTING, OF_CONNECTION, NOT_IN_TRANSACTION),
     Inherent("`WAIT` in a transaction can give an error", ALL, "in EXEC: WAIT", "-ERR within MULTI", same_state=True),
-    Inherent("In a pipelined transaction, a refused command gets `QUEUED`, and `EXEC` aborts", COLLECTING, "in MULTI", r"\+QUEUED", REFUSED, pipelined_only=True, same_state=True),
-    Inherent("After `WATCH`, a refused command gets `QUEUED`, and `EXEC` aborts", COLLECTING, "in MULTI", r"\+QUEUED", REFUSED, history="WATCH", same_state=True),
-    Inherent("`MSET` and `DEL` over several masters are not atomic", (*POOLS, "cluster"), f"(MSET|DEL|UNLINK) {TWO_SHARDS}", "-UNKNOWN a part", "-NOPERM"),
+    Inherent(
+        "In a pipelined transaction, a refused command gets `QUEUED`, and `EXEC` aborts",
+        COLLECTING,
+        "in MULTI",
+        r"\+QUEUED",
+        REFUSED,
+        pipelined_only=True,
+        same_state=True,
+    ),
+    Inherent(
+        "After `WATCH`, a refused command gets `QUEUED`, and `EXEC` aborts",
+        COLLECTING,
+        "in MULTI",
+        r"\+QUEUED",
+        REFUSED,
+        history="WATCH",
+        same_state=True,
+    ),
+    Inherent(
+        "`MSET` and `DEL` over several masters are not atomic", (*POOLS, "cluster"), f"(MSET|DEL|UNLINK) {TWO_SHARDS}", "-UNKNOWN a part", "-NOPERM"
+    ),
     Inherent("`FLUSHDB` and `FLUSHALL` are refused", (*POOLS, "hash_tag"), "FLUSH(DB|ALL)", "-ERR this command would change more"),
-    Inherent("There is only database 0, except with Valkey's `cluster-databases`", ("cluster", "hash_tag"), "SELECT [1-9]", "-ERR (SELECT is not allowed|DB index is out of range)"),
+    Inherent(
+        "There is only database 0, except with Valkey's `cluster-databases`",
+        ("cluster", "hash_tag"),
+        "SELECT [1-9]",
+        "-ERR (SELECT is not allowed|DB index is out of range)",
+    ),
     Inherent(
         "`SCAN` takes at least one page for each master",
         (*POOLS, "cluster", "hash_tag"),
@@ -78,7 +103,13 @@ ALLOWED = [
     Inherent("`CLIENT SETINFO` is accepted on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", "-ERR unknown subcommand", same_state=True),
     Inherent("`AUTH` makes a tracking client forget all keys", COLLECTING, "messages", "invalidate all", "nothing", history="TRACKING ON.*AUTH"),
     Inherent("`KEYS` ties a transaction to the pool of its pattern", POOLS, "in MULTI", "-CROSSROUTE", history="KEYS"),
-    Inherent("`AUTH` disconnects a client whose new user may not restore its `CLIENT` options", COLLECTING, "", "closed", history=r"(TRACKING|NO-\w+) ON.*AUTH limited"),
+    Inherent(
+        "`AUTH` disconnects a client whose new user may not restore its `CLIENT` options",
+        COLLECTING,
+        "",
+        "closed",
+        history=r"(TRACKING|NO-\w+) ON.*AUTH limited",
+    ),
     Inherent("`SPUBLISH` cannot share a transaction with keys", ("hash_tag", "standalone"), "in MULTI", "-CROSSSLOT", history="MULTI.*; SPUBLISH"),
     Inherent(
         "`SCAN`, `DBSIZE` and scripts without keys need the right to all keys of the tag",
@@ -89,6 +120,13 @@ ALLOWED = [
     ),
     Fault("A malformed `MSET` gets its syntax error in place of `NOPERM`", CLUSTERS, "MSET", "-ERR wrong number", "-NOPERM", same_state=True),
     Fault("`SELECT` of a missing database gets that error in place of `NOPERM`", ROUTED, "SELECT 99", "-ERR DB index", "-NOPERM", same_state=True),
-    Fault("A subscriber's forbidden command gets another error than `NOPERM`", COLLECTING, "", "-ERR Can't execute", "-NOPERM|-ERR unknown.*'(NO-T|SETI)", same_state=True),
+    Fault(
+        "A subscriber's forbidden command gets another error than `NOPERM`",
+        COLLECTING,
+        "",
+        "-ERR Can't execute",
+        "-NOPERM|-ERR unknown.*'(NO-T|SETI)",
+        same_state=True,
+    ),
     Fault("`CLIENT INFO` lacks the flag `d`", ROUTED, "CLIENT INFO", "flags=", "flags=.*d", history="WATCH", same_state=True),
 ]

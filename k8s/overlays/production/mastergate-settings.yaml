@@ -22,6 +22,8 @@ http:
     - "ip=10.0.0.0/8 +*"
 admin:
   address: ":9379"
+  # Whoever may scrape the metrics can read the status page too.
+  hide_keys: true
   # Probes come from the node, Prometheus from its pod: private addresses all. The NetworkPolicy says which pods.
   allow: [127.0.0.0/8, "::1/128", 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
   # Failover, pause and resume only from inside the pod: kubectl exec … -- mastergate failover.

@@ -130,7 +130,7 @@ capabilities: {drop: [ALL]}
 {{- $passwords := include "mastergate.passwords" . | fromYaml }}
 {{- $folder := "/run/secrets/mastergate" }}
 {{- $all := dict "redis" dict "listen" (dict "address" ":6379") "http" (dict "address" ":7379") "client" dict "log" (dict "format" "json") "threads" 2 }}
-{{- $_ := set $all "admin" (dict "address" ":9379" "allow" $private "commands_allow" (list "127.0.0.1" "::1")) }}
+{{- $_ := set $all "admin" (dict "address" ":9379" "allow" $private "commands_allow" (list "127.0.0.1" "::1") "hide_keys" true) }}
 {{- $_ := set $all "drain_timeout" (printf "%ds" (int .Values.drainSeconds)) }}
 {{- if .Values.cluster }}{{ $_ := set $all "cluster" .Values.cluster }}
 {{- else if .Values.upstream }}{{ $_ := set $all "upstream" .Values.upstream }}
