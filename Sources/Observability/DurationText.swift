@@ -11,22 +11,27 @@ package enum DurationText {
         }
     }
 
-    /// Returns a duration in microseconds, milliseconds or seconds, depending on its size.
+    /// Returns a duration in a unit that keeps the number short.
     package static func short(microseconds: Int) -> String {
         switch microseconds {
         case ..<1000: "\(microseconds) µs"
         case ..<1_000_000: "\(microseconds / 1000) ms"
-        default: "\(microseconds / 1_000_000).\(microseconds / 100_000 % 10) s"
+        case ..<60_000_000: "\(decimal(tenths: microseconds / 100_000)) s"
+        default: text(microseconds / 1000)
         }
+    }
+
+    package static func short(milliseconds: Int) -> String {
+        milliseconds < 1000 ? "\(milliseconds) ms" : short(microseconds: min(milliseconds, .max / 1000) * 1000)
     }
 
     /// Returns a size in a unit that keeps the number short.
     package static func bytes(_ count: Int) -> String {
-        switch count {
-        case ..<(10 << 10): "\(count) B"
-        case ..<(10 << 20): "\(count >> 10) KB"
-        case ..<(10 << 30): "\(count >> 20) MB"
-        default: "\(count >> 30) GB"
-        }
+        let units = [(name: "TB", shift: 40), (name: "GB", shift: 30), (name: "MB", shift: 20), (name: "KB", shift: 10)]
+        guard let unit = units.first(where: { count >> $0.shift > 0 }) else { return "\(count) B" }
+        let whole = count >> unit.shift
+        return "\(whole < 10 ? decimal(tenths: (count * 10) >> unit.shift) : String(whole)) \(unit.name)"
     }
+
+    private static func decimal(tenths: Int) -> String { tenths % 10 == 0 ? "\(tenths / 10)" : "\(tenths / 10).\(tenths % 10)" }
 }

@@ -6,6 +6,8 @@ package struct OperatorReport: Sendable {
     private static let useColumns = [("commands", "commands"), ("bytes", "bytes"), ("errors", "errors")]
 
     package private(set) var tables: [ReportTable] = []
+    private(set) var slowCount = 0
+    private(set) var errorCount = 0
     private var hidesKeys = false
 
     package init() {}
@@ -26,6 +28,8 @@ package struct OperatorReport: Sendable {
             gaps: logs.flatMap(\.gaps), awaitsReplicas: awaitsReplicas, links: traffic.links)
         let latest = { (all: [Incident]) in all.sorted { $0.atMilliseconds > $1.atMilliseconds } }
         let recent = Array(latest(slow).prefix(Self.incidentsMax / 2)) + latest(traffic.failures).prefix(Self.incidentsMax)
+        slowCount = slow.count
+        errorCount = traffic.errors.values.reduce(0, +)
         tables = [
             Self.nodes(nodes), Self.clients(traffic.ranking), Self.users(traffic.ranking), Self.errors(traffic.errors),
             incidents("incidents", "Slow and failed commands, latest first", latest(recent)),

@@ -15,7 +15,7 @@ package struct ReportTable: Sendable {
         package func text(now: Int) -> String {
             switch self {
             case .text(let text), .code(let text): text ?? ""
-            case .count(let count): count.map(String.init) ?? ""
+            case .count(let count): count.map(CountText.text) ?? ""
             case .bytes(let count): count.map(DurationText.bytes) ?? ""
             case .microseconds(let count): count.map { DurationText.short(microseconds: $0) } ?? ""
             case .percent(let percent): "\(percent) %"

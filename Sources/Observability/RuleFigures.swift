@@ -8,15 +8,3 @@ package struct RuleFigures: Sendable {
 
     package init() {}
 }
-
-extension StatusDocument {
-    static func rules(_ figures: RuleFigures) -> String {
-        let routes = figures.routes.map { [$0.prefix.isEmpty ? "all other keys" : code($0.prefix), HTMLText.escaped($0.pool), "\($0.keyCount)"] }
-        let mirrors = figures.mirrors.map { pool, counters in
-            [HTMLText.escaped(pool)] + [counters.mirrored, counters.mirrorDropped, counters.mirrorErrors, counters.mirrorDiffering].map { "\($0)" }
-        }
-        let faults = figures.faults.enumerated().map { ["\($0 + 1)", code($1.text), "\($1.hitCount)"] }
-        return card("Routes", ["prefix", "pool", "keys in commands"], routes)
-            + card("Mirrors", ["pool", "sent", "dropped", "refused", "differing"], mirrors) + card("Faults", ["number", "fault", "injected"], faults)
-    }
-}

@@ -37,9 +37,10 @@ import Testing
     func content() {
         let page = StatusDocument.html(facts(), nonce: "n0nce")
         for part in [
-            "10.0.0.1:6379</h1>", "Master for 3 min 2 s, config epoch 7.", "✓ agrees", "✗ names 10.0.0.2:6379", "✗ does not answer", "✓ online",
+            "10.0.0.1:6379</h1>", "Master for 3 min 2 s, config epoch 7.", "✓ agrees", "✗ reports 10.0.0.2:6379 as master", "✗ does not answer",
+            "✓ online",
             "42 B",
-            "Failover 1: 10.0.0.3:6379 → 10.0.0.1:6379 in 1500 ms", "Mastergate 1.2.3",
+            "Failover 1: 10.0.0.3:6379 → 10.0.0.1:6379 in 1.5 s", "00:00:00 UTC, 1 min 0 s ago", "Mastergate 1.2.3",
         ] { #expect(page.contains(part), "\(part)") }
     }
 
@@ -136,5 +137,47 @@ import Testing
         #expect(!Sparkline.svg([], label: "x").contains("polyline"))
         #expect(Sparkline.svg([1, 2, nil, 3, 4], label: "x").components(separatedBy: "<polyline").count == 3)
         #expect(Sparkline.svg([Int.max, 0], label: "<").contains("aria-label=\"&lt;\""))
+    }
+
+    @Test("numbers have units that keep them short")
+    func units() {
+        #expect([0, 999, 1128, 2000, 91_524].map(DurationText.short(milliseconds:)) == ["0 ms", "999 ms", "1.1 s", "2 s", "1 min 31 s"])
+        #expect([42, 2048, 27_794, 10_062 << 10, .max].map(DurationText.bytes) == ["42 B", "2 KB", "27 KB", "9.8 MB", "8388607 TB"])
+        #expect([9999, 123_456, 1_234_567].map { ReportTable.Cell.count($0).text(now: 0) } == ["9999", "123,456", "1,234,567"])
+    }
+
+    @Test("a chart says which time it covers")
+    func timeAxis() {
+        var facts = facts()
+        for _ in 0..<20 { facts.history.add(LoopCounters()) }
+        #expect(StatusDocument.body(facts).contains("<span>1 min 30 s ago</span><span>00:01:01 UTC</span>"))
+    }
+
+    @Test("a closed panel tells how much it holds")
+    func panelCounts() {
+        var traffic = TrafficFindings()
+        traffic.noteError("OOM", times: 12_000)
+        traffic.note(Incident(.slow, ShownCommand("KEYS"), client: ClientName(), atMilliseconds: 1, microseconds: 50_000))
+        var facts = facts()
+        facts.report = OperatorReport(traffic, nodes: [], logs: [], pools: [], since: 0, awaitsReplicas: false, hidesKeys: false)
+        #expect(StatusDocument.body(facts).contains("1 slow command · 12,000 errors</span></summary>"))
+    }
+
+    @Test(
+        "findings come first, and the most severe sets the colour",
+        arguments: [
+            (Finding.Severity.critical, "unavailable", "Commands are failing"), (.warning, "degraded", "Serving, with 1 warning"),
+            (.notice, "serving", "Serving"),
+        ])
+    func findings(severity: Finding.Severity, state: String, headline: String) {
+        var facts = facts()
+        facts.findings = [
+            Finding(id: "a", severity: .unchecked, problem: "unknown", cure: "allow it"),
+            Finding(id: "b", severity: severity, problem: "<full>", cure: "<free>"),
+        ]
+        let top = StatusDocument.body(facts).components(separatedBy: "<h1>")[0]
+        for part in ["<header class=\"\(state)\">", "\(headline)</p>", "&lt;full&gt;", "&lt;free&gt;", "1 not checked"] {
+            #expect(top.contains(part), "\(part)")
+        }
     }
 }

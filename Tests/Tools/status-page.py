@@ -9,6 +9,7 @@ Chromium takes pictures of the page each time, wide, narrow and dark; look at th
 
 - the browser finds anything to complain of: a script error, something that the page's Content-Security-Policy refuses;
 - the page does not name the master of the moment, or does not tell of the failover, with and without scripts;
+- the page is not red, with the cure, while the master is above its maxmemory;
 - the page is wider than a narrow window, so that one would have to scroll sideways;
 - promtool finds anything to complain of in /metrics.
 """
@@ -137,7 +138,11 @@ def main():
         browser = Browser(os.path.join(folder, 'profile'))
         time.sleep(12)
         old = cluster.master()
-        check('before', browser, admin, options.out, old, ['serving'])
+        check('before', browser, admin, options.out, old, ['<header class="serving">'])
+        Redis(old).command('CONFIG', 'SET', 'maxmemory', '1')
+        wait('the page to turn red', lambda: '<header class="unavailable">' in page(admin, '/'))
+        check('full', browser, admin, options.out, old, ['Commands are failing', 'maxmemory', 'Fix:'])
+        Redis(old).command('CONFIG', 'SET', 'maxmemory', '0')
         # Before the sentinels agree on it, the page tells of trouble; they are given long for that, so that there is time to look.
         for port in cluster.sentinels:
             Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '20000')
@@ -150,7 +155,7 @@ def main():
         wait('a new master', lambda: cluster.master() != old)
         wait('the page to show it', lambda: '127.0.0.1:%d</h1>' % cluster.master() in page(admin, '/'))
         time.sleep(8)
-        check('after', browser, admin, options.out, cluster.master(), ['serving', '+switch-master', 'waited ·'])
+        check('after', browser, admin, options.out, cluster.master(), ['Serving', ' UTC, ', '+switch-master', 'waited ·'])
         over = overflow(browser, admin, folder)
         if over is None or over > 0:
             fail('in a narrow window the page is %s pixels too wide' % over)

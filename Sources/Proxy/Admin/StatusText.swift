@@ -86,16 +86,16 @@ enum StatusText {
     }
 
     private static func replica(_ replica: StatusFacts.Replica) -> String {
-        "  replica \(replica.address): \(replica.state)\(replica.lagBytes.map { ", \($0) bytes behind" } ?? "")"
+        "  replica \(replica.address): \(replica.state)\(replica.lagBytes.map { ", \(DurationText.bytes($0)) behind" } ?? "")"
     }
 
     private static func failover(_ record: FailoverRecord, isUnderWay: Bool, isDown: Bool, now: Int) -> String {
         let old = record.oldMaster ?? "none"
         let switched = record.newMaster.map { "\(old) -> \($0)" } ?? "\(old) \(FailoverRecord.fate(isUnderWay: isUnderWay, isDown: isDown))"
-        let after = record.switchedAfterMilliseconds.map { " in \($0) ms" } ?? ""
+        let after = record.switchedAfterMilliseconds.map { " in \(DurationText.short(milliseconds: $0))" } ?? ""
         // The commands are counted when it is over.
         let counts = isUnderWay ? "" : "; \(record.requestsRunAgain) run again, \(record.requestsRefused) refused, \(record.outcomesUnknown) unknown"
-        return "  \(record.title.lowercased()), \(DurationText.text(now - record.beganAtMilliseconds)) ago: \(switched)\(after)\(counts)"
+        return "  \(record.title.lowercased()), \(ClockText.text(record.beganAtMilliseconds, now: now)): \(switched)\(after)\(counts)"
             + (record.lostBytes > 0 ? ", \(record.lostBytes) bytes of acknowledged writes lost" : "")
     }
 }

@@ -1,5 +1,5 @@
 /// Style and script of the admin port's pages.
-extension StatusDocument {
+enum PageAssets {
     static let style = """
         :root{color-scheme:light dark;--ink:#1b2430;--soft:#5d6b7c;--page:#f5f6f8;--card:#fff;--line:#dfe3e8;--good:#157347;--bad:#b3261e;--warn:#9a6700;--accent:#2457c5}
         @media(prefers-color-scheme:dark){:root{--ink:#e6eaf0;--soft:#9aa7b6;--page:#12161c;--card:#1b212a;--line:#2d3642;--good:#5bc98c;--bad:#ff8a80;--warn:#e3b341;--accent:#8ab4ff}}
@@ -14,11 +14,14 @@ extension StatusDocument {
         .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
         th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
-        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.event{color:var(--soft);font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,td .bad,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
-        .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.spark{width:100%;height:40px}.figure .scale{color:var(--soft);font-size:13px}
+        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.note{color:var(--soft);font-weight:400;font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .warn{overflow-wrap:normal}td .good,td .bad,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
+        .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.figure .number{display:inline-block;margin-right:10px}.spark{display:block;width:100%;height:44px}
+        .axis{display:flex;justify-content:space-between;padding-top:5px;border-top:1px solid var(--soft);color:var(--soft);font-size:12px;background:linear-gradient(90deg,var(--soft) 1px,transparent 0) 0 0/calc(25% - .25px) 4px repeat-x}
+        summary .note{display:inline-block;margin-left:10px}details h2{margin-top:16px;color:var(--ink)}
+        .finding{border-left:4px solid;margin:10px 0;padding-left:12px;color:var(--soft);overflow-wrap:anywhere}.finding.bad{color:var(--bad)}.finding.warn{color:var(--warn)}.finding p{margin:2px 0 0;color:var(--ink)}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
         .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
-        .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:12px system-ui,sans-serif}
+        .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:10px system-ui,sans-serif}
         .legend{color:var(--soft);font-size:13px;margin:0}.legend .mark{color:var(--accent)}.legend .held{color:var(--warn);margin-left:10px}.legend .switch{color:var(--good);margin-left:10px}
         button{font:inherit;font-size:14px;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:4px 12px;cursor:pointer}.commands{margin:0 0 12px}
         input,select,output{font:14px/1.5 ui-monospace,monospace;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:8px 10px;width:100%}
@@ -42,11 +45,10 @@ extension StatusDocument {
         if(!token)return;answer=await fetch(path,{method:'PUT',headers:{Authorization:'Bearer '+token}})}alert((await answer.text()).trim());renew()}
         page.addEventListener('click',e=>{if(e.target.dataset&&e.target.dataset.command)command(e.target)});
         function lose(){const head=page.querySelector('header');if(head.classList.contains('lost'))return;head.className='unavailable lost';
-        head.querySelector('.state').lastChild.textContent='Mastergate does not answer: connection lost, trying again. This is how it was at '+new Date(seen).toLocaleTimeString();document.title='No answer · Mastergate'}
-        const title=d=>d.id||d.firstChild.textContent.split(':')[0].replace(/^\\d+/,'');
+        head.querySelector('.state').lastChild.textContent='Mastergate does not answer: connection lost, trying again. Last update at '+new Date(seen).toLocaleTimeString();document.title='No answer · Mastergate'}
         async function renew(){if(busy)return;busy=true;try{const answer=await fetch('?part=body',{cache:'no-store',signal:AbortSignal.timeout(3000)});if(!answer.ok)return lose();
-        const text=await answer.text();const open=new Map([...page.querySelectorAll('details')].reverse().map(d=>[title(d),d.open]));page.innerHTML=text;seen=Date.now();
-        page.querySelectorAll('details').forEach(d=>{if(open.has(title(d)))d.open=open.get(title(d))});show();
+        const text=await answer.text();const open=new Map([...page.querySelectorAll('details')].map(d=>[d.id,d.open]));page.innerHTML=text;seen=Date.now();
+        page.querySelectorAll('details').forEach(d=>{if(open.has(d.id))d.open=open.get(d.id)});show();
         document.title=page.querySelector('.state').textContent+' · Mastergate'}catch(e){lose()}finally{busy=false}}
         const events=new EventSource('events');events.onmessage=renew;events.onerror=renew;
         setInterval(()=>{if(!page.querySelector('header.serving')||Date.now()-seen>\(TrafficHistory.stepMilliseconds + 1000))renew()},1000)})();

@@ -1,4 +1,4 @@
-/// A small line chart without axes. The title and the number beside it explain it.
+/// A small line chart that stretches to its card. Its labels are outside of it, so that they keep their shape.
 package enum Sparkline {
     private static let width = 240
     private static let height = 40

@@ -9,7 +9,7 @@ package enum TryPage {
         """
         <!doctype html>
         <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-        <title>Try a command · Mastergate</title><style nonce="\(nonce)">\(StatusDocument.style)</style></head>
+        <title>Try a command · Mastergate</title><style nonce="\(nonce)">\(PageAssets.style)</style></head>
         <body><main id="page" data-port="\(port.map(String.init) ?? "")"><header><p class="state">Try a command</p><p class="meta"><a href="./">status</a></p></header>
         <p>It runs for real, through the HTTP gateway and under its rules.</p>
         <form id="form"><label><input id="line" name="line" aria-label="command" placeholder="SET greeting &quot;hello world&quot;" autocomplete="off" autofocus></label>

@@ -1,10 +1,11 @@
-/// A diagram of a failover: three lanes over the milliseconds since the first sign, with a mark for each event or decision. Every
+/// A diagram of a failover: three lanes over the time since the first sign, with a mark for each event or decision. Every
 /// mark has its text as a title; the page also lists them in a table.
 package enum FailoverPicture {
     private static let lanes = ["sentinels", "master", "clients"]
     private static let width = 720
-    private static let left = 84
+    private static let left = 110
     private static let laneHeight = 34
+    private static let units = [(name: "h", milliseconds: 3_600_000), (name: "min", milliseconds: 60_000), (name: "s", milliseconds: 1000)]
 
     /// Returns the diagram as SVG.
     ///
@@ -19,7 +20,7 @@ package enum FailoverPicture {
         func x(_ milliseconds: Int) -> Int { left + span * min(max(0, milliseconds), end) / end }
         let height = laneHeight * lanes.count + 26
         let summary =
-            record.switchedAfterMilliseconds.map { "Failover \(record.number): switched after \($0) ms" } ?? "\(record.title): the master stayed"
+            record.switchedAfterMilliseconds.map { "Failover \(record.number): switched after \(time($0))" } ?? "\(record.title): the master stayed"
         var svg = "<svg viewBox=\"0 0 \(width) \(height)\" role=\"img\" aria-label=\"\(HTMLText.escaped(summary))\" class=\"picture\">"
         for (index, lane) in lanes.enumerated() {
             let y = laneHeight * index + laneHeight / 2 + 4
@@ -29,34 +30,42 @@ package enum FailoverPicture {
         if let switched = record.switchedAfterMilliseconds {
             let y = laneHeight * 2 + laneHeight / 2 + 4
             svg +=
-                "<line x1=\"\(left)\" x2=\"\(x(switched))\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands waited until \(switched) ms</title></line>"
+                "<line x1=\"\(left)\" x2=\"\(x(switched))\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands waited until \(time(switched))</title></line>"
             svg +=
-                "<line x1=\"\(x(switched))\" x2=\"\(x(switched))\" y1=\"4\" y2=\"\(laneHeight * lanes.count)\" class=\"switch\"><title>switched at \(switched) ms</title></line>"
+                "<line x1=\"\(x(switched))\" x2=\"\(x(switched))\" y1=\"4\" y2=\"\(laneHeight * lanes.count)\" class=\"switch\"><title>switched at \(time(switched))</title></line>"
         }
         let waitBegan = isDown ? 0 : record.entries.first { lane(of: $0) == 2 }?.milliseconds
         if isUnderWay, record.switchedAfterMilliseconds == nil, let since = waitBegan {
             let y = laneHeight * 2 + laneHeight / 2 + 4
             svg +=
-                "<line x1=\"\(x(since))\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands wait since \(since) ms</title></line>"
+                "<line x1=\"\(x(since))\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands wait since \(time(since))</title></line>"
         }
         for entry in record.entries {
             let y = laneHeight * lane(of: entry) + laneHeight / 2 + 4
             svg += "<circle cx=\"\(x(entry.milliseconds))\" cy=\"\(y)\" r=\"4\" class=\"mark\"><title>"
-            svg += "\(entry.milliseconds) ms, \(HTMLText.escaped(entry.source)): \(HTMLText.escaped(entry.text))</title></circle>"
+            svg += "\(time(entry.milliseconds)), \(HTMLText.escaped(entry.source)): \(HTMLText.escaped(entry.text))</title></circle>"
         }
         let axis = laneHeight * lanes.count + 18
         let step = tickStep(end)
         for milliseconds in stride(from: 0, through: end, by: step) {
-            let anchor = milliseconds == 0 ? "start" : "middle"
+            let anchor = milliseconds == 0 ? "start" : x(milliseconds) > width - 50 ? "end" : "middle"
             svg +=
-                "<text x=\"\(x(milliseconds))\" y=\"\(axis)\" class=\"tick\" text-anchor=\"\(anchor)\">\(milliseconds)\(milliseconds == 0 ? " ms" : "")</text>"
+                "<text x=\"\(x(milliseconds))\" y=\"\(axis)\" class=\"tick\" text-anchor=\"\(anchor)\">\(tickLabel(milliseconds, step: step))</text>"
         }
         return svg + "</svg>"
     }
 
-    /// Returns the distance between the labels of the axis: 1, 2 or 5 times a power of ten, for at most five labels.
+    private static func time(_ milliseconds: Int) -> String { DurationText.short(milliseconds: milliseconds) }
+
+    private static func tickLabel(_ milliseconds: Int, step: Int) -> String {
+        guard milliseconds > 0 else { return "0" }
+        guard let unit = units.first(where: { step >= $0.milliseconds }) else { return time(milliseconds) }
+        return "\(milliseconds / unit.milliseconds) \(unit.name)"
+    }
+
+    /// Returns the distance between the labels of the axis: 1, 2 or 5 times a power of ten of a unit, for at most five labels.
     private static func tickStep(_ end: Int) -> Int {
-        var step = 1
+        var step = units.first { end * 2 >= 3 * $0.milliseconds }?.milliseconds ?? 1
         while true {
             for factor in [1, 2, 5] where end / (step * factor) <= 4 { return step * factor }
             step *= 10
