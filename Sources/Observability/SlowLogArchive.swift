@@ -35,9 +35,11 @@ package struct SlowLogArchive: Sendable {
 
     /// Notes that the servers have been asked.
     ///
-    /// - Parameter lostAt: when a master last died or started.
-    package mutating func surveyed(now: Int, lostAt: Int?) {
+    /// - Parameters:
+    ///   - readAt: up to when the logs of all present masters have been read.
+    ///   - lostAt: when a master last died or started.
+    package mutating func surveyed(readAt: Int, lostAt: Int?) {
         if let lostAt, lostAt > surveyedAt { gaps = gaps.suffix(Self.gapsMax - 1) + [surveyedAt...lostAt] }
-        surveyedAt = now
+        surveyedAt = max(surveyedAt, readAt, lostAt ?? 0)
     }
 }

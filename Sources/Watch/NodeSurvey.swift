@@ -19,8 +19,8 @@ package final class NodeSurvey {
         var answeredAt = 0
         var hasEverAnswered = false
 
-        /// In milliseconds since 1970; nil if it does not tell.
-        var startedAt: Int? { information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - $0 * 1000 : nil } }
+        /// The latest time at which it can have started, since it tells whole seconds; nil if it does not tell.
+        var startedAt: Int? { information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - max(0, $0 - 1) * 1000 : nil } }
         /// How many milliseconds our clock is ahead of the server's.
         var clockShift: Int { information.number("server_time_usec:").map { answeredAt - $0 / 1000 } ?? 0 }
     }
@@ -40,7 +40,9 @@ package final class NodeSurvey {
         for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.interest?.cancel() }
         for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).interest?.ask() }
         waiters.append { [self, failovers = pool.failovers] in
-            slowLog.surveyed(now: now, lostAt: lastLossOfLog(masters: groups.compactMap(\.master), failovers))
+            let masters = groups.compactMap(\.master)
+            let readAt = masters.map { nodes[$0]?.answeredAt ?? 0 }.min() ?? 0
+            slowLog.surveyed(readAt: readAt, lostAt: lastLossOfLog(masters: masters, failovers))
             done(groups.flatMap { facts(of: $0, pool: name) })
         }
         if waiters.count == 1 { timer = LoopTimer(context.loop, milliseconds: Self.patienceMilliseconds) { [self] in finish() } }
@@ -51,7 +53,7 @@ package final class NodeSurvey {
     private func lastLossOfLog(masters: [Endpoint], _ failovers: [FailoverRecord]) -> Int? {
         let deaths = failovers.filter { record in
             guard let old = nodes.first(where: { $0.key.description == record.oldMaster })?.value else { return true }
-            return old.answeredAt < record.beganAtMilliseconds || old.startedAt ?? 0 > record.beganAtMilliseconds - 1000
+            return old.answeredAt < record.beganAtMilliseconds || old.startedAt ?? 0 > record.beganAtMilliseconds
         }
         return (deaths.map(\.beganAtMilliseconds) + masters.compactMap { nodes[$0]?.startedAt }).max()
     }

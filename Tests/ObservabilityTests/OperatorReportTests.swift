@@ -81,9 +81,9 @@ struct OperatorReportTests {
     @Test("a late command is named if its master died before the log was read")
     func lostLog() throws {
         var archive = SlowLogArchive()
-        archive.surveyed(now: 5000, lostAt: nil)
-        archive.surveyed(now: 60_000, lostAt: 20_000)
-        archive.surveyed(now: 70_000, lostAt: 20_000)
+        archive.surveyed(readAt: 5000, lostAt: nil)
+        archive.surveyed(readAt: 60_000, lostAt: 20_000)
+        archive.surveyed(readAt: 70_000, lostAt: 20_000)
         let late = try [1000, 10_000, 30_000].map { try slow(["KEYS", "*"], by: "at \($0)", at: $0) }
         #expect(named(SlowCommands.causes(late: late, logged: [], gaps: archive.gaps)) == ["KEYS at 10000"])
     }

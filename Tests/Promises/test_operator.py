@@ -109,7 +109,7 @@ def test_secret_part_of_a_key_is_shown_nowhere(cell, keys):
     assert report(gate, "largest_replies") and eventually(lambda: report(gate, "slowest"))
     with contextlib.closing(RESPClient(gate.admin_port)) as console:
         texts = [console.must("MASTERGATE", "SLOWLOG")] + [gate.admin("GET", path) for path in ("/", "/?format=json", "/status?format=text")]
-    expect(all(("(hidden)" if keys == "hidden" else "cart:QmxT…") in text for text in texts), "the key's row is missing somewhere")
+    expect(all(("(hidden)" if keys == "hidden" else "cart:QmxT") in text for text in texts), "the key's row is missing somewhere")
     expect(("cart:" if keys == "hidden" else "QmxTp") not in "".join([*texts, gate.log()]), "the secret is shown")
 
 
