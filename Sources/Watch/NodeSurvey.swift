@@ -20,7 +20,9 @@ package final class NodeSurvey {
         var hasEverAnswered = false
 
         /// The latest time at which it can have started, since it tells whole seconds; nil if it does not tell.
-        var startedAt: Int? { information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - max(0, $0 - 1) * 1000 : nil } }
+        var startedAt: Int? {
+            information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - max(0, $0 - 1) * 1000 : nil }
+        }
         /// How many milliseconds our clock is ahead of the server's.
         var clockShift: Int { information.number("server_time_usec:").map { answeredAt - $0 / 1000 } ?? 0 }
     }

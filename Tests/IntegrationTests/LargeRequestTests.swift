@@ -123,9 +123,9 @@ extension RealServers {
             for _ in 0..<3 {
                 let client = try proxy.http(timeoutMilliseconds: 20_000)
                 try client.send(get + "GET /PING.txt HTTP/1.1\r\nHost: h\r\n\r\n" + get)
-                #expect(try client.response().status == 503)
+                #expect(try client.response().status == 502)
                 #expect(try client.response().text == "+PONG")
-                #expect(try client.response().status == 503)
+                #expect(try client.response().status == 502)
                 let response = try client.request("POST", "/pipeline", fields: ["Content-Type": "application/json"], body: Array(batch.utf8))
                 #expect(response.text.contains(#"{"result":"PONG"}"#), "\(response.text.prefix(300))")
                 #expect(try client.get("/PING.txt").text == "+PONG")
