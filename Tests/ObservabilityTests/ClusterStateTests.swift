@@ -28,7 +28,6 @@ import Testing
         master.cluster?.unownedSlots = [1...2]
         facts.masters = [master]
         let page = StatusDocument.body(facts)
-        #expect(page.hasPrefix("<header class=\"unavailable\">"))
         for text in ["2 masters", "<code>a:1</code>", "<code>b:1</code> <span class=\"warn\">✗ does not answer</span>", "no master"] {
             #expect(page.contains(text), "\(text)")
         }

@@ -164,19 +164,19 @@ import Testing
     }
 
     @Test(
-        "findings come first, and the most severe sets the colour",
+        "findings come first, and the most severe sets the headline",
         arguments: [
-            (Finding.Severity.critical, "unavailable", "Commands are failing"), (.warning, "degraded", "Serving, with 1 warning"),
-            (.notice, "serving", "Serving"),
+            (Finding.Severity.critical, "finding bad", "Commands fail or wait"), (.warning, "finding warn", "Serving, with 1 warning"),
+            (.notice, "finding", "Serving"),
         ])
-    func findings(severity: Finding.Severity, state: String, headline: String) {
+    func findings(severity: Finding.Severity, style: String, headline: String) {
         var facts = facts()
         facts.findings = [
             Finding(id: "a", severity: .unchecked, problem: "unknown", cure: "allow it"),
             Finding(id: "b", severity: severity, problem: "<full>", cure: "<free>"),
         ]
         let top = StatusDocument.body(facts).components(separatedBy: "<h1>")[0]
-        for part in ["<header class=\"\(state)\">", "\(headline)</p>", "&lt;full&gt;", "&lt;free&gt;", "1 not checked"] {
+        for part in ["<div class=\"\(style)\">", "\(headline)</p>", "&lt;full&gt;", "&lt;free&gt;", "1 not checked"] {
             #expect(top.contains(part), "\(part)")
         }
     }

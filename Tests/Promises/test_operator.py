@@ -191,6 +191,7 @@ def test_outage_is_shown_as_it_is(cell):
     failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
     expect_equal(failed, [("SET", key, "NOMASTER", address_of(client))], "the log")
     expect(shown_everywhere(gate, "SLOWLOG", "NOMASTER"), "it is missing somewhere")
+    expect(eventually(lambda: '<header class="unavailable">' in gate.admin("GET", "/")), "the page is not red")
     if cell.layout.has_shards:
         expect(eventually(lambda: "they are due to act" in gate.admin("GET", "/")), "the page does not say when a failover is due")
         expect("is in trouble" in gate.admin("GET", "/status?format=text"), "a master that is dead has stayed")

@@ -1,4 +1,4 @@
-/// The top of the status page: its colour, its headline, and each finding with its cure. Red means that commands fail.
+/// The top of the status page: its headline, and each finding with its cure.
 struct FindingsSection {
     /// More would push the pools off the screen, so the rest is folded.
     private static let openMax = 6
@@ -12,21 +12,10 @@ struct FindingsSection {
         findings = facts.findings.sorted { $0.severity > $1.severity }
     }
 
-    /// An instance can be ready while Redis refuses commands, or while slots have no master.
-    private var areCommandsFailing: Bool {
-        findings.first?.severity == .critical || facts.masters.contains { $0.cluster?.unservedSlotCount ?? 0 > 0 }
-    }
-
-    private var warningCount: Int { findings.count { $0.severity == .warning } }
-
-    var state: StatusFacts.State {
-        if areCommandsFailing { return .unavailable }
-        return facts.state == .serving && warningCount > 0 ? .degraded : facts.state
-    }
-
+    /// It does not repeat the findings, which follow at once.
     var headline: String {
-        if facts.state == .unavailable { return findings.first?.severity == .critical ? "Not ready" : "Not ready: \(facts.stateText)" }
-        if areCommandsFailing { return "Commands are failing" }
+        if findings.first?.severity == .critical { return "Commands fail or wait" }
+        let warningCount = findings.count { $0.severity == .warning }
         return warningCount > 0 ? "Serving, with \(CountText.text(warningCount, "warning"))" : facts.stateText
     }
 

@@ -22,7 +22,7 @@ package enum StatusDocument {
     package static func body(_ facts: StatusFacts) -> String {
         let findings = FindingsSection(facts: facts)
         var html =
-            "<header class=\"\(findings.state.rawValue)\"><p class=\"state\"><span class=\"dot\" aria-hidden=\"true\"></span>\(HTMLText.escaped(findings.headline))</p>"
+            "<header class=\"\(facts.state.rawValue)\"><p class=\"state\"><span class=\"dot\" aria-hidden=\"true\"></span>\(HTMLText.escaped(findings.headline))</p>"
         let machine = facts.machine.isEmpty ? "" : " on \(HTMLText.escaped(facts.machine))"
         html += "<p class=\"meta\">Mastergate \(HTMLText.escaped(facts.version))\(machine), up \(HTMLText.escaped(facts.uptime))</p>"
         html += "<p class=\"meta wide\">\(facts.listeners.map(HTMLText.escaped).joined(separator: " · "))</p></header>"
