@@ -180,4 +180,11 @@ import Testing
             #expect(top.contains(part), "\(part)")
         }
     }
+
+    @Test("a cure for several servers is shown once, with its command as code")
+    func sharedCure() {
+        var facts = facts()
+        facts.findings = ["a", "b"].map { Finding(id: "down", severity: .warning, problem: "\($0) is down", cure: "run `start <it>`") }
+        #expect(StatusDocument.body(facts).contains("<p>a is down</p><p>b is down</p><p><strong>Fix:</strong> run <code>start &lt;it&gt;</code></p>"))
+    }
 }

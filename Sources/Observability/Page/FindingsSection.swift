@@ -1,7 +1,7 @@
 /// The top of the status page: its headline, and each finding with its cure.
 struct FindingsSection {
     /// More would push the pools off the screen, so the rest is folded.
-    private static let openMax = 6
+    private static let openMax = 8
 
     private let facts: StatusFacts
     /// The most severe first.
@@ -26,16 +26,25 @@ struct FindingsSection {
             let count = folded.count { $0.severity == severity }
             return severity == .warning || severity == .notice ? CountText.text(count, severity.name) : "\(count) \(Self.label(severity))"
         }
-        let card = open.isEmpty ? "" : "<div class=\"card\">\(open.map(Self.entry).joined())</div>"
-        let panel = Markup.panel(id: "findings", open.isEmpty ? "Findings" : "More findings", notes: counts, folded.map(Self.entry).joined())
+        let card = open.isEmpty ? "" : "<div class=\"card\">\(Self.entries(open))</div>"
+        let panel = Markup.panel(id: "findings", open.isEmpty ? "Findings" : "More findings", notes: counts, Self.entries(folded))
         return "<section aria-label=\"Findings\">\(card)\(panel)</section>"
     }
 
     private static func label(_ severity: Finding.Severity) -> String { severity == .unchecked ? "not checked" : severity.name }
 
-    private static func entry(_ finding: Finding) -> String {
-        let tone = finding.severity == .critical ? " bad" : finding.severity == .warning ? " warn" : ""
-        return "<div class=\"finding\(tone)\"><strong>\(label(finding.severity))</strong> \(Markup.note(finding.id))"
-            + "<p>\(HTMLText.escaped(finding.summary))</p><p><strong>Fix:</strong> \(HTMLText.escaped(finding.cure))</p></div>"
+    /// Neighbours with the same cure share an entry.
+    private static func entries(_ findings: ArraySlice<Finding>) -> String {
+        var rest = findings
+        var html = ""
+        while let first = rest.first {
+            let alike = rest.prefix { $0.id == first.id && $0.severity == first.severity && $0.cure == first.cure }
+            rest.removeFirst(alike.count)
+            let tone = first.severity == .critical ? " bad" : first.severity == .warning ? " warn" : ""
+            html += "<div class=\"finding\(tone)\"><strong>\(label(first.severity))</strong> \(Markup.note(first.id))"
+            html += alike.map { "<p>\(Markup.prose($0.summary))</p>" }.joined()
+            html += "<p><strong>Fix:</strong> \(Markup.prose(first.cure))</p></div>"
+        }
+        return html
     }
 }

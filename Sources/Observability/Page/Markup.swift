@@ -31,6 +31,12 @@ enum Markup {
     static func note(_ text: String) -> String { "<span class=\"note\">\(HTMLText.escaped(text))</span>" }
     static func alarm(_ text: String) -> String { "<strong class=\"bad\">\(HTMLText.escaped(text))</strong>" }
 
+    /// Shows what stands between backticks as code.
+    static func prose(_ text: String) -> String {
+        let parts = text.split(separator: "`", omittingEmptySubsequences: false).map(String.init)
+        return parts.enumerated().map { $0.isMultiple(of: 2) ? HTMLText.escaped($1) : code($1) }.joined()
+    }
+
     /// The sign makes the mark readable without colour.
     static func mark(_ tone: Tone, _ text: String) -> String {
         "<span class=\"\(tone.rawValue)\">\(tone == .good ? "✓" : "✗") \(HTMLText.escaped(text))</span>"

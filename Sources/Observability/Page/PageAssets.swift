@@ -21,21 +21,22 @@ enum PageAssets {
         .finding{border-left:4px solid;margin:10px 0;padding-left:12px;color:var(--soft);overflow-wrap:anywhere}.finding.bad{color:var(--bad)}.finding.warn{color:var(--warn)}.finding p{margin:2px 0 0;color:var(--ink)}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
         .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
-        .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:10px system-ui,sans-serif}
+        .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:11px system-ui,sans-serif}
         .legend{color:var(--soft);font-size:13px;margin:0}.legend .mark{color:var(--accent)}.legend .held{color:var(--warn);margin-left:10px}.legend .switch{color:var(--good);margin-left:10px}
         button{font:inherit;font-size:14px;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:4px 12px;cursor:pointer}.commands{margin:0 0 12px}
         input,select,output{font:14px/1.5 ui-monospace,monospace;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:8px 10px;width:100%}
         form{display:grid;grid-template-columns:1fr auto auto;gap:8px;margin:14px 0}form label{display:contents}output{display:block;white-space:pre-wrap;overflow-wrap:anywhere;min-height:42px;margin:8px 0}
         summary{cursor:pointer;font-weight:600;overflow-wrap:anywhere}details details summary,body>main>details summary{font-weight:500;color:var(--soft)}
         pre{overflow:auto;background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px}.log{padding-left:18px;overflow-wrap:anywhere}
-        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:21px}.picture .mark{r:8px}form{grid-template-columns:1fr}
+        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:23px}.picture .mark{r:8px}form{grid-template-columns:1fr}
         section>.cards:has(table){grid-template-columns:minmax(0,1fr)}h1{font-size:21px}
         td:first-child{white-space:normal}.broad thead,.broad td:empty{display:none}.broad tr{display:flex;flex-wrap:wrap;padding:6px 0;border-bottom:1px solid var(--line)}
         .broad tr:last-child{border-bottom:0}.broad td{border:0;padding:0 14px 0 0;min-width:0}.broad td:first-child{font-weight:600}
         .broad td+td::before{content:attr(data-head) " ";color:var(--soft);font-size:13px}}
         """
 
-    /// Renews the page when the server reports a change, and every second while something is wrong. Sections that the reader has opened stay open.
+    /// Renews the page when the server reports a change, and every second while something is wrong. Sections that the reader has opened stay open,
+    /// and selected text stays for up to ten seconds, so that a cure can be copied.
     static let script = """
         (()=>{const page=document.getElementById('page');let busy=false;let token='';let seen=Date.now();
         function show(){page.querySelectorAll('button[data-command]').forEach(b=>{b.hidden=false})}show();
@@ -46,7 +47,7 @@ enum PageAssets {
         page.addEventListener('click',e=>{if(e.target.dataset&&e.target.dataset.command)command(e.target)});
         function lose(){const head=page.querySelector('header');if(head.classList.contains('lost'))return;head.className='unavailable lost';
         head.querySelector('.state').lastChild.textContent='Mastergate does not answer: connection lost, trying again. Last update at '+new Date(seen).toLocaleTimeString();document.title='No answer · Mastergate'}
-        async function renew(){if(busy)return;busy=true;try{const answer=await fetch('?part=body',{cache:'no-store',signal:AbortSignal.timeout(3000)});if(!answer.ok)return lose();
+        async function renew(){if(busy||String(getSelection())&&Date.now()-seen<10000)return;busy=true;try{const answer=await fetch('?part=body',{cache:'no-store',signal:AbortSignal.timeout(3000)});if(!answer.ok)return lose();
         const text=await answer.text();const open=new Map([...page.querySelectorAll('details')].map(d=>[d.id,d.open]));page.innerHTML=text;seen=Date.now();
         page.querySelectorAll('details').forEach(d=>{if(open.has(d.id))d.open=open.get(d.id)});show();
         document.title=page.querySelector('.state').textContent+' · Mastergate'}catch(e){lose()}finally{busy=false}}
