@@ -52,6 +52,7 @@ let package = Package(
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
         pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
         pure("Observability", ["RESP", "Bytes"]),
+        pure("Diagnosis", ["Sentinel", "Settings", "Observability", "Rendering", "Access", "Bytes"]),
         pure("Migration", ["RESP"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
@@ -89,7 +90,8 @@ let package = Package(
         .target(
             name: "Watch",
             dependencies: [
-                "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings",
+                "Diagnosis", "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel",
+                "Settings",
                 "Observability",
                 "Access", "RESP",
                 "Bytes",
@@ -105,7 +107,7 @@ let package = Package(
             dependencies: [
                 "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
                 "Forwarding",
-                "Sentinel", "Kubernetes",
+                "Sentinel", "Kubernetes", "Diagnosis",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
@@ -119,7 +121,8 @@ let package = Package(
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+                "Proxy", "HTTPFrontend", "Watch", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP",
+                "Bytes",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],

@@ -39,19 +39,25 @@ package struct WriteFacts: Sendable {
     package let replicasInStep: [String]
     /// What the promise needs and does not have, in words.
     package let concerns: [String]
+    /// Whether Redis refuses a command that confirming needs.
+    package let lacksRights: Bool
     private let refusesWithoutReplica: Bool
     /// Whether a replica in step can be promoted.
     private let hasSuccessor: Bool
 
-    package init(master: String, replicasInStep: [String], concerns: [String], refusesWithoutReplica: Bool = false, hasSuccessor: Bool = true) {
+    package init(
+        master: String, replicasInStep: [String], concerns: [String], lacksRights: Bool = false, refusesWithoutReplica: Bool = false,
+        hasSuccessor: Bool = true
+    ) {
+        self.lacksRights = lacksRights
         (self.refusesWithoutReplica, self.hasSuccessor) = (refusesWithoutReplica, hasSuccessor)
         (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
     }
 
     /// Why no replica protects the writes; nil if one does.
     package var problem: String? {
-        if replicasInStep.isEmpty { return "no replica of \(master) is in step" }
-        return hasSuccessor ? nil : "no replica of \(master) that can take over is in step"
+        if replicasInStep.isEmpty { return "no replica of \(master) is in sync" }
+        return hasSuccessor ? nil : "no replica of \(master) that can take over is in sync"
     }
 
     package var text: String {

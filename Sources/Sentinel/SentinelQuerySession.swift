@@ -37,6 +37,8 @@ package struct SentinelQuerySession: ~Copyable {
     private var awaited: [Awaited] = []
     private var collected: [ReplyValue] = []
     private var isAskingAgainDue = false
+    /// Whether the sentinel has refused the last question about TILT mode.
+    package private(set) var isTiltWithheld = false
     private var hasAskedForMasters = false
     /// Number of complete answers received. The masters take turns, so it identifies the master of the next one.
     private var answeredRounds = 0
@@ -117,6 +119,7 @@ package struct SentinelQuerySession: ~Copyable {
                 }
                 continue
             case .tilt:
+                isTiltWithheld = reply.text?.contains("sentinel_tilt:") != true
                 answers.append(.tiltAnswered(isInTilt: reply.text?.contains("sentinel_tilt:1") == true))
                 continue
             case .masters:

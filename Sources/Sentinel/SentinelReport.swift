@@ -35,8 +35,11 @@ package struct SentinelReport: Sendable, Equatable {
     package var peers: [SentinelPeer] = []
     /// How many of the peers it does not reach. They count all the same when a leader is elected.
     package var lostPeerCount = 0
+    /// Whether the master has answered its INFO, which needs the password.
+    package var hasIdentifiedMaster = true
 
-    static let disarmed = "a migration has disarmed sentinels, so automatic failover is off; if none runs, undo that by `mastergate migrate --abort`"
+    package static let disarmed =
+        "a migration has disarmed sentinels, so automatic failover is off; if none runs, undo that by `mastergate migrate --abort`"
 
     /// Why this sentinel could not be elected to lead a failover; nil if it could.
     var failoverObstacle: String? {
@@ -95,6 +98,7 @@ extension SentinelReport {
             claim = MasterClaim(Endpoint(host: host, port: port), epoch: epoch)
             monitored = Self.endpoint(fields)
             flags = Self.flags(fields)
+            hasIdentifiedMaster = fields["runid"] != ""
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }

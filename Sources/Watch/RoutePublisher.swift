@@ -91,7 +91,7 @@ package final class RoutePublisher {
         let actions = round.loopFenced(loop, generation: generation)
         if case .open(let place, let generation, _)? = actions.first {
             let microseconds = MonotonicClock.nowMicroseconds() - closedAtMicroseconds
-            log.info("links may go", metadata: ["to": "\(place.address)", "generation": "\(generation)", "fence_us": "\(microseconds)"])
+            log.info("commands go to the master", metadata: ["to": "\(place.address)", "generation": "\(generation)", "fence_us": "\(microseconds)"])
         }
         perform(actions)
     }

@@ -47,6 +47,10 @@ final class SentinelConnection {
     var endorsedFor: Set<String> = []
     /// The latest claim, by master name.
     var claims: [String: MasterClaim] = [:]
+    /// The latest report on the present connection, by master name.
+    private(set) var reports: [String: SentinelReport] = [:]
+    /// Nil if the sentinel refuses to tell.
+    private(set) var isInTilt: Bool? = false
     /// When another sentinel last mentioned it, or it answered itself, in monotonic milliseconds.
     var lastKnownAt: Int
     /// When the queries were sent that will be answered next, in monotonic milliseconds.
@@ -87,6 +91,8 @@ final class SentinelConnection {
     var id: SentinelID { SentinelID(runID ?? address.description) }
 
     var isConnected: Bool { query?.isOpen ?? false }
+    /// A connection proves nothing: the kernel accepts one for a frozen sentinel too.
+    var isAnswering: Bool { isConnected && !reports.isEmpty }
 
     /// Returns whether it has a vote on a master. A sentinel that only others have mentioned must have answered, because it may not
     /// exist.
@@ -195,12 +201,15 @@ final class SentinelConnection {
     private func received(_ answer: SentinelQuerySession.Answer) {
         switch answer {
         case .failoverAnswered(let refusal): return failoverEnded(refusal)
-        case .tiltAnswered(let isInTilt): return fitnessChecked(!isInTilt)
+        case .tiltAnswered(let isInTilt):
+            self.isInTilt = querySession.isTiltWithheld ? nil : isInTilt
+            return fitnessChecked(!isInTilt)
         case .refused(let text):
             if context.sentinelRefused(login, text) { return query?.reconnect() ?? () }
             isRefusing = true
         case .identified: isRefusing = false
-        case .reported, .monitors: break
+        case .reported(let masterName, let report): reports[masterName] = report
+        case .monitors: break
         }
         delegate.sentinel(self, answered: answer)
     }
@@ -211,6 +220,8 @@ extension SentinelConnection: ReconnectingStreamDelegate {
         login = context.sentinelLogin.shown
         if stream === query {
             fitnessChecked(false)
+            reports = [:]
+            isInTilt = false
             querySession = SentinelQuerySession(masterNames: context.settings.sentinel.masterNames)
             askedAt = context.loop.nowMilliseconds
             stream.send(querySession.opened(user: login.user, password: login.password))

@@ -82,13 +82,17 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         }.start(context.loop)
     }
 
+    func monitors(of masterName: String) -> [SentinelConnection] {
+        connections.values.filter { !$0.isDuplicate && !$0.unmonitored.contains(masterName) }
+    }
+
     /// Returns the state of each sentinel that monitors `masterName`.
     func states(masterName: String) -> [Topology.SentinelState] {
-        connections.values.filter { !$0.isDuplicate && !$0.unmonitored.contains(masterName) }
+        monitors(of: masterName)
             .map { connection in
                 var state = Topology.SentinelState(
                     id: connection.id, endpoint: connection.address.endpoint,
-                    isAnswering: connection.isConnected, isSubscribed: connection.isSubscribed,
+                    isAnswering: connection.isAnswering, isSubscribed: connection.isSubscribed,
                     claim: connection.claims[masterName], lastEvent: connection.lastEvent)
                 state.lastEventAtMilliseconds = connection.lastEventAt
                 return state

@@ -45,6 +45,8 @@ package final class WatchContext {
     private let lookups: NameLookups
     /// The group of settings for connections to the pool's servers: `redis` or `pools.NAME`.
     var settingsPrefix = "redis"
+    /// Whether the watch must change nothing at Redis. ``replication`` sets markers and replaces masters, so then it learns of no master.
+    var isReadOnly = false { didSet { routes.replication = isReadOnly ? nil : replication } }
     private var generator = SystemRandomNumberGenerator()
     /// What was last logged about the servers' password.
     private var loginTrouble: String?
@@ -160,7 +162,7 @@ package final class WatchContext {
     package var linkCredentials: String { "\(settingsPrefix).user and \(settingsPrefix).password" }
 
     /// The same for the watch's own connections.
-    private var watchCredentials: String {
+    var watchCredentials: String {
         if hasSentinels, settings.sentinel.redisCredentials != nil { return "sentinel.redis_user and sentinel.redis_password" }
         return settings.redis.watchCredentials == nil ? linkCredentials : "\(settingsPrefix).watch_user and \(settingsPrefix).watch_password"
     }

@@ -13,12 +13,13 @@ package final class WatchedPool {
     package fileprivate(set) var settings: Settings.Pool
     package fileprivate(set) var watch: any PoolWatch
     package private(set) lazy var survey = NodeSurvey(context)
+    package private(set) lazy var checkup = Checkup(self)
     /// Nil if only the master answers reads.
     fileprivate var replicas: ReplicaWatch?
     /// What it is to the pool ``cluster``.
     package let role: NodeRole
     /// Nil without sentinels. Shared by all pools that are not described under `pools`.
-    fileprivate var sentinels: SentinelWatcher?
+    fileprivate(set) var sentinels: SentinelWatcher?
     /// The index of the cluster that this is a node of; nil for a pool of the configuration.
     package let cluster: Int?
     private var linkRefusals = LinkRefusals()
@@ -212,6 +213,7 @@ package final class WatchedPools {
         pool.replicas = nil
         pool.watch.stop()
         pool.survey.stop()
+        pool.checkup.stop()
         pool.context.observers.closeUnused()
         pool.sentinels?.stop()
         pool.sentinels = nil

@@ -25,6 +25,8 @@ enum FlagCheck {
         if let first = rest.first, !first.hasPrefix("-") {
             if first == "run" || first == "check-config" {
                 rest = rest.dropFirst()
+            } else if first == "doctor" {
+                rest = rest.dropFirst().filter { $0 != "--json" && $0 != "--acl" }[...]
             } else if !SettingsSource.isOfWebdis(first) {
                 return nil
             }

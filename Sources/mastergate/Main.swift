@@ -54,11 +54,13 @@ struct Mastergate: ParsableCommand {
               mastergate --upstream 127.0.0.1:6379 --http :8080 --listen off
               mastergate --webdis-config webdis.json --sentinel a:26379
               mastergate check-config --config mastergate.yaml
+              mastergate doctor --config mastergate.yaml
               mastergate failover --master-name mymaster
             """,
         version: versionLine,
         subcommands: [
-            RunCommand.self, DemoCommand.self, CheckConfigCommand.self, ConvertConfigCommand.self, ReferenceCommand.self, HealthCommand.self,
+            RunCommand.self, DemoCommand.self, CheckConfigCommand.self, DoctorCommand.self, ConvertConfigCommand.self, ReferenceCommand.self,
+            HealthCommand.self,
             StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self, ResumeCommand.self,
             RulesCommand.self, MigrateCommand.self,
         ],

@@ -46,8 +46,9 @@ struct OperationOptions: ParsableArguments {
         String?
 
     /// Sends the command and prints the response. Exits with an error if the command was refused.
-    func give(_ command: String) throws {
-        let query = masterName.map { "?master=\(Self.escaped($0))" } ?? ""
+    func give(_ command: String, isForced: Bool = false) throws {
+        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, isForced ? "force=true" : nil].compactMap(\.self)
+        let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
         // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
         let answer = try admin.ask("PUT", "/\(command)\(query)", timeoutMilliseconds: 40_000)
         if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
@@ -69,7 +70,8 @@ struct FailoverCommand: ParsableCommand {
         commandName: "failover", abstract: "Move the master to a replica: commands wait for a second, none fails.",
         discussion: "Asks a running Mastergate by its admin port, and says which server is the master then.")
     @OptionGroup var options: OperationOptions
-    func run() throws { try options.give("failover") }
+    @Flag(help: "Move the master even if a finding says that commands or replication will fail afterwards") var force = false
+    func run() throws { try options.give("failover", isForced: force) }
 }
 
 /// `mastergate pause`: holds commands back.

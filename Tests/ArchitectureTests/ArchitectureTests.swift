@@ -23,6 +23,7 @@ import Testing
         "Gateway": ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"],
         "Settings": ["Rendering", "Access", "Bytes", "CYAML"],
         "Observability": ["RESP", "Bytes"],
+        "Diagnosis": ["Sentinel", "Settings", "Observability", "Rendering", "Access", "Bytes"],
         "Migration": ["RESP"],
         "Compression": ["Bytes", "CZlib"],
         "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
@@ -40,6 +41,7 @@ import Testing
             "WebSocket", "Access", "RESP", "Bytes",
         ],
         "Watch": [
+            "Diagnosis",
             "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Settings",
             "Observability", "Access",
             "RESP",
@@ -50,7 +52,7 @@ import Testing
         "Proxy": [
             "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
             "Forwarding",
-            "Kubernetes",
+            "Kubernetes", "Diagnosis",
             "Sentinel", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
         "Migrator": [
@@ -60,7 +62,7 @@ import Testing
         "LocalCluster": ["EventLoop", "RESP", "Bytes", "Glibc"],
         "mastergate": [
             "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
-            "ArgumentParser", "Logging",
+            "Diagnosis", "ArgumentParser", "Logging",
             "Glibc",
         ],
     ]

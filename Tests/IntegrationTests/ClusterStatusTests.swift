@@ -35,7 +35,7 @@ extension RealServers {
                 return ready.status == 200 && ready.text.contains("\(masters[1]) does not answer (slots 5461-10921)")
             }
             #expect(try proxy.metric("mastergate_cluster_slots_unserved") == LocalShards.slots(ofMaster: 1).count)
-            try Patience.wait("its replica to take over") { try proxy.admin("/readyz").text == "ready\n" }
+            try Patience.wait("its replica to take over") { try proxy.metric("mastergate_cluster_slots_unserved") == 0 }
             let text = try proxy.admin("/status?format=text").text
             #expect(text.contains("127.0.0.1:\(cluster.nodes[4].port): slots 5461-10921"), "\(text)")
             try Patience.wait("the failover to be counted") { try proxy.metric("mastergate_master_changes_total") == 1 }

@@ -130,7 +130,7 @@ def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
     reply = client.call("INCR", key)
     expect(reply == 1 if policy == "accept" else is_error(reply, "NOREPLICAS"), f"INCR: {reply}")
     expect_equal(client.call("GET", key), "1" if policy == "accept" else None, "the value")
-    expect(eventually(lambda: '"no replica is in step"' in json.dumps(status(cell.last_gate))), "the status does not say that there is no replica")
+    expect(eventually(lambda: '"no replica is in sync"' in json.dumps(status(cell.last_gate))), "the status does not say that there is no replica")
 
 
 @promise(CONFIRMED, where=has_shards, way=["large value", "transaction"])
@@ -187,7 +187,7 @@ def test_rights_that_the_watch_lacks_are_named_until_they_are_granted(cell):
     try:
         gate = cell.own_gate(CONFIRM | {"redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]})
         expect(eventually(lambda: "Redis refuses PEXPIRETIME" in gate.log()), "the log has no word of it")
-        expect_equal(re.findall(r"refuses ([A-Z ]+) to the watch", concerns(cell, gate)), ["CLIENT KILL", "PEXPIRETIME", "SELECT"], "the refusals")
+        expect_equal(re.findall(r"refuses ([A-Z ]+) to Mastergate's user", concerns(cell, gate)), ["CLIENT KILL", "PEXPIRETIME", "SELECT"], "the refusals")
     finally:
         master.must("ACL", "SETUSER", WATCHER[0], "+@all")
     expect(eventually(lambda: "refuses" not in concerns(cell, gate)), "a right that is granted is still missed")
@@ -218,7 +218,7 @@ def test_subscriber_is_refused_without_a_replica(cell):
     assert client.message()[0] == "subscribe"
     cell.home.stop_replication()
     try:
-        wait_until(lambda: '"no replica is in step"' in json.dumps(status(gate)), "no replica is in step")
+        wait_until(lambda: '"no replica is in sync"' in json.dumps(status(gate)), "no replica is in step")
         replies = client.pipeline(["INCR", key], ["MULTI"], ["INCR", key], ["EXEC"], ["PING"])
     finally:
         cell.home.allow_replication()

@@ -242,7 +242,7 @@ def test_only_master_needs_no_name(cell):
 def test_headline_names_every_pool_in_trouble(cell):
     gate = cell.own_gate({"writes.confirm": "replicas"})
     gate.admin("PUT", "/pause?pool=home")
-    troubles = ["home: paused", f"bare: no replica of {cell.layout.bare.master.address} is in step"]
+    troubles = ["home: paused", f"bare: no replica of {cell.layout.bare.master.address} is in sync"]
     expect(eventually(lambda: all(words in report(gate, "state_text") for words in troubles)), report(gate, "state_text"))
 
 

@@ -38,7 +38,7 @@ HOSTS = {'s1': '127.0.0.11', 's2': '127.0.0.12', 's3': '127.0.0.13', 'redis-1': 
          'redis.example': '127.0.0.1'}
 # Who serves in the foreground, and what it says once it does.
 SERVERS = [(re.compile(r'\S*mastergate demo(?: --cluster)?$'), 'Ctrl-C ends'),
-           (re.compile(r'\S*mastergate(?: run)?(?: +-(?!-print-config|-version|-help)| +\S+\.json$|$)(?!.*--(?:print-config|daemonize))'), 'master adopted|links may go'),
+           (re.compile(r'\S*mastergate(?: run)?(?: +-(?!-print-config|-version|-help)| +\S+\.json$|$)(?!.*--(?:print-config|daemonize))'), 'master adopted|commands go to the master'),
            (re.compile(r'redis-server (?!.*--daemonize)'), 'Ready to accept connections'), (re.compile(r'redis-sentinel (?!.*--daemonize)'), r'\+monitor master')]
 LANGUAGES = {'python': ('py', ['python3']), 'js': ('mjs', ['node']), 'php': ('php', ['php']), 'go': ('go', ['go', 'run'])}
 # A line that prints, and behind it what.

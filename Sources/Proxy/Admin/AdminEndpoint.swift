@@ -134,12 +134,13 @@ final class AdminEndpoint {
     private func readiness(of name: String?) -> AdminPage {
         guard let name else {
             let problem = Readiness.problem(control)
-            let text = problem ?? Readiness.degradation(control).map { "ready, but degraded: \($0)" } ?? "ready"
+            let text = problem ?? Readiness.text(despite: control.health.findings)
             return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
         }
         guard let pool = control.pools.current.first(where: { $0.name == name }) else { return noSuchPool("no such pool") }
         let problem = Readiness.problemOfProcess(control) ?? Readiness.problem(of: pool, control)
-        return AdminPage(status: problem == nil ? 200 : 503, text: (problem ?? "ready") + "\n")
+        let text = problem ?? Readiness.text(despite: control.health.findings.filter { $0.pool == name })
+        return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
     }
 
     private func noSuchPool(_ text: String) -> AdminPage {
@@ -223,7 +224,7 @@ final class AdminEndpoint {
                 let lines = outcome.problems.isEmpty ? ["reloaded"] : outcome.problems
                 done(AdminPage(status: outcome.problems.isEmpty ? 200 : 409, text: lines.joined(separator: "\n") + "\n"))
             }
-        case "/failover": failOver(poolName, done)
+        case "/failover": failOver(poolName, isForced: Self.value("force", in: query) == "true", done)
         case "/pause": pause(poolName, done)
         case "/resume": resume(poolName, done)
         default:
@@ -231,12 +232,12 @@ final class AdminEndpoint {
         }
     }
 
-    private func failOver(_ name: String?, _ done: @escaping (AdminPage) -> Void) {
+    private func failOver(_ name: String?, isForced: Bool, _ done: @escaping (AdminPage) -> Void) {
         let candidates = control.pools.current.filter { name == nil ? $0.settings.routes.isEmpty : $0.name == name }
         guard let pool = candidates.first, candidates.count == 1 else {
             return done(noSuchPool(name == nil ? "no master is named" : "no such master"))
         }
-        control.planFailover(pool) { outcome in
+        control.planFailover(pool, isForced: isForced) { outcome in
             switch outcome {
             case .switched(let old, let new, let milliseconds):
                 done(AdminPage(status: 200, text: "\(pool.name): \(old.endpoint) -> \(new.endpoint) in \(milliseconds) ms\n"))

@@ -8,6 +8,7 @@ enum MetricsPage {
     static func text(_ control: ControlPlane, _ admissions: AdmissionCounts, _ counters: LoopCounters) -> String {
         var page = PrometheusText()
         appendMasters(control, to: &page)
+        appendFindings(control.health.findings, to: &page)
         appendFailovers(control, to: &page)
         appendWrites(control, to: &page)
         appendClusters(control, counters, to: &page)
@@ -26,6 +27,15 @@ enum MetricsPage {
         return pools.compactMap { pool in
             guard counters.pools.indices.contains(pool.context.pool) else { return nil }
             return (areNamed ? [("pool", pool.name)] : [], counters.pools[pool.context.pool])
+        }
+    }
+
+    private static func appendFindings(_ findings: [Finding], to page: inout PrometheusText) {
+        let name = "mastergate_findings"
+        page.metric(name, .gauge, "Findings of this kind; mastergate status has their texts and cures.")
+        let groups = Dictionary(grouping: findings) { [$0.pool, $0.id, $0.severity.name] }
+        for (values, group) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            page.sample(name, labels: Array(zip(["name", "id", "severity"], values)), group.count)
         }
     }
 

@@ -1,4 +1,5 @@
 import Certificates
+import Diagnosis
 import EventLoop
 import Logs
 import Observability
@@ -44,13 +45,11 @@ extension StatusFacts {
             + settings.http.effectiveTLSAddresses.map { "HTTP over TLS \($0.endpoint)\(certificate(.http))" }
         version = control.version
         uptime = DurationText.text(now - control.startedAtMilliseconds)
-        if let problem = Readiness.problem(control) {
-            (state, stateText) = (.unavailable, problem)
-        } else if let problem = Readiness.degradation(control, nodes) {
-            (state, stateText) = (.degraded, "Serving, but \(problem)")
-        } else {
-            (state, stateText) = (.serving, "Serving")
-        }
+        findings = control.health.findings
+        let headline = Diagnosis.headline(findings)
+        state = findings.first?.severity == .critical ? .unavailable : headline == nil ? .serving : .degraded
+        let lead = state == .unavailable ? "Commands fail:" : "Serving, but"
+        stateText = Readiness.problem(control) ?? headline.map { "\(lead) \($0)" } ?? "Serving"
         let pools = control.pools.current
         let readers = control.readingReplicas(counters)
         masters = pools.map { pool in

@@ -1,3 +1,4 @@
+import Diagnosis
 import Observability
 import Rendering
 import Sentinel
@@ -8,7 +9,7 @@ enum StatusPage {
     static func json(_ control: ControlPlane) -> String {
         var output: [UInt8] = []
         appendMasters(control, to: &output)
-        output.append(utf8: "}\n")
+        output.append(utf8: ",\"findings\":\(FindingText.json(control.health.findings))}\n")
         return String(decoding: output, as: UTF8.self)
     }
 
@@ -36,6 +37,7 @@ enum StatusPage {
             output.append(UInt8(ascii: "}"))
         }
         output.append(UInt8(ascii: "]"))
+        output.append(utf8: ",\"findings\":\(FindingText.json(facts.findings))")
         for table in facts.report.tables { append(table, to: &output) }
         output.append(utf8: ",\"configuration\":")
         JSONString.append(facts.configuration, to: &output)

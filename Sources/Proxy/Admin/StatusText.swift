@@ -1,4 +1,5 @@
 import Bytes
+import Diagnosis
 import EventLoop
 import Observability
 import Sentinel
@@ -8,7 +9,8 @@ import Watch
 enum StatusText {
     static func text(_ control: ControlPlane, _ report: OperatorReport) -> String {
         let now = MonotonicClock.wallMilliseconds()
-        var lines = ["mastergate: \(Readiness.problem(control) ?? Readiness.degradation(control).map { "ready, but degraded: \($0)" } ?? "ready")"]
+        let findings = control.health.findings
+        var lines = ["mastergate: \(Readiness.problem(control) ?? Readiness.text(despite: findings))"]
         for pool in control.pools.current {
             let topology = pool.watch.topology
             lines.append("")
@@ -30,6 +32,7 @@ enum StatusText {
                 failover(records[$0], isUnderWay: $0 >= records.endIndex - pool.failoversUnderWay, isDown: isDown, now: now)
             }
         }
+        if !findings.isEmpty { lines += [""] + FindingText.lines(findings) }
         for table in report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
         return lines.joined(separator: "\n") + "\n"
     }

@@ -11,7 +11,7 @@ extension ControlPlane {
     private static let handoverLimitMilliseconds = 500
 
     /// Moves the master of `pool` to a replica.
-    func planFailover(_ pool: WatchedPool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func planFailover(_ pool: WatchedPool, isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         pool.context.log.notice("an operator asks for a failover", metadata: ["master": "\(pool.name)"])
         // The refusal of a second request must not end the hold for the first.
         guard plannedFailovers.insert(pool.name).inserted else { return done(.failed("a failover is already in progress")) }
@@ -20,8 +20,16 @@ extension ControlPlane {
             if case .failed = outcome { former.give(.release, pool: pool.name) }
             done(outcome)
         }
-        former.give(.hold, pool: pool.name) { answer in
-            if let problem = answer.problem { end(.failed(problem)) } else { pool.watch.failOver(end) }
+        let begin = { [self] in
+            former.give(.hold, pool: pool.name) { answer in
+                if let problem = answer.problem { end(.failed(problem)) } else { pool.watch.failOver(end) }
+            }
+        }
+        guard !isForced, pool.settings.source == .sentinels else { return begin() }
+        health.vetFailover(of: pool) { finding in
+            guard !pool.isGone else { return end(.failed("a reload has removed the pool")) }
+            guard let finding else { return begin() }
+            end(.failed("\(finding.problem); \(finding.cure); `mastergate failover --force` moves the master anyway"))
         }
     }
 

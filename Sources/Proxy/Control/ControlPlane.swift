@@ -58,6 +58,7 @@ final class ControlPlane {
     private(set) lazy var polls = Polls(loop)
     private(set) lazy var reloads = Reloads(self)
     private(set) lazy var moves = Moves(self)
+    private(set) lazy var health = Health(self)
     private(set) lazy var former = FormerProcess(loop)
     var tenure = Tenure.inCharge
     /// The names of the pools for which an operator awaits a failover.
@@ -92,6 +93,7 @@ final class ControlPlane {
         moves.start()
         routingChanged()
         followDocuments()
+        health.start()
     }
 
     /// Follows documents in Kubernetes, if that is wanted.
@@ -105,6 +107,7 @@ final class ControlPlane {
     }
 
     func stop() {
+        health.stop()
         documents?.stop()
         moves.stop()
         pools.stop()

@@ -97,19 +97,31 @@ package final class MoveWatch {
         for replication in sources.map(\.context.replication) where replication.master.map(fenced.contains) == true { replication.dataMoved() }
     }
 
+    private func recordMove() { if !target.context.isReadOnly { records.writeMoved() } }
+
     private func decide() {
         if verdict == .target { releaseHeldReplies() }
-        guard !hasMoved else { return records.writeMoved() }
+        guard !hasMoved else { return recordMove() }
         if exchange(&loggedProblem, with: problem) == nil, let problem { sources.first?.context.log.warning("\(problem)") }
         switch verdict {
         case .source: for source in sources { source.context.routes.release(.move) }
-        case .targetOnceRecorded: records.writeMoved()
+        case .targetOnceRecorded: recordMove()
         case .target:
             hasMoved = true
             hold()
             ask()
             moved()
         case .unknown, .nowhere: break
+        }
+    }
+
+    /// Starts a watch for each of `moves`.
+    package static func all(_ moves: [Settings.PlannedMove], among pools: [WatchedPool], moved: @escaping (Settings.PlannedMove) -> Void)
+        -> [MoveWatch]
+    {
+        moves.compactMap { move in
+            guard let target = pools.first(where: { $0.name == move.target.name }) else { return nil }
+            return MoveWatch(move, sources: pools.filter { $0.settings.move?.origin == move.source.name }, target: target) { moved(move) }
         }
     }
 }

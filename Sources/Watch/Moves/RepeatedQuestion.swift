@@ -11,7 +11,7 @@ final class RepeatedQuestion {
 
     init(_ context: WatchContext, _ server: Endpoint, serverName: String? = nil, clientName: String? = nil) {
         let questions = ScriptedQuestions { [unowned self] isConnectionNew in
-            let naming = isConnectionNew ? clientName.map { [ScriptedQuestions.line("CLIENT", "SETNAME", $0)] } : nil
+            let naming = isConnectionNew && !context.isReadOnly ? clientName.map { [ScriptedQuestions.line("CLIENT", "SETNAME", $0)] } : nil
             return (naming ?? []) + [({ [unowned self] in reply = $0 }, command.prefix(1).map { OwnCommand.spelled($0) } + command.dropFirst())]
         }
         connection = ServerConnection(context, server, questions) { [weak self] answer in

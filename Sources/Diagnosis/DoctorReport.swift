@@ -1,0 +1,66 @@
+import Bytes
+import Observability
+import Settings
+
+/// What `mastergate doctor` prints.
+package struct DoctorReport {
+    private let pools: [PoolEvidence]
+    private let settings: Settings
+    private let findings: [Finding]
+
+    package init(_ pools: [PoolEvidence], _ settings: Settings) {
+        self.pools = pools
+        self.settings = settings
+        let documents = FindingList()
+        if settings.kubernetes != nil {
+            documents.add(.notChecked, .unchecked, "pools from the Kubernetes API are not checked", cure: "ask an instance with `mastergate status`")
+        }
+        findings = Diagnosis.findings(pools) + documents.all
+    }
+
+    package var exitStatus: Int32 { count(.critical) > 0 ? 2 : count(.warning) > 0 ? 1 : 0 }
+
+    package var text: String {
+        let total = "critical: \(count(.critical)), warnings: \(count(.warning)), notices: \(count(.notice)), not checked: \(count(.unchecked))"
+        let topology = pools.flatMap { lines($0) + [""] }.map { VisibleText.escaped($0, keepingLines: false) }
+        return (topology + FindingText.lines(findings) + [total]).joined(separator: "\n") + "\n"
+    }
+
+    package var json: String { "{\"pools\":[\(pools.map(object).joined(separator: ","))],\"findings\":\(FindingText.json(findings))}\n" }
+
+    private func count(_ severity: Finding.Severity) -> Int { findings.count { $0.severity == severity } }
+
+    private func lines(_ pool: PoolEvidence) -> [String] {
+        let heading = ["\(pool.settings.name):"]
+        guard pool.settings.routes.isEmpty else { return heading + pool.settings.routes.map { "  keys \($0.prefix)* go to \($0.pool)" } }
+        let servers = pool.groups.flatMap { ["  master \($0.master.address)"] + $0.replicas.map { "    replica \($0.address)" } }
+        let forecast = FailoverForecast(pool, settings)
+        let unknown =
+            pool.failsOver ? "The duration of a failover is not checked." : "Without sentinels or a cluster, nothing replaces a dead master."
+        let duration = forecast.failoverMilliseconds.map { "A failover takes about \(Self.seconds($0)), unless a finding prevents it." } ?? unknown
+        let timeout =
+            "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
+            + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
+        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)", "  \(timeout)"]
+    }
+
+    private func object(_ pool: PoolEvidence) -> String {
+        let forecast = FailoverForecast(pool, settings)
+        let masters = pool.groups.map {
+            "{\"address\":\(FindingText.quoted($0.master.address)),\"replicas\":\(Self.array($0.replicas.map(\.address)))}"
+        }
+        let fields = [
+            "\"name\":\(FindingText.quoted(pool.settings.name))",
+            "\"masters\":[\(masters.joined(separator: ","))]",
+            "\"sentinels\":\(Self.array(pool.sentinels.map(\.address)))",
+            "\"routes_to\":\(Self.array(pool.settings.routes.map(\.pool)))",
+            "\"failover_ms\":\(forecast.failoverMilliseconds?.description ?? "null")",
+            "\"client_timeout_ms\":\(pool.settings.routes.isEmpty ? forecast.clientTimeoutMilliseconds.description : "null")",
+        ]
+        return "{\(fields.joined(separator: ","))}"
+    }
+
+    private static func array(_ texts: [String]) -> String { "[\(texts.map(FindingText.quoted).joined(separator: ","))]" }
+
+    private static func seconds(_ milliseconds: Int) -> String { "\((milliseconds + 999) / 1000) s" }
+}

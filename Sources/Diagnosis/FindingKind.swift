@@ -1,0 +1,45 @@
+/// The ids of all findings. Alerts and scripts match them, so they never change.
+package enum FindingKind: String {
+    case notServing = "not-serving"
+    case documentRefused = "document-refused"
+    case noMaster = "no-master"
+    case slotsUnserved = "slots-unserved"
+    case loading
+    case slowMaster = "slow-master"
+    case saveFailed = "save-failed"
+    case maxmemory
+    case minReplicas = "min-replicas"
+    case passwordRefused = "password-refused"
+    case mirrorStuck = "mirror-stuck"
+    case moveStuck = "move-stuck"
+    case paused
+
+    case noQuorum = "no-quorum"
+    case sentinelsDisarmed = "sentinels-disarmed"
+    case sentinelDown = "sentinel-down"
+    case deadSentinels = "dead-sentinels"
+    case sentinelTilt = "sentinel-tilt"
+    case sentinelBlind = "sentinel-blind"
+    case sentinelDisagrees = "sentinel-disagrees"
+    case fewVoters = "few-voters"
+    case noReplica = "no-replica"
+    case replicaDown = "replica-down"
+
+    case userMissing = "user-missing"
+    case masterauth
+    case addressUnreachable = "address-unreachable"
+
+    case noPersistence = "no-persistence"
+    case writesUnprotected = "writes-unprotected"
+    case confirmationLimited = "confirmation-limited"
+    case rightsMissing = "rights-missing"
+    case notChecked = "not-checked"
+
+    /// Whether a planned failover would begin, and end badly.
+    package var spoilsFailover: Bool { self == .userMissing || self == .masterauth || self == .addressUnreachable }
+
+    /// Whether the log has had a line about the event itself, the moment that it happened.
+    package var isLoggedAsEvent: Bool {
+        [.notServing, .documentRefused, .noMaster, .loading, .slowMaster, .moveStuck, .paused, .sentinelDown, .sentinelsDisarmed].contains(self)
+    }
+}

@@ -1,0 +1,69 @@
+import Settings
+
+/// The rights that Mastergate's users need at the servers of one pool, for the features that are on.
+package struct RequiredRights: Equatable {
+    /// For the connections that monitor the servers.
+    package private(set) var watch: [RedisRight] = []
+    /// For the connections that carry clients' commands, besides those commands.
+    package private(set) var links: [RedisRight] = []
+
+    package init(_ pool: Settings.Pool, in settings: Settings) {
+        let isCluster = if case .cluster = pool.source { true } else { false }
+        addMonitoring(pool, isCluster: isCluster)
+        addWrites(pool.redis.writes, isCluster: isCluster)
+        addServices(pool, settings)
+        links += Self.optional(
+            "clients' connections", "ping", "role", "info", "select 0", "client|id", "client|info", "client|unblock 0", "command|info")
+        links += Self.optional("WAIT", "function|restore x")
+        if isCluster { links += Self.needed("Redis Cluster", "asking") }
+        if isCluster, pool.redis.reading.policy != .master { links += Self.needed("redis.read_policy", "readonly") }
+    }
+
+    private mutating func addMonitoring(_ pool: Settings.Pool, isCluster: Bool) {
+        watch += Self.optional("monitoring", "ping", "role", "info", "slowlog|get", "config|get save", "acl|dryrun default ping")
+        if isCluster { watch += Self.needed("Redis Cluster", "cluster|nodes") }
+        if pool.redis.reading.policy != .master { watch += Self.needed("redis.read_policy", "info") }
+        guard pool.source == .sentinels else { return }
+        watch += Self.optional("monitoring", "subscribe __sentinel__:hello")
+        watch += Self.optional("planned failovers", "client|pause 0", "client|unpause", "replicaof no one", "config|rewrite")
+    }
+
+    private mutating func addWrites(_ writes: Settings.Writes, isCluster: Bool) {
+        if writes.replacesEmptyMaster {
+            watch += Self.needed("failover.empty_master", "info", "client|pause 0", "client|unpause", "client|kill id 0")
+            if isCluster { watch += Self.needed("failover.empty_master", "cluster|failover") }
+        }
+        guard writes.areConfirmed else { return }
+        let key = "__mastergate:x"
+        let purpose = "writes.confirm"
+        watch += Self.needed(
+            purpose, "role", "info", "wait 0 1", "set \(key) 1", "pexpire \(key) 0", "pexpiretime \(key)", "select 0", "client|kill id 0")
+        watch += Self.optional(purpose, "eval x 0")
+        links += Self.needed(purpose, "set \(key) 1", "pexpireat \(key) 1")
+        links += Self.optional(purpose, "client|reply on", "eval x 0", "eval_ro x 0", "scan 0", "exists \(key)", "dbsize", "randomkey")
+        links += Self.optional(purpose, "zadd \(key) 0 x", "zrem \(key) x", "zrange \(key) 0 0", "zremrangebyscore \(key) 0 0")
+    }
+
+    private mutating func addServices(_ pool: Settings.Pool, _ settings: Settings) {
+        let moves = settings.plannedMoves.filter { $0.target.name == pool.name }
+        if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x") }
+        if pool.move != nil { watch += Self.needed("moves_to", "role", "client|setname x") }
+        let routes = settings.pools.flatMap(\.routes) + moves.map(\.route)
+        if routes.contains(where: { $0.pool == pool.name && $0.isStandalone }) {
+            links += Self.needed("standalone routes", "eval x 0", "eval_ro x 0", "scan 0", "command|getkeys get x")
+            links += Self.optional("standalone routes", "script|load x")
+        }
+        let cached = settings.services.filter { $0.cache != nil }.map { settings.pools[$0.pool] }
+        if cached.contains(where: { $0.name == pool.name || $0.routes.contains { $0.pool == pool.name } }) {
+            links += Self.needed("the cache", "client|tracking on", "info")
+        }
+    }
+
+    private static func needed(_ purpose: String, _ examples: String...) -> [RedisRight] {
+        examples.map { RedisRight($0, for: purpose, isOptional: false) }
+    }
+
+    private static func optional(_ purpose: String, _ examples: String...) -> [RedisRight] {
+        examples.map { RedisRight($0, for: purpose, isOptional: true) }
+    }
+}

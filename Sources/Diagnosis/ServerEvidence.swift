@@ -1,0 +1,56 @@
+import Sentinel
+
+/// What the last checkup has learned of one Redis server.
+package struct ServerEvidence {
+    /// From INFO.
+    package struct Vitals {
+        package var majorVersion = 0
+        package var memoryBytes = 0
+        /// 0 for no limit.
+        package var memoryBytesMax = 0
+        package var evictionPolicy = ""
+        /// Whether there were OOM errors since the checkup before.
+        package var hasRefusedForMemory = false
+        package var hasFailedToSave = false
+        package var hasAppendOnlyFile = false
+        package var isLinkedToMaster = false
+        package var hasPriority = true
+        package var replicas: [String] = []
+        /// Nil without `min-replicas-to-write`.
+        package var goodReplicaCount: Int?
+
+        package init() {}
+    }
+
+    package struct RefusedLogin {
+        /// The names of the settings with the user and the password.
+        let settings: String
+        /// Whether connections go on with an earlier login.
+        let hasWorked: Bool
+
+        package init(settings: String, hasWorked: Bool) {
+            self.settings = settings
+            self.hasWorked = hasWorked
+        }
+    }
+
+    package let address: String
+    package var state = ServerState.unknown
+    package var hasEverAnswered = false
+    /// Whether the sentinels or the cluster take this replica for sound.
+    package var isReportedOnline = false
+    /// Whether the sentinels or the cluster would promote this replica.
+    package var isEligible = true
+    package var vitals: Vitals?
+    /// From CONFIG GET, with a hash in place of each password.
+    package var configuration: [String: String] = [:]
+    package var demandsPassword = false
+    package var refusedLogins: [RefusedLogin] = []
+    package var missingRights: [String: [RedisRight]] = [:]
+    /// Whether ACL DRYRUN is refused or unknown.
+    package var hidesRights = false
+
+    package init(address: String) { self.address = address }
+
+    var follows: Bool { state.isServing ? vitals?.isLinkedToMaster ?? isReportedOnline : isReportedOnline && !hasEverAnswered }
+}

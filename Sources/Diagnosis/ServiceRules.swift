@@ -1,0 +1,79 @@
+import Observability
+import Sentinel
+
+/// Finds what holds up a pool's commands now, from what the watch knows at every moment.
+struct ServiceRules {
+    static let saveCure = "free its disk or correct the rights to its dir, then run `BGSAVE` there"
+
+    let pool: PoolEvidence
+    let list: FindingList
+
+    func apply() {
+        checkAvailability()
+        if let cluster = pool.cluster { check(cluster) }
+        if pool.topology.isPaused { list.add(.paused, .warning, "paused", cure: "run `mastergate resume`") }
+        if pool.dropsCopies {
+            list.add(
+                .mirrorStuck, .warning, "the mirror does not keep up, so copies of commands are dropped",
+                cure: "restore the mirror's server or mirror fewer commands, then copy the data again")
+        }
+        pool.writes.forEach(check)
+    }
+
+    private func checkAvailability() {
+        let master = pool.topology.master?.endpoint.description ?? ""
+        if let problem = pool.moveProblem {
+            list.add(
+                .moveStuck, pool.outage == nil ? .warning : .critical, problem,
+                cure: "restore the target pool, then run `mastergate migrate` with --cutover or --abort")
+        }
+        if let outage = pool.outage, pool.topology.masterState != .loading {
+            guard outage != pool.moveProblem else { return }
+            list.add(.noMaster, .critical, outage, cure: "unless a failover is under way, start the servers, and check addresses and passwords")
+        } else if pool.cluster == nil {
+            check(pool.topology.masterState, of: master, called: "the master")
+        }
+    }
+
+    private func check(_ state: ServerState, of server: String, called name: String, detail: String = "") {
+        let problem = "\(name) \(state.problem ?? "")\(detail)"
+        switch state {
+        case .loading: list.add(.loading, .critical, at: server, problem, cure: "wait; INFO persistence shows the progress")
+        case .refusingWrites: list.add(.saveFailed, .critical, at: server, problem, cure: Self.saveCure)
+        case .slow: list.add(.slowMaster, .warning, at: server, problem, cure: "look at its slow commands and its CPU; `SCRIPT KILL` ends a script")
+        case .healthy, .unknown, .unreachable, .stranger: break
+        }
+    }
+
+    private func check(_ cluster: ClusterState) {
+        guard pool.outage == nil else { return }
+        if cluster.unservedSlotCount > 0, let problem = cluster.problem {
+            list.add(.slotsUnserved, .critical, problem, cure: "start the missing master, or assign the slots with `redis-cli --cluster fix`")
+        }
+        for shard in cluster.shards {
+            guard let state = [ServerState.loading, .refusingWrites, .slow].first(where: { $0.name == shard.state }) else { continue }
+            check(state, of: shard.address, called: shard.address, detail: " (slots \(ClusterState.text(shard.slots)))")
+        }
+        if !pool.groups.isEmpty, cluster.unownedSlots.isEmpty, cluster.shards.count < 3 {
+            list.add(
+                .fewVoters, .warning, "with fewer than three masters, the cluster has no majority to replace one",
+                cure: "spread the slots over at least three masters")
+        }
+    }
+
+    private func check(_ writes: WriteFacts) {
+        if let problem = writes.problem {
+            let areRefused = writes.replicasInStep.isEmpty && pool.settings.redis.writes.refusesWithoutReplica
+            list.add(
+                .writesUnprotected, areRefused ? .critical : .warning, at: writes.master, problem,
+                cure: "start a replica that can be promoted, or set writes.confirm: none")
+        }
+        for concern in writes.concerns where writes.problem == nil {
+            list.add(
+                .confirmationLimited, writes.lacksRights ? .warning : .notice, at: writes.master, "confirmed writes to \(writes.master): \(concern)",
+                cure: writes.lacksRights
+                    ? "grant the rights that `mastergate doctor --acl` prints"
+                    : "for the full guarantee, run Redis 7 or later with two replicas of equal priority, under three sentinels or in a cluster")
+        }
+    }
+}

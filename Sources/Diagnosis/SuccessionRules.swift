@@ -1,0 +1,73 @@
+import Observability
+import Sentinel
+
+/// Finds whether a replica can take over from a master, and what would fail afterwards.
+struct SuccessionRules {
+    let pool: PoolEvidence
+    let group: PoolEvidence.Group
+    let list: FindingList
+
+    private var master: String { group.master.address }
+
+    func apply() {
+        guard group.master.state.isServing else { return }
+        guard pool.failsOver || !group.replicas.isEmpty else { return }
+        checkCandidates()
+        group.replicas.forEach(check)
+        ([group.master] + group.replicas).forEach(checkReplicationPassword)
+    }
+
+    /// A cluster ignores `replica-priority`.
+    private func mayTakeOver(_ replica: ServerEvidence) -> Bool {
+        pool.cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible
+    }
+
+    private func checkCandidates() {
+        let following = group.replicas.filter(\.follows)
+        if following.isEmpty {
+            list.add(
+                .noReplica, .warning, at: master, "\(master) has no replica left to take over",
+                cure: "start a replica of that master; if one runs, its log says why it does not follow")
+        } else if pool.failsOver, !following.contains(where: mayTakeOver) {
+            let setting = pool.cluster == nil ? "replica-priority 100" : "cluster-replica-no-failover no"
+            list.add(.noReplica, .warning, at: master, "no replica of \(master) may be promoted", cure: "run `CONFIG SET \(setting)` at a replica")
+        }
+    }
+
+    private func check(_ replica: ServerEvidence) {
+        let address = replica.address
+        let severity: Finding.Severity = mayTakeOver(replica) ? .warning : .notice
+        var refused = replica.refusedLogins.map(\.settings).filter { !group.master.refusedLogins.map(\.settings).contains($0) }
+        if replica.demandsPassword, !group.master.demandsPassword { refused.append("connections without a password") }
+        for login in refused {
+            list.add(
+                .userMissing, severity, at: address, "the replica \(address) refuses \(login), so commands will fail once it is the master",
+                cure: "Redis does not replicate users: give it the master's users and passwords; see `mastergate doctor --acl`")
+        }
+        guard replica.refusedLogins.isEmpty else { return }
+        if replica.isReportedOnline, !replica.hasEverAnswered {
+            list.add(
+                .addressUnreachable, severity, at: address, "the replica \(address) can be promoted, but Mastergate cannot reach it",
+                cure: TroubleCause.announcedAddressCure)
+        } else if !replica.follows {
+            list.add(
+                .replicaDown, .notice, at: address, "the replica \(address) \(replica.state.problem ?? "has no link to its master")",
+                cure: "start it, or see its log; \(TroubleCause.announcedAddressCure)")
+        }
+    }
+
+    private func checkReplicationPassword(of server: ServerEvidence) {
+        guard let shown = server.configuration["masterauth"] else { return }
+        let others = ([group.master] + group.replicas).filter { $0.address != server.address }
+        let required = others.compactMap { $0.configuration["requirepass"] }.filter { !$0.isEmpty }
+        let working = others.filter(\.follows).compactMap { $0.configuration["masterauth"] }.filter { !$0.isEmpty }
+        let isMissing = shown.isEmpty && !(required + working).isEmpty
+        // A user can have passwords besides requirepass, so one that is seen to work counts as right.
+        let isWrong = server.configuration["masteruser"] == "" && !required.isEmpty && !(required + working).contains(shown) && !server.follows
+        guard isMissing || isWrong else { return }
+        list.add(
+            .masterauth, .warning, at: server.address,
+            "\(server.address) has \(isMissing ? "no" : "a wrong") masterauth, so it cannot follow a new master",
+            cure: "run `CONFIG SET masterauth PASSWORD` there")
+    }
+}

@@ -1,0 +1,73 @@
+import Diagnosis
+import EventLoop
+import Observability
+import Watch
+
+/// Paces the checkups of a running instance, and provides its findings.
+final class Health {
+    private static let tickMilliseconds = 1000
+    /// Servers that were started with Mastergate get this long to find each other.
+    private static let firstRoundTick = 5
+    private static let ticksPerRound = Checkup.roundMilliseconds / tickMilliseconds
+    private static let roundsPerAudit = 6
+    private static let roundsPerRetrial = 60
+    /// How long a planned failover waits for its checkup.
+    private static let patienceMilliseconds = 1000
+
+    private unowned let control: ControlPlane
+    private var timer: LoopTimer?
+    private var tick = 0
+    private var log = FindingLog()
+    /// By the index of the pool.
+    private var droppedCopies: [Int] = []
+    private var droppingPools: Set<Int> = []
+
+    init(_ control: ControlPlane) { self.control = control }
+
+    var inspector: PoolInspector { PoolInspector(control.pools, moves: control.moves.watches) }
+
+    var findings: [Finding] {
+        let pools = control.pools.current.map { pool in
+            var evidence = inspector.evidence(of: pool)
+            evidence.dropsCopies = droppingPools.contains(pool.context.pool)
+            return evidence
+        }
+        return Diagnosis.findings(pools, outage: Readiness.problemOfProcess(control), refusedDocuments: control.documents?.refusals ?? [])
+    }
+
+    func start() { timer = LoopTimer(control.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in timePassed() } }
+
+    func stop() { timer = nil }
+
+    /// Checks `pool` afresh, and passes on why a planned failover would end badly; nil if nothing says so.
+    func vetFailover(of pool: WatchedPool, _ done: @escaping (Finding?) -> Void) {
+        pool.checkup.ask(.audit)
+        let waiting: Polls.Count = { $0(pool.checkup.isWaiting ? 1 : 0) }
+        control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.patienceMilliseconds, of: waiting) { [self] _ in
+            let findings = Diagnosis.findings([inspector.evidence(of: pool, isFinal: true)])
+            done(findings.first { $0.severity >= .warning && FindingKind(rawValue: $0.id)?.spoilsFailover == true })
+        }
+    }
+
+    private func timePassed() {
+        tick += 1
+        guard tick >= Self.firstRoundTick, control.tenure != .retired else { return }
+        let findings = findings
+        log.update(findings, control.log)
+        guard tick % Self.ticksPerRound == Self.firstRoundTick else { return }
+        let round = tick / Self.ticksPerRound
+        // A cure shows in the next round.
+        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .rightsMissing, .minReplicas].map(\.rawValue)
+        let awaitingCure = Set(findings.filter { $0.severity >= .warning && audited.contains($0.id) }.map(\.pool))
+        for pool in control.pools.current {
+            let isAuditDue = round.isMultiple(of: Self.roundsPerAudit) || awaitingCure.contains(pool.name)
+            pool.checkup.ask(round.isMultiple(of: Self.roundsPerRetrial) ? .everything : isAuditDue ? .audit : .vitals)
+        }
+        control.collectCounters { [weak self] in self?.noteDroppedCopies($0.pools.map(\.mirrorDropped)) }
+    }
+
+    private func noteDroppedCopies(_ counts: [Int]) {
+        droppingPools = Set(counts.indices.filter { counts[$0] > droppedCopies.dropFirst($0).first ?? 0 })
+        droppedCopies = counts
+    }
+}

@@ -1,0 +1,79 @@
+import Certificates
+import Diagnosis
+import EventLoop
+import Logging
+import Observability
+import Settings
+
+/// Runs the watches of a configuration just long enough for one checkup. No port is opened, and nothing is written to Redis.
+package final class Examination {
+    /// How long finding the servers may take, and how long their checkup may.
+    private static let patienceMilliseconds = 4000
+    private static let pollMilliseconds = 50
+
+    private let loop: EventLoop
+    private let mailbox: Mailbox<Examination>
+    private let log = Logger(label: "mastergate") { _ in SwiftLogNoOpLogHandler() }
+    private var timer: LoopTimer?
+    private var moves: [MoveWatch] = []
+    private lazy var lookups: NameLookups = NameLookups(loop, log) { [mailbox] work in mailbox.post { work($0.lookups) } }
+    private lazy var workers: AbsentWorkers = AbsentWorkers(pools)
+    private lazy var pools: WatchedPools = WatchedPools { [unowned self] index, _, settings, tls in
+        let context = WatchContext(loop, log, pool: index, settings, tls, lookups, workers, workers)
+        context.isReadOnly = true
+        return context
+    }
+
+    package init() throws {
+        loop = try EventLoop()
+        mailbox = try Mailbox<Examination>()
+    }
+
+    package func run(_ settings: Settings) throws -> [PoolEvidence] {
+        SystemLimits.ignoreBrokenPipes()
+        let delivery = mailbox.deliver(to: self, on: loop)
+        pools.apply(settings, try TLSContexts(settings)) { _ in }
+        moves = MoveWatch.all(settings.plannedMoves, among: pools.current) { _ in }
+        wait(until: { [self] in examined.allSatisfy(isDiscovered) }, then: beginCheckup)
+        withExtendedLifetime(delivery) { loop.run() }
+        let evidence = examined.map(evidence)
+        for move in moves { move.stop() }
+        pools.stop()
+        return evidence
+    }
+
+    private var inspector: PoolInspector { PoolInspector(pools, moves: moves) }
+
+    /// After its cutover, a pool's own servers no longer matter.
+    private var examined: [WatchedPool] {
+        pools.current.filter { pool in !moves.contains { $0.hasMoved && $0.move.source.name == pool.settings.move?.origin } }
+    }
+
+    private func isDiscovered(_ pool: WatchedPool) -> Bool {
+        inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && pool.watch.topology.sentinels.allSatisfy(\.isAnswering)
+    }
+
+    private func beginCheckup() {
+        for pool in examined {
+            pool.checkup.auditsDefaultUser = true
+            pool.checkup.ask(.everything)
+        }
+        wait(until: { [self] in !examined.contains(where: \.checkup.isWaiting) }, then: loop.stop)
+    }
+
+    private func wait(until isDone: @escaping () -> Bool, then next: @escaping () -> Void) {
+        let deadline = loop.refreshNow() + Self.patienceMilliseconds
+        timer = LoopTimer(loop, milliseconds: Self.pollMilliseconds, repeating: true) { [unowned self] in
+            guard isDone() || loop.nowMilliseconds >= deadline else { return }
+            timer = nil
+            next()
+        }
+    }
+
+    private func evidence(of pool: WatchedPool) -> PoolEvidence {
+        var evidence = inspector.evidence(of: pool, isFinal: true)
+        guard pool.settings.redis.writes.areConfirmed, let arbiter = pool.watch as? any FailoverArbiter else { return evidence }
+        evidence.writes = evidence.groups.compactMap { WriteConcerns.forecast(for: $0, arbiter) }
+        return evidence
+    }
+}

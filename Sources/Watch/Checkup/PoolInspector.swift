@@ -1,0 +1,57 @@
+import Diagnosis
+import Forwarding
+import Observability
+import Sentinel
+import Settings
+
+/// Reads the state of pools from their watches and checkups, without asking a server.
+package struct PoolInspector {
+    private let pools: WatchedPools
+    private let moves: [MoveWatch]
+
+    package init(_ pools: WatchedPools, moves: [MoveWatch]) {
+        self.pools = pools
+        self.moves = moves
+    }
+
+    /// - Parameter isFinal: whether a server that has not answered yet counts as silent.
+    package func evidence(of pool: WatchedPool, isFinal: Bool = false) -> PoolEvidence {
+        var evidence = PoolEvidence(pool.settings, pool.watch.topology)
+        evidence.cluster = pool.watch.cluster
+        evidence.outage = outage(of: pool)
+        evidence.moveProblem = moveProblem(of: pool)
+        evidence.writes = pools.writeFacts(of: pool)
+        let routes = pool.context.settings.pools.flatMap(\.routes)
+        evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
+        guard pool.checkup.hasBegun else { return evidence }
+        let groups = pool.watch.replicaGroups.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
+        evidence.groups = groups.sorted { $0.master.address < $1.master.address }
+        let name = pool.settings.masterName
+        let sentinels = (pool.sentinels?.monitors(of: name) ?? []).map {
+            PoolEvidence.Witness(address: "\($0.address.endpoint)", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt)
+        }
+        evidence.sentinels = sentinels.sorted { $0.address < $1.address }
+        return evidence
+    }
+
+    /// Returns why `pool` cannot be used; nil if it can.
+    package func outage(of pool: WatchedPool) -> String? {
+        let routes = pool.context.routes
+        if routes.holds.contains(.move) { return moveProblem(of: pool) ?? Hold.move.reason }
+        if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
+        let masterProblem = pool.watch.masterProblem.map { "the master \($0)" }
+        if pool.watch.topology.masterState == .loading { return masterProblem }
+        if !routes.isOpen, routes.holds != [.pause] { return "the master is being changed" }
+        if let cluster = pool.watch.cluster {
+            // At the start, slots have no master only until it is heard.
+            guard cluster.isComplete || cluster.unownedSlots.isEmpty else { return "not all nodes have answered yet" }
+            guard cluster.shards.contains(where: \.isAnswering) else {
+                return "no master of the cluster answers" + (cluster.problem.map { ": \($0)" } ?? "")
+            }
+        }
+        if !pool.watch.isAnswering { return masterProblem }
+        return pools.areLinksRefused(of: pool) ? "Redis refuses the links of clients: see \(pool.context.linkCredentials)" : nil
+    }
+
+    private func moveProblem(of pool: WatchedPool) -> String? { moves.first { $0.move.source.name == pool.settings.move?.origin }?.problem }
+}

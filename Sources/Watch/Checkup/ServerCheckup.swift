@@ -1,0 +1,127 @@
+import Bytes
+import Diagnosis
+import RESP
+import Sentinel
+
+/// Gathers the evidence of one server through its observer: INFO in every round, an audit and the logins in some.
+final class ServerCheckup {
+    private let context: WatchContext
+    private let endpoint: Endpoint
+    private var interest: ServerInterest?
+    private var known: ServerEvidence
+    private var accounts: [ServerAudit.Account] = []
+    private var runningAudit: ServerAudit?
+    private var lastAudit: ServerAudit?
+    private var trials: [LoginTrial] = []
+    /// By the names of the settings.
+    private var refusedLogins: Set<String> = []
+    private var onceAcceptedLogins: Set<String> = []
+    private var memoryErrorCount: Int?
+    private var memoryErrorAt: Int?
+    private var connectionNumber: Int?
+    /// Whether a round has ended, if only by a timeout.
+    private(set) var hasResult = false
+
+    init(_ context: WatchContext, _ endpoint: Endpoint) {
+        self.context = context
+        self.endpoint = endpoint
+        known = ServerEvidence(address: "\(endpoint)")
+        interest = context.observers.observe(endpoint, .information) { [weak self] in self?.received($0) }
+    }
+
+    var isWaiting: Bool { interest?.isWaiting == true || trials.contains { !$0.isOver } }
+
+    var evidence: ServerEvidence {
+        var evidence = known
+        evidence.state = interest?.observer.state ?? .unknown
+        let usesFormer = context.redisLogin.shown != context.redisLogin.configured
+        evidence.refusedLogins = refusedLogins.sorted().map { .init(settings: $0, hasWorked: usesFormer || onceAcceptedLogins.contains($0)) }
+        return evidence
+    }
+
+    func ask(_ accounts: [ServerAudit.Account], depth: Checkup.Depth) {
+        let hasChanged = exchange(&self.accounts, with: accounts) != accounts
+        if hasChanged || depth == .everything { lastAudit = nil }
+        if lastAudit == nil || depth != .vitals {
+            tryLogins()
+            runningAudit = ServerAudit(accounts, after: lastAudit)
+            interest?.commands = []
+        }
+        interest?.askAfresh()
+    }
+
+    func stop() {
+        interest.take()?.cancel()
+        for trial in trials { trial.close() }
+    }
+
+    private func tryLogins() {
+        for trial in trials { trial.close() }
+        let tried = accounts.filter { $0.login.password != nil }
+        refusedLogins.formIntersection(tried.map(\.settings))
+        trials = tried.map { account in
+            LoginTrial(context, endpoint, account.login) { [unowned self] isAccepted in
+                if isAccepted {
+                    refusedLogins.remove(account.settings)
+                    onceAcceptedLogins.insert(account.settings)
+                } else {
+                    refusedLogins.insert(account.settings)
+                }
+            }
+        }
+    }
+
+    private func received(_ event: ServerInterest.Event) {
+        switch event {
+        case .answered(let report, _):
+            // A restarted server may have another configuration.
+            if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { lastAudit = nil }
+            known.hasEverAnswered = true
+            known.demandsPassword = report.information.refusal?.errorText?.hasPrefix("NOAUTH") == true
+            read(report.information)
+            if report.condition == .busy { runningAudit = nil }
+            continueAudit()
+        case .interrupted:
+            if runningAudit != nil { runningAudit = ServerAudit(accounts, after: nil) }
+        case .lost:
+            runningAudit = nil
+            known.vitals = nil
+            hasResult = true
+        case .overdue: hasResult = true
+        }
+    }
+
+    private func continueAudit() {
+        if let questions = runningAudit?.takeQuestions(), !questions.isEmpty {
+            interest?.commands = questions
+            interest?.askAfresh()
+            return
+        }
+        hasResult = true
+        guard let audit = runningAudit.take() else { return }
+        lastAudit = audit
+        known.configuration = audit.configuration
+        known.missingRights = audit.missingRights
+        known.hidesRights = audit.hidesRights
+    }
+
+    private func read(_ information: ServerInformation) {
+        known.vitals = nil
+        guard information.refusal == nil else { return }
+        var vitals = ServerEvidence.Vitals()
+        vitals.majorVersion = information.majorVersion
+        vitals.memoryBytes = (information.number("used_memory:") ?? 0) &- (information.number("mem_not_counted_for_evict:") ?? 0)
+        vitals.memoryBytesMax = information.number("maxmemory:") ?? 0
+        vitals.evictionPolicy = information["maxmemory_policy:"] ?? ""
+        let errorCount = information.number("errorstat_OOM:count=") ?? 0
+        if errorCount > exchange(&memoryErrorCount, with: errorCount) ?? errorCount { memoryErrorAt = context.loop.nowMilliseconds }
+        vitals.hasRefusedForMemory = memoryErrorAt.map { context.loop.nowMilliseconds - $0 < Checkup.roundMilliseconds } ?? false
+        vitals.hasFailedToSave = information["rdb_last_bgsave_status:"] == "err" || information["aof_last_write_status:"] == "err"
+        vitals.hasAppendOnlyFile = information["aof_enabled:"] == "1"
+        vitals.isLinkedToMaster = information["master_link_status:"] == "up"
+        vitals.hasPriority = information.mayBePromoted
+        vitals.goodReplicaCount = information.number("min_slaves_good_slaves:")
+        vitals.replicas = information.replication?.replicas.map { "\($0)" } ?? []
+        known.vitals = vitals
+    }
+}
