@@ -46,8 +46,8 @@ package struct RequiredRights: Equatable {
 
     private mutating func addServices(_ pool: Settings.Pool, _ settings: Settings) {
         let moves = settings.plannedMoves.filter { $0.target.name == pool.name }
-        if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x") }
-        if pool.move != nil { watch += Self.needed("moves_to", "role", "client|setname x") }
+        if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x", "client|setname x") }
+        if pool.move != nil { watch += Self.needed("moves_to", "role") }
         let routes = settings.pools.flatMap(\.routes) + moves.map(\.route)
         if routes.contains(where: { $0.pool == pool.name && $0.isStandalone }) {
             links += Self.needed("standalone routes", "eval x 0", "eval_ro x 0", "scan 0", "command|getkeys get x")

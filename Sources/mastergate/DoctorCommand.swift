@@ -1,6 +1,7 @@
 import ArgumentParser
 import Diagnosis
 import EventLoop
+import Glibc
 import Settings
 import Watch
 
@@ -22,29 +23,41 @@ struct DoctorCommand: ParsableCommand {
     func validate() throws { if json, acl { throw ValidationError("--acl prints commands for Redis, not JSON: leave out --json") } }
 
     func run() throws {
-        let status: Int32
-        do {
-            status = try examine()
-        } catch {
-            if !(error is ExitCode) { StandardStreams.writeError("doctor: \(error)\n") }
-            status = 2
-        }
-        throw ExitCode(status)
-    }
-
-    private func examine() throws -> Int32 {
         var source = options.source
         if let file {
             if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
         }
+        try Self.run(source, json: json, acl: acl)
+    }
+
+    /// Runs a plain command line of `doctor` without the parser of flags, which is slow to set up. Returns false for any other.
+    static func run(plain arguments: [String]) throws -> Bool {
+        let flags = arguments.dropFirst().filter { $0 != "--json" && $0 != "--acl" }
+        guard arguments.first == "doctor", arguments.count - flags.count <= 2, let source = SettingsSource(plain: flags) else { return false }
+        try run(source, json: arguments.contains("--json"), acl: arguments.contains("--acl"))
+        return true
+    }
+
+    private static func run(_ source: SettingsSource, json: Bool, acl: Bool) throws {
+        do {
+            try examine(source, json: json, acl: acl)
+        } catch {
+            if !(error is ExitCode) { StandardStreams.writeError("doctor: \(error)\n") }
+            throw ExitCode(2)
+        }
+    }
+
+    private static func examine(_ source: SettingsSource, json: Bool, acl: Bool) throws {
         let loaded = try source.loadOrExit()
         if acl {
             StandardStreams.writeOutput(ACLText.lines(loaded.settings).joined(separator: "\n") + "\n")
-            return 0
+            return
         }
         loaded.printWarnings()
-        let report = DoctorReport(try Examination().run(loaded.settings), loaded.settings)
-        StandardStreams.writeOutput(json ? report.json : report.text)
-        return report.exitStatus
+        try Examination().run(loaded.settings) { evidence in
+            let report = DoctorReport(evidence, loaded.settings)
+            StandardStreams.writeOutput(json ? report.json : report.text)
+            Glibc.exit(report.exitStatus)
+        }
     }
 }

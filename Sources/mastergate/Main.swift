@@ -82,6 +82,7 @@ struct Mastergate: ParsableCommand {
             StandardStreams.writeOutput(RunCommand.helpMessage() + "\n")
             exit(withError: nil)
         }
+        do { if try DoctorCommand.run(plain: arguments) { return } } catch { exit(withError: error) }
         guard let source = SettingsSource(plain: arguments) else { return main(arguments) }
         do { try RunCommand.serve(source) } catch { exit(withError: error) }
     }

@@ -4,8 +4,8 @@ import json
 import re
 import subprocess
 
-from matrix import expect, promise
 from clients import RESP2
+from matrix import expect, promise
 from migrations import Move
 from processes import PATIENCE, eventually
 from servers import PASSWORD

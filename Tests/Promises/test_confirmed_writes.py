@@ -187,7 +187,9 @@ def test_rights_that_the_watch_lacks_are_named_until_they_are_granted(cell):
     try:
         gate = cell.own_gate(CONFIRM | {"redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]})
         expect(eventually(lambda: "Redis refuses PEXPIRETIME" in gate.log()), "the log has no word of it")
-        expect_equal(re.findall(r"refuses ([A-Z ]+) to Mastergate's user", concerns(cell, gate)), ["CLIENT KILL", "PEXPIRETIME", "SELECT"], "the refusals")
+        expect_equal(
+            re.findall(r"refuses ([A-Z ]+) to Mastergate's user", concerns(cell, gate)), ["CLIENT KILL", "PEXPIRETIME", "SELECT"], "the refusals"
+        )
     finally:
         master.must("ACL", "SETUSER", WATCHER[0], "+@all")
     expect(eventually(lambda: "refuses" not in concerns(cell, gate)), "a right that is granted is still missed")

@@ -14,7 +14,11 @@ from servers import PASSWORD, WATCHER, WRITER
 
 KINDS = ["sentinels", "cluster"]
 # The setting that breaks a master, and the severity.
-MISCONFIGURATIONS = {"min-replicas": ("min-replicas-to-write", 2, "critical"), "no-persistence": ("save", "", "notice"), "masterauth": ("masterauth", "", "warning")}
+MISCONFIGURATIONS = {
+    "min-replicas": ("min-replicas-to-write", 2, "critical"),
+    "no-persistence": ("save", "", "notice"),
+    "masterauth": ("masterauth", "", "warning"),
+}
 
 
 @alone()
@@ -78,7 +82,9 @@ def test_failed_save(cell):
 @alone()
 def test_slow_paused_dead_and_loading_master(cell):
     with Clinic(cell) as clinic:
-        master = clinic.admit("server", configuration=["lua-time-limit 1", "key-load-delay 100000", "loading-process-events-interval-bytes 1024", "rdbcompression no"]).master
+        master = clinic.admit(
+            "server", configuration=["lua-time-limit 1", "key-load-delay 100000", "loading-process-events-interval-bytes 1024", "rdbcompression no"]
+        ).master
         gate = clinic.serve()
         script = master.connect()
         clinic.callback(script.close)

@@ -33,24 +33,38 @@ spec:
             summary: Instances of {{ $labels.job }} lead to different masters for {{ $labels.name }}
             description: Some of them may be cut off. `mastergate status` on each shows what its sentinels say.
         - alert: MastergateClusterIncomplete
-          expr: min(mastergate_cluster_slots_unserved) by (job, pool) > 0
+          expr: max(mastergate_findings{id="slots-unserved"}) by (job, name) > 0
           for: 30s
           labels: {severity: page}
           annotations:
-            summary: A part of the Redis Cluster {{ $labels.pool }} has no master
+            summary: A part of the Redis Cluster {{ $labels.name }} has no master
             description: >-
               `mastergate status` names the slots. Commands for them wait for failover.hold and are refused then as not executed. Look for a
               master whose replicas are lost too.
         - alert: MastergateNoMajorityOfSentinels
-          expr: min(mastergate_sentinel_quorum) by (job, instance, name) == 0
+          expr: max(mastergate_findings{id="no-quorum"}) by (job, instance, name) > 0
           for: 1m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} reaches no majority of the sentinels of {{ $labels.name }}"
+            summary: "{{ $labels.instance }} finds no quorum or majority among the sentinels of {{ $labels.name }}"
             description: >-
-              The last confirmed master is served on (sentinel.on_quorum_loss), but a failover would go unnoticed there.
+              The last confirmed master is served on (sentinel.on_quorum_loss), but a failover would not happen, or go unnoticed there.
+        - alert: MastergateCommandsFail
+          expr: max(mastergate_findings{severity="critical", id!~"not-serving|slots-unserved"}) by (job, name, id) > 0
+          for: 1m
+          labels: {severity: page}
+          annotations:
+            summary: "Commands for {{ $labels.name }} fail ({{ $labels.id }})"
+            description: "`mastergate status` names the server, the cause and the cure."
     - name: mastergate-tickets
       rules:
+        - alert: MastergateAtRisk
+          expr: max(mastergate_findings{severity="warning", id!~"no-quorum|no-replica|sentinel-down|sentinel-disagrees|writes-unprotected"}) by (job, name, id) > 0
+          for: 5m
+          labels: {severity: ticket}
+          annotations:
+            summary: "The next failover of {{ $labels.name }} may go wrong ({{ $labels.id }})"
+            description: "`mastergate status` names the server, the cause and the cure."
         - alert: MastergateLostWrites
           expr: max(increase(mastergate_write_losses_total[10m])) by (job, name) > 0
           labels: {severity: warning}
@@ -58,7 +72,7 @@ spec:
             summary: "{{ $labels.name }} has lost acknowledged writes"
             description: The log says how much and from when. The setting writes.confirm prevents it.
         - alert: MastergateNoReplicaInStep
-          expr: min(mastergate_replicas_in_step) by (job, name) == 0
+          expr: max(mastergate_findings{id="writes-unprotected"}) by (job, name) > 0
           for: 1m
           labels: {severity: warning}
           annotations:
@@ -103,25 +117,25 @@ spec:
             summary: Commands are refused for want of a master
             description: They waited for failover.hold; none of them has run.
         - alert: MastergateSentinelDisagrees
-          expr: mastergate_sentinel_up == 1 and on (job, instance, name, addr) mastergate_sentinel_agree == 0
+          expr: max(mastergate_findings{id="sentinel-disagrees"}) by (job, name) > 0
           for: 2m
           labels: {severity: ticket}
           annotations:
-            summary: The sentinel {{ $labels.addr }} names another master than is served
+            summary: A sentinel of {{ $labels.name }} names another master than is served
             description: It may be cut off from the others, or have been reconfigured.
         - alert: MastergateSentinelDown
-          expr: mastergate_sentinel_up == 0
+          expr: max(mastergate_findings{id="sentinel-down"}) by (job, name) > 0
           for: 5m
           labels: {severity: ticket}
           annotations:
-            summary: The sentinel {{ $labels.addr }} does not answer
+            summary: A sentinel of {{ $labels.name }} does not answer
             description: One more, and nobody can be promoted.
         - alert: MastergateReplicaMissing
-          expr: max(mastergate_replicas{state="online"}) by (job, name) < 1
+          expr: max(mastergate_findings{id="no-replica"}) by (job, name) > 0
           for: 5m
           labels: {severity: ticket}
           annotations:
-            summary: "{{ $labels.name }} has no replica that is online"
+            summary: "{{ $labels.name }} has a master without a replica that can be promoted"
             description: Nobody could take over, and what the master loses is lost.
         - alert: MastergateReplicaLag
           expr: max(mastergate_replica_lag_bytes) by (job, name, addr) > 67108864

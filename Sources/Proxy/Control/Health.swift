@@ -54,7 +54,10 @@ final class Health {
         guard tick >= Self.firstRoundTick, control.tenure != .retired else { return }
         let findings = findings
         log.update(findings, control.log)
-        guard tick % Self.ticksPerRound == Self.firstRoundTick else { return }
+        guard tick % Self.ticksPerRound == Self.firstRoundTick else {
+            for pool in control.pools.current where pool.checkup.isOutdated && tick.isMultiple(of: Self.firstRoundTick) { pool.checkup.ask(.vitals) }
+            return
+        }
         let round = tick / Self.ticksPerRound
         // A cure shows in the next round.
         let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .rightsMissing, .minReplicas].map(\.rawValue)

@@ -23,7 +23,11 @@ final class AbsentWorkers: RouteSink, WatchEvents {
         pools.all[pool].context.loop.atTurnEnd { done(PoolCounters()) }
     }
 
-    func open(pool: Int, generation: UInt64, to address: SocketAddress, serverName: String, serversID: Int, doubts: [Int]) {}
+    func open(pool: Int, generation: UInt64, to address: SocketAddress, serverName: String, serversID: Int, doubts: [Int]) {
+        let context = pools.all[pool].context
+        context.loop.atTurnEnd { context.routes.loopServes(0, generation) }
+    }
+
     func prepare(pool: Int, for address: SocketAddress, serverName: String) {}
     func suspend(pool: Int, _ reason: Hold) {}
     func topologyChanged(_ topology: Topology, ofPool pool: Int) {}

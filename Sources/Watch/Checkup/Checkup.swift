@@ -29,11 +29,18 @@ package final class Checkup {
 
     package var isWaiting: Bool { awaitedSentinelCount > 0 || servers.values.contains(where: \.isWaiting) }
 
+    /// Whether a server has appeared or become a master since the last round.
+    package var isOutdated: Bool {
+        pool.watch.replicaGroups.contains { group in
+            group.master.map(masters.contains) == false || announcedReplicas(of: group).contains { servers[$0] == nil }
+        }
+    }
+
     package func ask(_ depth: Depth) {
         hasBegun = true
         let groups = pool.watch.replicaGroups
         masters = Set(groups.compactMap(\.master))
-        let endpoints = masters.union(groups.flatMap(\.replicas))
+        let endpoints = masters.union(groups.flatMap(announcedReplicas))
         for endpoint in Set(servers.keys).subtracting(endpoints) { servers.removeValue(forKey: endpoint)?.stop() }
         let accounts = accounts
         for endpoint in endpoints {
@@ -60,17 +67,26 @@ package final class Checkup {
     ///   - isFinal: whether a server that has not answered yet counts as silent.
     func evidence(of group: ReplicaGroup, _ links: WatchContext, isFinal: Bool) -> PoolEvidence.Group? {
         guard let endpoint = group.master, masters.contains(endpoint), let master = servers[endpoint] else { return nil }
-        guard isFinal || ([endpoint] + group.replicas).allSatisfy({ servers[$0]?.hasResult != false }) else { return nil }
+        let announced = announcedReplicas(of: group)
+        guard isFinal || ([endpoint] + announced).allSatisfy({ servers[$0]?.hasResult == true }) else { return nil }
         let arbiter = pool.watch as? any FailoverArbiter
         let online = Set((pool.watch.knownReplicas ?? []).filter(\.isOnline).map(\.address))
         let following = arbiter?.followingReplicas(at: links) ?? []
-        let replicas = group.replicas.filter { $0 != endpoint }.compactMap { replica in
+        let replicas = announced.filter { $0 != endpoint }.compactMap { replica in
             var evidence = servers[replica]?.evidence
             evidence?.isReportedOnline = online.contains("\(replica)") || following.contains(replica)
             evidence?.isEligible = arbiter?.mayPromote(replica, at: links) ?? true
             return evidence
         }
         return PoolEvidence.Group(master: master.evidence, replicas: replicas.sorted { $0.address < $1.address })
+    }
+
+    /// A cluster's groups lack the replicas that have never answered.
+    private func announcedReplicas(of group: ReplicaGroup) -> [Endpoint] {
+        guard let cluster = pool.watch as? ClusterWatch, let links = group.master.flatMap({ cluster.nodes[$0]?.links }),
+            let announced = cluster.followingReplicas(at: links), announced.count > group.replicas.count
+        else { return group.replicas }
+        return announced
     }
 
     private var accounts: [ServerAudit.Account] {

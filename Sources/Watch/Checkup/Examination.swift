@@ -29,17 +29,17 @@ package final class Examination {
         mailbox = try Mailbox<Examination>()
     }
 
-    package func run(_ settings: Settings) throws -> [PoolEvidence] {
+    /// `finish` ends the process, because the timers and name lookups of the watches must not outlive their loop.
+    package func run(_ settings: Settings, finish: ([PoolEvidence]) -> Never) throws {
         SystemLimits.ignoreBrokenPipes()
         let delivery = mailbox.deliver(to: self, on: loop)
         pools.apply(settings, try TLSContexts(settings)) { _ in }
         moves = MoveWatch.all(settings.plannedMoves, among: pools.current) { _ in }
         wait(until: { [self] in examined.allSatisfy(isDiscovered) }, then: beginCheckup)
-        withExtendedLifetime(delivery) { loop.run() }
-        let evidence = examined.map(evidence)
-        for move in moves { move.stop() }
-        pools.stop()
-        return evidence
+        withExtendedLifetime(delivery) {
+            loop.run()
+            finish(examined.map(evidence))
+        }
     }
 
     private var inspector: PoolInspector { PoolInspector(pools, moves: moves) }
@@ -50,7 +50,15 @@ package final class Examination {
     }
 
     private func isDiscovered(_ pool: WatchedPool) -> Bool {
-        inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && pool.watch.topology.sentinels.allSatisfy(\.isAnswering)
+        // The watch takes the replicas only from an answer that follows its choice of the master.
+        let name = pool.settings.masterName
+        if let sentinels = pool.sentinels, pool.watch.topology.replicas.isEmpty,
+            sentinels.monitors(of: name).contains(where: { $0.reports[name]?.replicas.isEmpty == false })
+        {
+            sentinels.askAll()
+            return false
+        }
+        return inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && pool.watch.topology.sentinels.allSatisfy(\.isAnswering)
     }
 
     private func beginCheckup() {
