@@ -156,7 +156,7 @@ extension RealServers {
             let status = try run("status").output
             #expect(status.hasPrefix("mastergate: ready\n\nmymaster: 127.0.0.1:\(cluster.servers[0].port), epoch 0, for "))
             #expect(status.components(separatedBy: "agrees").count == 4, "\(status)")
-            #expect(status.components(separatedBy: "  replica ").count == 3, "\(status)")
+            #expect(status.components(separatedBy: "\n  replica ").count == 3, "\(status)")
             // Offsets grow and sentinels report between two questions.
             try Patience.wait("both to begin the same") { try run("status", "--json").output.hasPrefix(proxy.admin("/status").text.dropLast(2)) }
             #expect(try run("status", "--json").output.contains(#""nodes":[{"address":"127.0.0.1:\#(cluster.servers[0].port)""#))

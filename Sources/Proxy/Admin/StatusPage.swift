@@ -17,6 +17,7 @@ enum StatusPage {
     static func json(_ control: ControlPlane, _ facts: StatusFacts) -> String {
         var output: [UInt8] = []
         appendMasters(control, to: &output)
+        output.append(utf8: ",\"findings\":\(FindingText.json(facts.findings))")
         output.append(utf8: ",\"state\":\"\(facts.state.rawValue)\",\"state_text\":")
         JSONString.append(facts.stateText, to: &output)
         output.append(utf8: ",\"version\":")
@@ -37,7 +38,6 @@ enum StatusPage {
             output.append(UInt8(ascii: "}"))
         }
         output.append(UInt8(ascii: "]"))
-        output.append(utf8: ",\"findings\":\(FindingText.json(facts.findings))")
         for table in facts.report.tables { append(table, to: &output) }
         output.append(utf8: ",\"configuration\":")
         JSONString.append(facts.configuration, to: &output)
