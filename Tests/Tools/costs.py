@@ -22,7 +22,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PORTS = " --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1"
 ROUTED = "get,get_p16,multi,script,hget,hpipe"
 MEASURES = {
-    "floor": "get,set,get_p16,set_p16,ping1,c1000,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
+    "floor": "get,set,get_p16,set_p16,ping1,c1000,churn,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
     "threads": "get,get_p16,c1000,hget",
     "routes": ROUTED,
     "replicas": ROUTED,
