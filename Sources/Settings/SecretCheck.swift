@@ -45,7 +45,7 @@ enum SecretCheck {
             let line = whole.last == ASCII.carriageReturn ? whole.dropLast() : whole
             let (bare, place) = (line.drop(while: InputText.isBlank), lines.count > 1 ? "line \(index + 1) " : "")
             if bare.isEmpty || bare.drop(while: { $0 == UInt8(ascii: "#") }).first.map(InputText.isBlank) != false {
-                if !line.isEmpty { doubts.append("\(place)is \(bare.isEmpty ? "blank" : "a comment"), and is passed over; remove it") }
+                if !line.isEmpty { doubts.append("\(place)is \(bare.isEmpty ? "blank" : "a comment"), and is ignored; remove it") }
                 continue
             }
             let secret = Secret(Array(line))

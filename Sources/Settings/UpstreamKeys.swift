@@ -103,7 +103,7 @@ extension SettingKey {
         "How long Redis may take to answer on a shared or a new connection; 0 for no limit")
     package static let redisTCPUserTimeout = SettingKey(
         "redis.tcp_user_timeout", .duration(SettingBounds.optionalWait), default: "1500ms",
-        "How long Redis's machine may leave sent bytes unacknowledged before it counts as unreachable. If set, it also ends the links of clients; 0 leaves it to the system"
+        "How long Redis's machine may leave sent bytes unacknowledged before it counts as unreachable. If set, it also ends the connections of clients; 0 leaves it to the system"
     )
     package static let redisDedicatedLinksMax = SettingKey(
         "redis.dedicated_links_max", .integer(1...SettingBounds.countMax), default: "10000",

@@ -148,7 +148,7 @@ package struct WebdisFile {
     private mutating func wrong(_ node: YAMLNode, _ key: String, _ message: String) {
         let isStrict = !isJSON || Self.strictKeys.contains(String(key.prefix { $0 != "." }))
         let place = source(node.place)
-        errors.append(isStrict ? SettingsError(place, key: key, message) : .warning(place, key: key, message + "; it is passed over"))
+        errors.append(isStrict ? SettingsError(place, key: key, message) : .warning(place, key: key, message + "; it is ignored"))
     }
 
     /// Notes a key that Webdis does not have. To pass over a misspelt one could allow what it denies.
@@ -158,7 +158,7 @@ package struct WebdisFile {
         if !isJSON || nearest.map({ section == "acl" || section == nil && absentGuards.contains($0) }) == true {
             errors.append(SettingsError(place, key: path, "Webdis has no such key", suggestion: nearest))
         } else {
-            errors.append(.warning(place, key: path, "Webdis has no such key, so it is passed over", suggestion: nearest))
+            errors.append(.warning(place, key: path, "Webdis has no such key, so it is ignored", suggestion: nearest))
         }
     }
 

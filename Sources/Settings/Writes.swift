@@ -1,7 +1,7 @@
 extension Settings {
     /// What is done so that no acknowledged write is lost.
     package struct Writes: Sendable, Equatable {
-        /// Whether the reply to a write waits until every replica in step has it.
+        /// Whether the reply to a write waits until every replica in sync has it.
         package var areConfirmed: Bool
         package var refusesWithoutReplica: Bool
         /// Whether the reply to a read waits as well.
@@ -55,10 +55,10 @@ extension Settings {
 extension SettingKey {
     package static let writesConfirm = SettingKey(
         "writes.confirm", .choice(["none", "replicas"]), default: "none",
-        "With replicas, the reply to a write is held until every replica in step has it, so that it survives a failover")
+        "With replicas, the reply to a write is held until every replica in sync has it, so that it survives a failover")
     package static let writesWithoutReplica = SettingKey(
         "writes.without_replica", .choice(["refuse", "accept"]), default: "refuse",
-        "What happens to confirmed writes while no replica is in step: refuse them after failover.hold, or accept them unprotected")
+        "What happens to confirmed writes while no replica is in sync: refuse them after failover.hold, or accept them unprotected")
     package static let writesHoldReads = SettingKey(
         "writes.hold_reads", .boolean, default: "false",
         "Whether reads wait for the replicas too, so that nobody sees a write that may still be undone")

@@ -28,7 +28,7 @@ import Testing
         ])
     func unknownField(spec: String, place: String, meant: String) throws {
         let loaded = try load(["a.yaml": Self.service(spec)])
-        #expect(loaded.warnings == ["rules/a.yaml:\(place): unknown field, which is passed over; did you mean \(meant)?"])
+        #expect(loaded.warnings == ["rules/a.yaml:\(place): unknown field, which is ignored; did you mean \(meant)?"])
         #expect(try loaded.documentProblems == [] && cache(loaded).credentials == nil)
     }
 
@@ -78,7 +78,7 @@ import Testing
 
     @Test("a document in a file with another ending is named") func otherEnding() throws {
         let loaded = try load(["cache.yaml.txt": Self.service(""), "README": "These are RedisServices."])
-        #expect(loaded.warnings.map { $0.hasPrefix("rules/cache.yaml.txt: is passed over") } == [true])
+        #expect(loaded.warnings.map { $0.hasPrefix("rules/cache.yaml.txt: is ignored") } == [true])
     }
 
     @Test(

@@ -71,14 +71,14 @@ import Testing
     @Test(
         "what Webdis passes over is a warning with its place",
         arguments: [
-            (#"{"thread": 4}"#, "1:2: thread: Webdis has no such key, so it is passed over; did you mean threads?"),
-            (#"{"threads": "many"}"#, "1:13: threads: expected a whole number from 1 to 256; it is passed over"),
-            (#"{"threads": 0}"#, "1:13: threads: expected a whole number from 1 to 256; it is passed over"),
-            (#"{"websockets": "perhaps"}"#, "1:16: websockets: expected true or false; it is passed over"),
-            (#"{"redis_auth": ["a"]}"#, "1:16: redis_auth: expected a password, or [user, password]; it is passed over"),
-            (#"{"redis_auth": ["a", "$NOT_SET"]}"#, "1:22: redis_auth: environment variable \"NOT_SET\" is not set; it is passed over"),
-            (#"{"ssl": {"cipher": "x"}}"#, "1:10: ssl.cipher: Webdis has no such key, so it is passed over"),
-            (#"{"acl": [{"comment": "x"}]}"#, "1:11: acl.comment: Webdis has no such key, so it is passed over"),
+            (#"{"thread": 4}"#, "1:2: thread: Webdis has no such key, so it is ignored; did you mean threads?"),
+            (#"{"threads": "many"}"#, "1:13: threads: expected a whole number from 1 to 256; it is ignored"),
+            (#"{"threads": 0}"#, "1:13: threads: expected a whole number from 1 to 256; it is ignored"),
+            (#"{"websockets": "perhaps"}"#, "1:16: websockets: expected true or false; it is ignored"),
+            (#"{"redis_auth": ["a"]}"#, "1:16: redis_auth: expected a password, or [user, password]; it is ignored"),
+            (#"{"redis_auth": ["a", "$NOT_SET"]}"#, "1:22: redis_auth: environment variable \"NOT_SET\" is not set; it is ignored"),
+            (#"{"ssl": {"cipher": "x"}}"#, "1:10: ssl.cipher: Webdis has no such key, so it is ignored"),
+            (#"{"acl": [{"comment": "x"}]}"#, "1:11: acl.comment: Webdis has no such key, so it is ignored"),
             (#"{"database": 1, "database": 0}"#, "1:17: database: given twice; first in line 1; the last counts"),
         ])
     func passedOver(json: String, message: String) throws {
