@@ -57,7 +57,7 @@ struct DocumentFiles {
     private static func isManifest(_ file: String, _ input: SettingsInput, _ problems: inout [SettingsError]) -> Bool {
         if endings.contains(where: file.lowercased().hasSuffix) { return true }
         if let bytes = try? input.readFile(file), ManifestFile.mentionsRule(TextEncoding.decoded(bytes)) {
-            let message = "is passed over, because its name does not end in \(endings.joined(separator: ", ")); rename it, or move it away"
+            let message = "is ignored, because its name does not end in \(endings.joined(separator: ", ")); rename it, or move it away"
             problems.append(.warning(.wholeFile(name: file), key: "", message))
         }
         return false

@@ -45,7 +45,7 @@ struct DocumentMessage {
                 if let nearest { meant.append(nearest) }
                 let hint = nearest.map { "; did you mean \($0)?" } ?? "; known are \(fields.joined(separator: ", "))"
                 if path.split(separator: ".").contains("auth") || Self.mayAskForLogin(member) { throw fault("unknown field\(hint)") }
-                warnings.all.append(fault("unknown field, which is passed over\(hint)"))
+                warnings.all.append(fault("unknown field, which is ignored\(hint)"))
                 hasUnknownFields = true
                 continue
             }

@@ -141,7 +141,7 @@ struct DocumentRules {
     private mutating func ownHosts(_ hosts: [String], of object: KubernetesObject) -> [String] {
         hosts.filter { host in
             guard let namespace = known.foreignNamespace(of: host, in: object) else { return true }
-            note(object, "spec.host", "\(QuotedText.message(host)) is passed over: only a document of the namespace \(namespace) can describe it")
+            note(object, "spec.host", "\(QuotedText.message(host)) is ignored: only a document of the namespace \(namespace) can describe it")
             return false
         }
     }

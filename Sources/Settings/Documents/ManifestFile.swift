@@ -87,7 +87,7 @@ struct ManifestFile {
         } else if own.isEmpty, let problem = problems.first {
             throw problem
         } else if root.text != nil {
-            warnings.append(.warning(root.place.inFile(name), key: "", "expected a manifest, found text, which is passed over"))
+            warnings.append(.warning(root.place.inFile(name), key: "", "expected a manifest, found text, which is ignored"))
         }
     }
 }
