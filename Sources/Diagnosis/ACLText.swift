@@ -20,6 +20,7 @@ package enum ACLText {
         let commands = RedisRight.rules(of: rights.links + (watcher == user ? rights.watch : [])).filter { $0.hasPrefix("+") }
         var lines = ["# \(pool.name): at every Redis server"] + definition(of: user, setting: "redis.user", applicationRules + commands)
         if watcher != user { lines += definition(of: watcher, setting: "redis.watch_user", RedisRight.rules(of: rights.watch)) }
+        if watcher == user { lines.append("# clients get these administrative rights too; set redis.watch_user to keep them apart") }
         guard pool.source == .sentinels, let credentials = pool.sentinel.credentials else { return lines }
         return lines + ["# \(pool.name): at every sentinel"] + definition(of: credentials.user, setting: "sentinel.user", sentinelRules)
     }

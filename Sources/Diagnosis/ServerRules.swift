@@ -19,6 +19,7 @@ struct ServerRules {
                 cure: "correct those settings, or set that password at the server with ACL SETUSER")
         }
         if group.master.state.isServing, let vitals = group.master.vitals {
+            checkRole(vitals)
             checkMemory(vitals)
             checkDurability(vitals)
         }
@@ -27,6 +28,14 @@ struct ServerRules {
             checkRights(at: server)
             noteGaps(at: server)
         }
+    }
+
+    /// A single configured server is used whatever its role.
+    private func checkRole(_ vitals: ServerEvidence.Vitals) {
+        guard !pool.failsOver, group.replicas.isEmpty, vitals.isLinkedToMaster, pool.outage == nil else { return }
+        list.add(
+            .noMaster, .critical, at: master, "\(master) is a replica, and refuses writes (READONLY)",
+            cure: "name its master too in upstream or the pool's servers")
     }
 
     private func checkMemory(_ vitals: ServerEvidence.Vitals) {
@@ -73,7 +82,11 @@ struct ServerRules {
     }
 
     private func noteGaps(at server: ServerEvidence) {
-        let cure = "grant the rights that `mastergate doctor --acl` prints"
+        let lacksLogin = server.demandsPassword && pool.settings.redis.credentials == nil && pool.settings.redis.watchCredentials == nil
+        let cure =
+            lacksLogin
+            ? "Redis wants a password: set redis.password, or redis.watch_password if clients bring their own"
+            : "grant the rights that `mastergate doctor --acl` prints"
         if server.vitals == nil { list.add(.notChecked, .unchecked, "memory and saves are not checked: a server does not answer INFO", cure: cure) }
         if server.configuration.isEmpty {
             list.add(.notChecked, .unchecked, "persistence and masterauth are not checked: a server does not answer CONFIG GET", cure: cure)

@@ -58,6 +58,7 @@ struct FrontOptions: ParsableArguments {
     @Option(.adminAllow) var adminAllow: [GivenFlag]
     @Option(.adminCommandsAllow) var adminCommandsAllow: [GivenFlag]
     @Option(.adminHosts) var adminHosts: [GivenFlag]
+    @Option(.adminHideKeys) var adminHideKeys: GivenFlag?
     @Option(.adminToken) var adminToken: GivenFlag?
     @Option(.clientUser) var clientUser: GivenFlag?
     @Option(.clientPassword) var clientPassword: GivenFlag?

@@ -67,7 +67,7 @@ struct OperationOptions: ParsableArguments {
 /// `mastergate failover`: moves the master to a replica while clients wait.
 struct FailoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "failover", abstract: "Move the master to a replica: commands wait for a second, none fails.",
+        commandName: "failover", abstract: "Move the master to a replica: commands wait for about a second.",
         discussion: "Asks a running Mastergate by its admin port, and says which server is the master then.")
     @OptionGroup var options: OperationOptions
     @Flag(help: "Move the master even if a finding says that commands or replication will fail afterwards") var force = false

@@ -68,6 +68,18 @@ def test_logins_and_rights(cell, kind):
 
 
 @alone()
+def test_replica_in_place_of_the_master_and_forgotten_password(cell):
+    with Clinic(cell) as clinic:
+        home = clinic.admit("sentinels", password=PASSWORD)
+        clinic.settings = {"upstream": [home.replicas[0].address]}
+        expect("redis.password" in clinic.sees("not-checked", "unchecked")["cure"], "the cure is another one")
+        clinic.settings["redis.password"] = PASSWORD
+        clinic.sees("no-master", "critical", home.replicas[0])
+        clinic.settings["upstream"].append(home.master.address)
+        clinic.sees_no("no-master")
+
+
+@alone()
 def test_failed_save(cell):
     with Clinic(cell) as clinic:
         master = clinic.admit("server").master
