@@ -100,7 +100,8 @@ def test_largest_reply_is_named_as_text(cell):
 
 @promise(CALM, [RESP2, HTTP], keys=["masked", "hidden"])
 def test_secret_part_of_a_key_is_shown_nowhere(cell, keys):
-    gate = cell.own_gate({"admin.hide_keys": keys == "hidden", "log.access": 100})
+    # Answers from the cache are not sampled.
+    gate = cell.own_gate({"admin.hide_keys": keys == "hidden", "log.access": 100, "cache.keys": None})
     key = cell.layout.client_prefix(cell.home) + "cart:QmxTpLwZkRv_bNcYsHdFgJaE"
     client = cell.connect(gate)
     client.must("SET", key, "x" * 2000)
