@@ -101,7 +101,10 @@ final class OwnLink: UpstreamLinkOwner {
             client.own?.isLingering = false
             link.prepare(state, preparation)
         } else {
-            guard let wanted = stateOfNewLink(for: client), OwnLink(for: client, open: { $0.pool.links.link(carrying: wanted, for: $0) }) != nil
+            // A read gets only one more try, and idle links may have ended together with the lost one.
+            let isNew = client.session.isRerunning
+            guard let wanted = stateOfNewLink(for: client),
+                OwnLink(for: client, open: { $0.pool.links.link(carrying: wanted, isNew: isNew, for: $0) }) != nil
             else {
                 return false
             }

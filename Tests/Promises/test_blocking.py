@@ -69,6 +69,26 @@ def test_long_blocked_read_waits_on(cell):
     expect_entry(cell, client)
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
+def test_blocked_read_runs_again_on_a_new_connection(cell):
+    """Idle connections may have ended together with the lost one."""
+    master = cell.home.master.direct
+
+    def reading():
+        return {int(line.split()[0][3:]) for line in master.must("CLIENT", "LIST").splitlines() if "flags=b" in line and "cmd=xread " in line}
+
+    others = reading()
+    client = cell.connect(cell.own_gate())
+    client.send("XREAD", "BLOCK", 0, "STREAMS", cell.key(), "0-0")
+    (first,) = eventually(lambda: reading() - others)
+    cell.connect(cell.last_gate).must("BLPOP", cell.key("idle"), 0.01)
+    newest = max(int(line.split()[0][3:]) for line in master.must("CLIENT", "LIST").splitlines())
+    master.must("CLIENT", "KILL", "ID", first)
+    (second,) = eventually(lambda: reading() - others)
+    expect(second > newest, "the read has taken an idle connection")
+    expect_entry(cell, client)
+
+
 @promise(CALM, [RESP2])
 def test_client_with_further_commands_can_be_unblocked(cell):
     client, other = cell.connect(), cell.connect()
