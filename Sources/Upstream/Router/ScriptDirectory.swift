@@ -32,7 +32,7 @@ final class ScriptDirectory {
         guard !asked.isSuperset(of: unknown) else { return false }
         asked = Set(unknown)
         isAsking = true
-        send({ OwnCommand.encode("HMGET", [$0] + unknown.map { $0.map(ASCII.lowercased) }) }) { [unowned self] reply in
+        send("HMGET", [key] + unknown.map { $0.map(ASCII.lowercased) }) { [unowned self] reply in
             var reader = ReplyReader()
             for case .bulkString(let script) in ReplyValue(reply.span, reader: &reader)?.elements ?? [] { router.group.scripts.found(script) }
             isAsking = false
@@ -46,15 +46,16 @@ final class ScriptDirectory {
     /// Follows a SCRIPT LOAD or SCRIPT FLUSH.
     func note(_ event: ScriptEvent) {
         router.links.mayWrite = true
-        guard case .loaded(let script) = event else { return send({ OwnCommand.encode("UNLINK", [$0]) }) { _ in } }
+        guard case .loaded(let script) = event else { return send("UNLINK", [key]) }
         let digest = router.group.scripts.wrapped.wrap(script).clientDigest
-        send({ OwnCommand.encode("EVAL", [Self.store, Array("1".utf8), $0, digest, script]) }) { _ in }
+        send("EVAL", [Self.store, Array("1".utf8), key, digest, script])
     }
 
-    private func send(_ request: (_ key: [UInt8]) -> [UInt8], answered: @escaping ([UInt8]) -> Void) {
-        let map = router.session.map
-        guard let server = map.routes?.standaloneServers.first else { return answered([]) }
-        let key = Array("mastergate:scripts:".utf8) + server.hashTag
-        router.session.ask(request(key), slot: server.slot(in: map), now: router.context.loop.nowMilliseconds, answered: answered)
+    private var server: StandaloneServer? { router.session.map.routes?.standaloneServers.first }
+    private var key: [UInt8] { Array("mastergate:scripts:".utf8) + (server?.hashTag ?? []) }
+
+    private func send(_ name: String, _ arguments: [[UInt8]], answered: @escaping ([UInt8]) -> Void = { _ in }) {
+        guard let slot = server?.slot(in: router.session.map) else { return answered([]) }
+        router.session.ask(OwnCommand.encode(name, arguments), slot: slot, now: router.context.loop.nowMilliseconds, answered: answered)
     }
 }
