@@ -3,9 +3,13 @@
 Those that are sent to a frozen master have a Mastergate of their own: another client could take the link that they need.
 """
 
+import select
+
 from clients import RESP, RESP2, is_error, verdict
 from matrix import expect, expect_equal, promise, unless_answered
-from stages import CALM, CRASH, LOST_REPLIES, Moment
+from processes import wait_until
+from stages import CALM, CRASH, JUDGED, LOST_REPLIES, Moment
+from topologies import Cluster
 
 
 def increments(keys):
@@ -32,6 +36,35 @@ def test_transaction_over_two_masters_is_refused(cell):
     reply = cell.connect().transaction(*increments(cell.key(shard=shard) for shard in shards))
     expect(is_error(reply) and not verdict(reply), f"EXEC: {reply}")
     expect_equal([cell.stored(cell.key(shard=shard), shard) for shard in shards], [None, None], "the counters")
+
+
+@promise(JUDGED, RESP, where=lambda layout: layout is Cluster)
+def test_transaction_is_answered_when_all_masters_have_flushed(cell):
+    client, other = cell.connect(), cell.layout.other
+    client.must("SET", cell.key(shard=other), "old")
+    client.pipeline(["MULTI"], ["FLUSHALL"], ["SET", cell.key(), "new"])
+    other.master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
+    try:
+        client.send("EXEC")
+        wait_until(lambda: other.master.info("clients")["blocked_clients"] != "0", "the flush is at the other master")
+        expect(not select.select([client.socket], [], [], 0.1)[0], "EXEC is answered before the flush")
+    finally:
+        other.master.direct.must("CLIENT", "UNPAUSE")
+    expect_equal(client.receive(), ["OK", "OK"], "EXEC")
+    expect_equal([cell.stored(cell.key()), cell.stored(cell.key(shard=other), other)], ["new", None], "the values")
+
+
+@promise(JUDGED, RESP, where=lambda layout: layout is Cluster)
+def test_transaction_tells_of_a_master_that_has_not_flushed(cell):
+    client, other = cell.connect(), cell.layout.other.master.direct
+    malformed, _ = client.transaction(["FLUSHALL", "SOON"], ["GET", cell.key()])
+    expect(is_error(malformed, "ERR"), f"a malformed FLUSHALL gets {malformed}")
+    other.must("ACL", "SETUSER", "default", "-flushall")
+    try:
+        reply = client.transaction(["FLUSHALL"], ["GET", cell.key()])
+    finally:
+        other.must("ACL", "SETUSER", "default", "+@all")
+    expect(is_error(reply, "UNKNOWN"), f"EXEC: {reply}")
 
 
 @promise(CRASH, RESP)

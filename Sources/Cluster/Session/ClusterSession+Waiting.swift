@@ -146,10 +146,7 @@ extension ClusterSession {
         }
         guard now >= request.notBefore else { return false }
         if transactions.answersForWatch(record) { return true }
-        if case .every(let route, let pools) = request.target {
-            guard case .met(let node)? = request.precondition?.state else { return spread(request, route, in: pools) }
-            return spread(request, .everyServing(except: node), in: pools)
-        }
+        if case .every(let route, let pools) = request.target { return spread(request, route, in: pools) }
         if case .written = request.target { return startWait(request) }
         if request.isRerun, !links.prepareRerun(of: request.request, at: request.mayAskReplica ? nil : node(for: request)) {
             failed(request.record, part: request.part, .unknown)
@@ -263,7 +260,13 @@ extension ClusterSession {
 
     /// Sends a request to all masters, or all nodes, once each of them can take it.
     private func spread(_ request: WaitingRequest, _ route: CommandRoute, in pools: [Int]) -> Bool {
-        guard let targets = masters.nodes(for: route, in: pools) else { return false }
+        guard let all = masters.nodes(for: route, in: pools) else { return false }
+        // A node that has run the request in a transaction does not get it again.
+        let targets = all.filter { request.precondition?.state != .met(at: $0) }
+        if targets.isEmpty, !all.isEmpty {
+            complete(request.record, ClusterReply.ok)
+            return true
+        }
         let merge: ReplyMerge =
             switch route {
             case .everyNode(let merge), .everyMaster(let merge), .everyPresent(let merge): .by(merge)
@@ -282,7 +285,7 @@ extension ClusterSession {
         request.record.addressees = (targets, map)
         if request.runsAlone { lonePlace = request.place }
         if case .everyPresent = route { request.record.answer?.needsEveryPart = false }
-        if case .everyPresent(.succeeded) = route { map.masters.filter { !targets.contains($0) }.forEach(links.missedScript) }
+        if case .everyPresent(.succeeded) = route { map.masters.filter { !all.contains($0) }.forEach(links.missedScript) }
         for (index, node) in targets.enumerated() {
             let slot = map.slot(of: node) ?? map.pool(of: node).map { ShardMap.slot(inPool: $0.index) } ?? -1
             put(WaitingRequest(request.record, sent, slot: slot, part: index), into: lane(of: node))

@@ -334,10 +334,10 @@ public final class ClusterSession {
     /// Lets a scan end only with a current map. If slots have moved unnoticed, the mark of its cursor then shows it.
     private func holdIfLastPage(_ answer: GatheredAnswer, ofPool pool: Int) {
         guard ClusterScan.isLastPage(answer.firstReply), let record = pending[answer.place] else { return }
-        record.awaitsMap = true
+        record.isHeldBack = true
         links.checkMap(ofPool: pool) { [weak self] in
             guard let self else { return }
-            record.awaitsMap = false
+            record.isHeldBack = false
             guard map.cluster(ofPool: pool)?.movesAgainstScans == true else { return passOnReady() }
             answer.reopen()
             complete(record, ClusterReply.crossingMoves)

@@ -54,8 +54,8 @@ final class PendingRequest {
     var substitute: (request: [UInt8], at: Int)?
     /// Until when a complete answer is delayed.
     var heldUntil = 0
-    /// Whether the answer is held back until the map has been checked.
-    var awaitsMap = false
+    /// Whether the answer is held back until the map has been checked, or until the followers of its transaction have run.
+    var isHeldBack = false
     fileprivate(set) var isTimed = false
 
     init(place: Int, _ options: SubmitOptions) {
@@ -87,11 +87,13 @@ final class PendingRequest {
     }
 
     /// Whether the answer may be passed on at `now`.
-    func isDue(now: Int) -> Bool { answer?.isComplete == true && !awaitsMap && (options.delayMilliseconds == 0 || heldUntil > 0 && now >= heldUntil) }
+    func isDue(now: Int) -> Bool {
+        answer?.isComplete == true && !isHeldBack && (options.delayMilliseconds == 0 || heldUntil > 0 && now >= heldUntil)
+    }
 
     /// Whether anything but the client needs the whole reply.
     var needsWholeReply: Bool {
-        isSilent || isTimed || observer != nil || sweep != nil || refusedScript != nil || transaction?.isTrial == true
+        isSilent || isTimed || isHeldBack || observer != nil || sweep != nil || refusedScript != nil || transaction?.isTrial == true
             || copies.contains(where: \.needsWholeReply)
     }
 }

@@ -47,7 +47,7 @@ struct QueuedTransaction {
     /// Those that only read or write one key: where they are in ``commands``.
     private(set) var singleKeyCommands: [(bytes: Range<Int>, slot: Int)] = []
     /// Commands that the other masters of these pools get as well, once the transaction has run.
-    private(set) var followers: [(request: [UInt8], pools: [Int])] = []
+    private(set) var followers: [TransactionFollowers.Command] = []
     private(set) var isAborted = false
 
     /// - Parameter slot: that of the watched keys.
@@ -104,9 +104,9 @@ struct QueuedTransaction {
             }
             placement = .eachKey(step: traits.keyStep, merge)
         case _ where traits.flags.contains(.noMulti): return .refused(ClusterReply.notInMulti)
-        case .every(.everyMaster(.succeeded), let pools), .every(.everyNode(.succeeded), let pools), .every(.everyPresent(.succeeded), let pools):
+        case .every(let route, let pools) where TransactionFollowers.canFollow(route):
             guard !isSplit else { return .refused(ClusterReply.wholeInMulti) }
-            followers.append(([UInt8](bytes), pools))
+            followers.append(TransactionFollowers.Command(request: [UInt8](bytes), position: placements.count, route: route, pools: pools))
         case .every, .scan, .sweep: return .refused(rules.map.hasClusters ? ClusterReply.wholeInMulti : ClusterReply.poolsInMulti)
         case .refused(let refusal): return .refused(refusal.reply)
         case .oneMaster, .anyMaster, .channelMaster: break

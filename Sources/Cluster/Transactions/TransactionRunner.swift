@@ -112,16 +112,10 @@ final class TransactionRunner {
             return
         }
         let record = session.expect(options)
-        let outcome = queued.followers.isEmpty ? nil : Precondition()
-        if let outcome { record.observer = { outcome.state = $0.isResult ? .met(at: $0.node) : .failed } }
+        let followers = TransactionFollowers(queued.followers, of: record, session)
         let sent = SentTransaction(slot: queued.slot ?? -1, multi: queued.multi, commands: queued.commands, ending: exec, watch: watch)
         submit(sent, as: record, after: watch?.trials)
-        for (request, pools) in queued.followers {
-            var follower = WaitingRequest(session.expectSilently(), request, .every(.everyServing(except: nil), pools: pools))
-            follower.precondition = outcome
-            follower.runsAlone = true
-            session.wait(follower)
-        }
+        followers?.submit()
     }
 
     /// Runs the transaction that was being tried out, if its trial has ended.
