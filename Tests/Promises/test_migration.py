@@ -282,6 +282,8 @@ def test_no_write_waits_for_a_pool_that_a_reload_has_removed(cell, source):
         move.settings = {"pools": {"old": old.settings() if old.has_shards else old.home.pool()}, "writes.confirm": "replicas", "failover.hold": "8s"}
         gate = move.serve()
         client = move.connect()
+        # The writer keeps its link. On a new one, the write would wait for the link's marker, and would rightly go to the new pool.
+        client.must("WATCH", old.home.prefix)
         client.must("INCR", old.home.prefix)
         old.home.master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
         client.send("INCR", old.home.prefix)

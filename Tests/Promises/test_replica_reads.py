@@ -215,6 +215,9 @@ def test_writer_that_leaves_keeps_no_key_at_the_master(cell, state):
 def test_subscriber_finds_what_a_message_announces(cell, writes):
     # The first confirmed write of a link waits for the replica before it is sent, so the writer must keep its link.
     app = Application(cell, {"writes.confirm": "replicas", "redis.shared_links": 1} if writes == "confirmed" else {})
+    # While a master of the pool has no replica, writers borrow links of their own. Watching a key keeps the link.
+    if writes == "confirmed" and len(cell.layout.shards) > 1:
+        app.writer.must("WATCH", app.other)
     app.writer.must("SET", app.other, "new")
     subscriber = cell.home.master.connect()
     subscriber.must("CONFIG", "SET", "notify-keyspace-events", "K$")
