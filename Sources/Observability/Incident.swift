@@ -18,6 +18,8 @@ package struct Incident: Sendable, Equatable {
     package var microseconds: Int
     /// The address that the server's SLOWLOG gives for it.
     package var peer: String?
+    /// The address of the server that was slow.
+    package var server = ""
 
     package init(_ outcome: Outcome, _ command: ShownCommand, client: ClientName, atMilliseconds: Int, microseconds: Int = 0) {
         (self.outcome, self.command, self.client) = (outcome, command, client)
@@ -80,7 +82,7 @@ package enum SlowCommands {
     private static func distance(_ late: Incident, _ entry: Incident) -> Int { abs(late.atMilliseconds - (entry.atMilliseconds + 500)) }
 
     private static func isNear(_ late: Incident, _ entry: Incident) -> Bool {
-        distance(late, entry) <= toleranceMilliseconds + entry.microseconds / 1000
+        late.server == entry.server && distance(late, entry) <= toleranceMilliseconds + entry.microseconds / 1000
     }
 
     private static func overlap(_ one: Incident, _ other: Incident) -> Bool {

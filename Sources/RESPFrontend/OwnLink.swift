@@ -363,7 +363,7 @@ final class OwnLink: UpstreamLinkOwner {
         let (now, owner) = (context.loop.nowMilliseconds, client.owner)
         let waited = now - max(exchange(&receivedAt, with: now), client.session.oldestOwnSentAt ?? now)
         guard waited >= Incident.slowMilliseconds, !client.session.isBlocking, replies.partialBytes == 0 else { return }
-        context.traffic.repliesWereLate(waited) { examine in
+        context.traffic.repliesWereLate(waited, at: pool) { examine in
             client.session.withOwnRequests { KeptRequest.forEach(in: $0, countMax: TrafficMeter.examinedMax) { examine(owner, $0) } }
         }
     }

@@ -64,14 +64,14 @@ package final class NodeSurvey {
         if let known = nodes[endpoint] { return known }
         let node = Node()
         node.interest = context.observers.observe(endpoint, [.information, .slowLog]) { [unowned self, unowned node] event in
-            if case .answered(let report, _) = event {
+            if case .answered(let report, let address) = event {
                 node.answeredAt = MonotonicClock.wallMilliseconds()
                 node.hasEverAnswered = true
                 node.information = report.information
                 let entries = report.slowLog?.elements
                 node.tellsSlowLog = entries != nil
                 let shift = node.clockShift
-                slowLog.add((entries ?? []).compactMap { Self.incident($0, at: endpoint, shift: shift) })
+                slowLog.add((entries ?? []).compactMap { Self.incident($0, at: address, shift: shift) })
             }
             finishIfAnswered()
         }
@@ -123,7 +123,7 @@ package final class NodeSurvey {
     }
 
     /// Reads an entry of SLOWLOG. Source: https://redis.io/docs/latest/commands/slowlog-get/
-    private static func incident(_ entry: ReplyValue, at server: Endpoint, shift: Int) -> (SlowLogArchive.EntryID, Incident)? {
+    private static func incident(_ entry: ReplyValue, at server: SocketAddress, shift: Int) -> (SlowLogArchive.EntryID, Incident)? {
         guard let fields = entry.elements, fields.count >= 4, case .integer(let number) = fields[0], case .integer(let second) = fields[1],
             case .integer(let microseconds) = fields[2],
             (0..<1 << 40).contains(second), (0..<1 << 40).contains(microseconds),
@@ -133,6 +133,7 @@ package final class NodeSurvey {
         let client = ClientName(address: peer.map { "\($0) at Redis" } ?? "")
         var incident = Incident(.slow, command, client: client, atMilliseconds: Int(second) * 1000 + shift, microseconds: Int(microseconds))
         incident.peer = peer
+        incident.server = "\(server)"
         return (SlowLogArchive.EntryID(server: "\(server)", number: Int(number), second: Int(second)), incident)
     }
 }

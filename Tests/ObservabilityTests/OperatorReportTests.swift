@@ -88,6 +88,14 @@ struct OperatorReportTests {
         #expect(named(SlowCommands.causes(late: late, logged: [], gaps: archive.gaps)) == ["KEYS at 10000"])
     }
 
+    @Test("the log of another server, such as a mirror, neither names nor excuses a late command")
+    func otherServer() throws {
+        let late = try slow(["KEYS", "*"], by: "client", at: 10_000)
+        var copy = try slow(["KEYS", "*"], by: "mirror", at: 10_000)
+        copy.server = "mirror:6379"
+        #expect(named(SlowCommands.causes(late: [late], logged: [copy], gaps: [0...20_000])) == ["KEYS mirror", "KEYS client"])
+    }
+
     @Test("the archive keeps the latest and the slowest entries, each once")
     func archive() throws {
         let log = try (0..<1000).map { number in

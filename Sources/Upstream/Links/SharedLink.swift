@@ -419,7 +419,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     @inline(never) private func noteLateReplies() {
         guard !session.ledger.isEmpty, session.partialBytes == 0, !session.mayBeBlocked else { return }
-        context.traffic.repliesWereLate(loop.nowMilliseconds - waitingSince) { session.ledger.forEachRequest(countMax: TrafficMeter.examinedMax, $0) }
+        context.traffic.repliesWereLate(loop.nowMilliseconds - waitingSince, at: pool) {
+            session.ledger.forEachRequest(countMax: TrafficMeter.examinedMax, $0)
+        }
     }
 
     /// Returns how many bytes `user` has taken of the replies to its pipeline.

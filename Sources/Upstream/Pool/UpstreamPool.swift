@@ -166,7 +166,7 @@ public final class UpstreamPool {
     /// Until when CLIENT PAUSE blocks writes, in monotonic milliseconds; 0 if it does not.
     var pausedUntilMilliseconds = 0
     /// The address of the master, also while there is no route to it.
-    private var lastAddress = ""
+    private(set) var lastAddress = ""
     private var lastRoute: MasterRoute?
     /// The same, or the addresses of all masters that the pool stands for.
     var masterAddresses: [String] { cluster?.members.flatMap(\.masterAddresses) ?? [lastAddress] }

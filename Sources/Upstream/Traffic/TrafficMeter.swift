@@ -80,7 +80,7 @@ package final class TrafficMeter: ReplyObserver {
     /// Notes that a link was silent for `milliseconds` while it owed replies.
     ///
     /// - Parameter forEach: passes each request in flight to its argument.
-    package func repliesWereLate(_ milliseconds: Int, _ forEach: ((RequestLedger.Owner, Span<UInt8>) -> Void) -> Void) {
+    package func repliesWereLate(_ milliseconds: Int, at pool: UpstreamPool, _ forEach: ((RequestLedger.Owner, Span<UInt8>) -> Void) -> Void) {
         guard latePace.takes(milliseconds) else { return }
         var suspects: [(owner: RequestLedger.Owner, command: ShownCommand)] = []
         // By cost. Naming a command takes ten times as long as finding that.
@@ -96,9 +96,10 @@ package final class TrafficMeter: ReplyObserver {
         }
         let now = MonotonicClock.wallMilliseconds()
         for (owner, command) in suspects.prefix(Self.suspectsMax) {
-            if let client = name(owner) {
-                found.note(Incident(.slow, command, client: client, atMilliseconds: now, microseconds: milliseconds * 1000))
-            }
+            guard let client = name(owner) else { continue }
+            var incident = Incident(.slow, command, client: client, atMilliseconds: now, microseconds: milliseconds * 1000)
+            incident.server = pool.lastAddress
+            found.note(incident)
         }
     }
 
