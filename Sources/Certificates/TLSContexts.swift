@@ -108,8 +108,8 @@ package struct TLSContexts: Sendable {
             renewed.append(leg)
             return nil
         } catch {
-            log.error("TLS files not usable; those read before stay in force", metadata: ["leg": "\(leg)", "error": "\(error)"])
-            return "\(leg): TLS files not usable; those read before stay in force: \(error)"
+            log.error("TLS files not usable; the previous ones stay in use", metadata: ["leg": "\(leg)", "error": "\(error)"])
+            return "\(leg): TLS files not usable; the previous ones stay in use: \(error)"
         }
     }
 
@@ -137,13 +137,13 @@ package struct TLSContexts: Sendable {
     package static func warn(_ settings: Settings, _ log: Logger) {
         for leg in upstreamLegs(settings) {
             for (name, tls) in [("\(leg.name)redis", leg.redis), ("\(leg.name)sentinel", leg.sentinel)] where tls?.verifiesPeer == false {
-                log.warning("certificates are not checked; whoever stands in between can read and change all", metadata: ["leg": "\(name)"])
+                log.warning("certificates are not checked; anybody on the network path can read and change the data", metadata: ["leg": "\(name)"])
             }
         }
         for (front, tls, addresses) in [
             ("listen", settings.listen.tls, settings.listen.tlsAddresses), ("http", settings.http.tls, settings.http.tlsAddresses),
         ] where tls != nil && addresses.isEmpty {
-            log.warning("a certificate is set, but no address to speak TLS at", metadata: ["missing": "\(front).tls_address"])
+            log.warning("a certificate is set, but no tls_address", metadata: ["missing": "\(front).tls_address"])
         }
         warnOfReadableKeys(settings, log)
     }

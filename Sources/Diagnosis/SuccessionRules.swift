@@ -51,7 +51,7 @@ struct SuccessionRules {
                 cure: TroubleCause.announcedAddressCure)
         } else if !replica.follows {
             list.add(
-                .replicaDown, .notice, at: address, "the replica \(address) \(replica.state.problem ?? "has no link to its master")",
+                .replicaDown, .notice, at: address, "the replica \(address) \(replica.state.problem ?? "is not connected to its master")",
                 cure: "start it, or see its log; \(TroubleCause.announcedAddressCure)")
         }
     }

@@ -62,7 +62,7 @@ package struct StatusFacts: Sendable {
         package var awaitsMaster: Bool
         package var lagBytes: Int?
 
-        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, without a link to a master" : "offline" }
+        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, but is not connected to a master" : "offline" }
 
         package init(address: String, isOnline: Bool, awaitsMaster: Bool = false, lagBytes: Int?) {
             self.awaitsMaster = awaitsMaster && !isOnline

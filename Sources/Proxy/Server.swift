@@ -146,9 +146,9 @@ private final class ServerLife {
         predecessor = inherited.predecessor
         for address in inherited.closeOthers() {
             if isSuccessor {
-                log.notice("this address is given up", metadata: ["address": "\(address)"])
+                log.notice("no longer listening at this address", metadata: ["address": "\(address)"])
             } else {
-                log.warning("a socket was handed over for which no setting asks", metadata: ["address": "\(address)"])
+                log.warning("an inherited socket matches no configured address", metadata: ["address": "\(address)"])
             }
         }
         startAcceptor(budget)
@@ -348,7 +348,7 @@ private final class ServerLife {
         log.notice("draining", metadata: ["grace_ms": "\(settings.drainTimeoutMilliseconds)"])
         control.isDraining = true
         drainDeadline = LoopTimer(loop, milliseconds: max(1, settings.drainTimeoutMilliseconds)) { [unowned self] in
-            log.warning("grace time over")
+            log.warning("the time for draining is over")
             end()
         }
         awaitEnd { worker, done in worker.drain(done) }

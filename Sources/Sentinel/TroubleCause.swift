@@ -52,9 +52,9 @@ package enum TroubleCause {
         } else if text.hasPrefix("NOPERM") {
             "\(who) does not let \(manner.credentials?.prefix { $0 != " " } ?? "\(group).user") do what is needed (\(text)); see the guide Security.md for the ACL"
         } else if peer == .sentinel, text.hasPrefix("ERR unknown command") {
-            "this is a Redis server and no sentinel: sentinel.addresses must name sentinels, which usually listen on port 26379"
+            "this is a Redis server, not a sentinel: sentinel.addresses must name sentinels, which usually listen on port 26379"
         } else if text.contains("cluster support disabled") {
-            "this server is no node of a Redis Cluster: name it in the setting upstream, not in cluster"
+            "this server is not a node of a Redis Cluster: name it in the setting upstream, not in cluster"
         } else {
             unreachable(text.lowercased(), manner) ?? handshake(text.lowercased(), who, group, manner) ?? connection(text, who, group, manner)
         }
@@ -64,7 +64,7 @@ package enum TroubleCause {
         "if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
         + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"
     package static let silence = "no answer in time"
-    package static let sentinelAsServer = "this is a sentinel and no Redis server: name it in sentinel.addresses"
+    package static let sentinelAsServer = "this is a sentinel, not a Redis server: name it in sentinel.addresses"
 
     private static func unreachable(_ text: String, _ manner: Manner) -> String? {
         let signs = ["refused", "timed out", "no answer in time", "unreachable", "no route", "not known", "no address", "name resolution"]

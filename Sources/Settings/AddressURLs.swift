@@ -72,7 +72,7 @@ struct AddressURLs {
         if let name = url.user { try imply(user, name) }
         if let bytes = url.password, !bytes.isEmpty {
             guard let text = String(validating: bytes, as: UTF8.self) else {
-                throw SettingFault("the password of the URL is no UTF-8; write % as %25")
+                throw SettingFault("the password of the URL is not UTF-8; write % as %25")
             }
             try imply(password, text)
         }
@@ -115,7 +115,7 @@ struct AddressURLs {
             if let other = given[new.key.path], other.source.strength >= entry.source.strength {
                 var none: [SettingsError] = []
                 if other.source.strength > entry.source.strength || other.value(&none) == new.value(&none) { continue }
-                throw SettingFault("the URL says otherwise than \(new.key.path) (\(other.source)); give one of them")
+                throw SettingFault("the URL contradicts \(new.key.path) (\(other.source)); give one of them")
             }
             given[new.key.path] = new
             entries.append(new)

@@ -50,9 +50,9 @@ extension Settings {
 extension SettingKey {
     package static let cacheKeys = SettingKey(
         "cache.keys", .texts, default: "",
-        "Keys that are read from memory until Redis reports a change: config:* for all that begin so, or whole names; empty for none")
+        "Keys that are read from memory until Redis reports a change: config:* for all with that prefix, or whole names; empty for none")
     package static let cacheCommands = SettingKey(
-        "cache.commands", .texts, default: "", "The commands that are answered so, such as get,hgetall; empty for all that the guide Hot keys lists")
+        "cache.commands", .texts, default: "", "The commands that are cached, such as get,hgetall; empty for all that the guide Hot keys lists")
     package static let cacheMemory = SettingKey(
         "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", "Maximum memory for cached replies, for all worker threads together")
     package static let cacheValueMax = SettingKey(

@@ -19,7 +19,7 @@ enum EnvironmentSettings {
             } else if suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: known.map { String($0.dropFirst(prefix.count)) }) {
                 errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + nearest))
             } else {
-                errors.append(.warning(.environment(name), key: "", "is no setting, and has no effect; mastergate --help-all lists the variables"))
+                errors.append(.warning(.environment(name), key: "", "is not a setting, and has no effect; mastergate --help-all lists the variables"))
             }
         }
         var entries: [SettingEntry] = []
@@ -27,13 +27,13 @@ enum EnvironmentSettings {
             let given = key.environmentNames.filter { environment[$0] != nil }
             guard let name = given.first, let text = environment[name] else { continue }
             if let other = given.dropFirst().first(where: { environment[$0] != text }) {
-                errors.append(SettingsError(.environment(other), key: key.path, "says otherwise than \(name), which is the same setting"))
+                errors.append(SettingsError(.environment(other), key: key.path, "contradicts \(name), which is the same setting"))
             }
             let unquoted = InputText.unquoted(text)
             // Quotes can be a part of a secret, so they stay; but a comma between them would hide them.
             if key.type == .secrets, unquoted?.contains(",") == true {
                 errors.append(
-                    SettingsError(.environment(name), key: key.path, "the list stands in quotes, which would be parts of secrets; remove them"))
+                    SettingsError(.environment(name), key: key.path, "the list is in quotes, which would be parts of secrets; remove them"))
             }
             entries.append(SettingEntry(key, text: key.type.isSecret ? text : unquoted ?? text, .environment(name)))
         }

@@ -36,12 +36,13 @@ extension SettingKey {
         "The address that clients are told by listen.sentinel, and with presents cluster: host:port; empty for the one that they have connected to")
     package static let listenSentinel = SettingKey(
         "listen.sentinel", .listener, default: "off",
-        "Where clients that know the protocol of Sentinel alone ask for the master, and are told listen.address; usually :26379")
+        "Where Sentinel clients ask for the master, and are told listen.address; usually :26379")
     package static let listenSentinelPassword = SettingKey(
         "listen.sentinel_password", .secret, default: "", "The password for the Sentinel port")
 
     package static let listenSentinelMaxClients = SettingKey(
-        "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096", "Maximum number of these clients at a time")
+        "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096",
+        "Maximum number of clients of the Sentinel port at a time")
 
     static let listenKeys: [SettingKey] =
         [
@@ -99,9 +100,9 @@ extension SettingKey {
         "client.rate_per_address", .integer(0...1_000_000), default: "0",
         "Maximum number of commands a second from one address; more are refused (429 over HTTP); 0 for any number")
     package static let clientRatePerUser = SettingKey(
-        "client.rate_per_user", .integer(0...1_000_000), default: "0", "The same for one user or token")
+        "client.rate_per_user", .integer(0...1_000_000), default: "0", "Maximum number of commands a second from one user or token; 0 for any number")
     package static let clientRateBurst = SettingKey(
-        "client.rate_burst", .duration(0...3_600_000), default: "1s", "After a pause, the commands of so long a time may come at once")
+        "client.rate_burst", .duration(0...3_600_000), default: "1s", "How much unused rate a client may save up for a burst, as a duration")
     package static let clientLoginTimeout = SettingKey(
         "client.login_timeout", .duration(SettingBounds.wait), default: "10s",
         "How long a Redis client may take to log in before it is disconnected, if a password is needed")

@@ -65,7 +65,7 @@ extension SettingKey {
     package static let httpToken = SettingKey(
         "http.token", .secret, default: "", "The token that clients of Upstash's REST API send as Authorization: Bearer")
     package static let httpReadOnlyToken = SettingKey(
-        "http.read_only_token", .secret, default: "", "Another such token, for clients that may only read")
+        "http.read_only_token", .secret, default: "", "A Bearer token for clients that may only read")
     package static let httpHeartbeat = SettingKey(
         "http.heartbeat", .duration(SettingBounds.optionalWait), default: "15s",
         "How long an event stream may be silent before a heartbeat is sent; 0 for none")
@@ -73,7 +73,7 @@ extension SettingKey {
         "http.trusted_proxies", .ranges, default: "", "The networks of HTTP proxies whose Forwarded and X-Forwarded-For headers are trusted")
     package static let httpForwardedHeader = SettingKey(
         "http.forwarded_header", .choice(["both", "forwarded", "x-forwarded-for"]), default: "both",
-        "Which of these two headers the trusted proxies write; with both, a client may do only what both addresses allow")
+        "Whether the trusted proxies write Forwarded or X-Forwarded-For; with both, a client may do only what both addresses allow")
 
     package static let httpSubscriptionLinks = SettingKey(
         "http.subscription_links", .integer(1...1000), default: "1",

@@ -20,7 +20,7 @@ extension Settings.Kubernetes {
             address = "https://" + (host.contains(":") ? "[\(host)]" : host) + ":\(port)"
         }
         guard address.hasPrefix("https://"), let api = Endpoint(String(address.dropFirst(8)), defaultPort: 443), !api.host.isEmpty else {
-            let found = address.isEmpty ? "nothing: this is no pod of Kubernetes" : QuotedText.message(address)
+            let found = address.isEmpty ? "nothing: this process does not run in a Kubernetes pod" : QuotedText.message(address)
             errors.append(
                 SettingsError(
                     values.source(of: .kubernetesAPI), key: SettingKey.kubernetesAPI.path,

@@ -55,7 +55,7 @@ extension Settings {
 extension SettingKey {
     package static let redisReadPolicy = SettingKey(
         "redis.read_policy", .choice(Settings.Reading.Policy.allCases.map(\.rawValue)), default: "master",
-        "Which servers answer reads; the guide Routes explains the words")
+        "Which servers answer reads; see the guide Read from replicas")
     package static let redisReadOwnWrites = SettingKey(
         "redis.read_own_writes", .boolean, default: "true",
         "With prefer_replica and any: whether what was written through this instance is read at the master until the replica has it")

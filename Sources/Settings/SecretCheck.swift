@@ -8,7 +8,7 @@ enum SecretCheck {
     /// - Throws: if it is one for certain. Anybody could guess it.
     static func doubt(about secret: Secret) throws(SettingFault) -> String? {
         guard let text = String(validating: secret.revealedBytes, as: UTF8.self), !text.utf8.contains(0) else {
-            return "is no text in UTF-8, so it is the secret byte for byte; if it is meant as text, save it as UTF-8"
+            return "is not UTF-8 text, so it is the secret byte for byte; if it is meant as text, save it as UTF-8"
         }
         let bare = InputText.trimmed(InputText.unquoted(text) ?? text)
         guard !bare.unicodeScalars.allSatisfy({ $0 == " " || InputText.isInvisible($0) }) else {
@@ -26,7 +26,7 @@ enum SecretCheck {
         if ["file:", "env:"].contains(where: bare.lowercased().hasPrefix) {
             return "looks like a reference, but is the secret as it stands; a reference is file: or env: in lower case, in the setting itself"
         }
-        if InputText.unquoted(text) != nil { return "stands in quotes, which are a part of the secret; remove them" }
+        if InputText.unquoted(text) != nil { return "is in quotes, which are a part of the secret; remove them" }
         if let name = InputText.invisible(in: text) { return "holds \(name), which is a part of the secret; type it again" }
         if zip(bare.utf8, bare.utf8.dropFirst()).contains(where: { $0 == ASCII.space && $1 == UInt8(ascii: "#") }) {
             return "is a secret with its # and all that follows; if that is a comment, remove it"

@@ -72,7 +72,7 @@ package enum SecretReference: Equatable, Sendable {
         case .none: return ([], [])
         case .enclosed(let reference):
             let (secrets, doubts) = try reference.resolve(isList: isList, environment: environment, readFile: readFile)
-            return (secrets, ["the reference stands in quotes or after blanks, and is followed all the same; remove them"] + doubts)
+            return (secrets, ["the reference is in quotes or after blanks, and is followed all the same; remove them"] + doubts)
         case .value(let given), .literal(let given):
             // A printed configuration can be loaded again, but its masks must not become passwords.
             guard given != Secret(utf8: Secret.mask) else { throw SettingFault("is the mask of a printed configuration, not a secret") }

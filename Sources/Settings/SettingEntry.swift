@@ -93,7 +93,7 @@ struct SettingEntry {
             return nil
         }
         if type == .listeners, items.count > 1, let off = items.first(where: { SettingType.isOff($0.text) }) {
-            errors.append(SettingsError(off.source, key: key.path, "off cannot stand beside an address"))
+            errors.append(SettingsError(off.source, key: key.path, "off cannot be combined with an address"))
             return nil
         }
         let values = items.compactMap { parse($0, &errors) }

@@ -27,7 +27,7 @@ package struct SettingsChange: Sendable {
             (.adminAddress, { $0.admin.effectiveAddresses }),
         ]
         for (key, addresses) in doors where errors.isEmpty && addresses(old.settings) != addresses(new.settings) {
-            let reason = "would listen elsewhere, as a password or an allowlist has come or gone: that changes with a restart only"
+            let reason = "would listen on another address, because a password or an allowlist was added or removed: that changes with a restart only"
             errors.append(SettingsError(new.resolved.source(of: key), key: key.path, reason))
         }
         // Routes at the top of the file say where an address without a name leads, so that is no accident.

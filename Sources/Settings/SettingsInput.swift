@@ -83,7 +83,7 @@ package struct SettingsInput {
             errors.append(
                 SettingsError(
                     .wholeFile(name: path), key: "rules",
-                    "says of no Redis where it is: that takes a RedisService, a RedisDestination, or a Service with a port whose name begins with tcp-redis"
+                    "names no Redis server: add a RedisService, a RedisDestination, or a Service with a port whose name begins with tcp-redis"
                 ))
         }
         return meant

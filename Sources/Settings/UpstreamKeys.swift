@@ -49,7 +49,7 @@ extension SettingKey {
 
     package static let sentinelRedisUser = SettingKey(
         "sentinel.redis_user", .text, default: "",
-        "The same as redis.watch_user, for masters that sentinels name; it comes first")
+        "The same as redis.watch_user, for masters that sentinels name; overrides redis.watch_user")
     package static let sentinelRedisPassword = SettingKey(
         "sentinel.redis_password", .secret, default: "", "The password of sentinel.redis_user")
     package static let sentinelResolveTimeout = SettingKey(
@@ -67,7 +67,7 @@ extension SettingKey {
     package static let redisUser = SettingKey("redis.user", .text, default: "", "The user name for logging in to Redis")
     package static let redisPassword = SettingKey("redis.password", .secret, default: "", "The password for logging in to Redis")
     package static let redisWatchUser = SettingKey(
-        "redis.watch_user", .text, default: "", "Another user for asking the servers for their roles and slots; clients never get its rights")
+        "redis.watch_user", .text, default: "", "A separate user for monitoring the servers; clients never get its rights")
     package static let redisWatchPassword = SettingKey(
         "redis.watch_password", .secret, default: "", "The password of redis.watch_user; empty for redis.user and redis.password")
     package static let redisAddressMap = SettingKey(

@@ -103,7 +103,8 @@ final class CatchUp {
 
     private func endUnchecked() {
         guard done != nil else { return }
-        context.log.warning("the master tells no offset, so the replicas may lack its last writes", metadata: ["master": "\(watch.name)"])
+        context.log.warning(
+            "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(watch.name)"])
         end(late: nil)
     }
 

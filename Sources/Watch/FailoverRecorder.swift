@@ -54,7 +54,9 @@ package final class FailoverRecorder {
     }
 
     func lost(_ loss: WriteLoss, shard: String = "") {
-        if timelines[shard]?.current == nil { noteTrouble("the master does not continue the former one", master: loss.master, shard: shard) }
+        if timelines[shard]?.current == nil {
+            noteTrouble("the new master has another replication history than the former one", master: loss.master, shard: shard)
+        }
         timelines[shard]?.lost(loss, now: context.loop.nowMilliseconds)
     }
 

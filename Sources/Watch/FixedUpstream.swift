@@ -161,7 +161,7 @@ final class FixedUpstream: PoolWatch {
         guard !server.isUnknownRoleLogged else { return }
         server.isUnknownRoleLogged = true
         context.log.warning(
-            "the upstream does not tell its role; let redis.user call ROLE, INFO or HELLO",
+            "the upstream does not report its role; let redis.user call ROLE, INFO or HELLO",
             metadata: ["upstream": "\(server.endpoint)", "error": "\(text)", "taken": servers.count > 1 ? "no" : "as it is"])
     }
 
@@ -171,12 +171,15 @@ final class FixedUpstream: PoolWatch {
             switch role {
             case .sentinel: TroubleCause.sentinelAsServer
             case .replica: "this is a replica, which refuses writes"
-            case .undisclosed: "Redis wants a password: without redis.password each client has to show it, which HTTP clients cannot"
+            case .undisclosed: "Redis wants a password: without redis.password each client must send it with AUTH, which HTTP clients cannot"
             case .master, .refused: nil
             }
         guard words != server.roleWarning else { return }
         server.roleWarning = words
-        if let words { context.log.warning("upstream taken as it is", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)"]) }
+        if let words {
+            context.log.warning(
+                "the upstream is used although its role is not confirmed", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)"])
+        }
     }
 
     /// Logs why a server cannot be used: once, and again if the reason changes or persists.

@@ -19,7 +19,7 @@ struct LinkRefusals {
     mutating func refused(_ pool: String, _ settings: String, _ words: String, _ log: Logger, now: Int) {
         refusedAt = now
         guard pace.takes(now: now) else { return }
-        log.error("Redis refuses the links of clients: see \(settings)", metadata: ["master": "\(pool)", "error": "\(words)"])
+        log.error("Redis refuses the login for clients' commands: see \(settings)", metadata: ["master": "\(pool)", "error": "\(words)"])
     }
 
     /// Records that the master has accepted a link, or that the links' password has changed.

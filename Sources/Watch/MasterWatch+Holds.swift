@@ -22,7 +22,7 @@ extension MasterWatch {
     func noteHold(_ reason: HoldPolicy.Reason) {
         switch reason {
         case .promotion: failovers.note("commands wait: a replica is being promoted")
-        case .succession: failovers.note("commands wait: the sentinels are asked whether that is so")
+        case .succession: failovers.note("commands wait until the sentinels confirm the change")
         case .handover: failovers.note("commands wait: the replicas get the last writes")
         // These are reported together with their causes.
         case .unconfirmed, .pause: break
@@ -31,8 +31,8 @@ extension MasterWatch {
 
     func noteRelease(_ reason: HoldPolicy.Reason, _ end: HoldPolicy.End) {
         switch (reason, end) {
-        case (.promotion, .aborted), (.handover, .aborted): failovers.note("the wait for the promotion is over: given up")
-        case (.promotion, .timedOut), (.handover, .timedOut): failovers.note("the wait for the promotion is over: nothing came of it in time")
+        case (.promotion, .aborted), (.handover, .aborted): failovers.note("commands go on: the promotion was aborted")
+        case (.promotion, .timedOut), (.handover, .timedOut): failovers.note("commands go on: no replica was promoted within failover.early_hold")
         case (.unconfirmed, .answered):
             failovers.note("the master is confirmed")
             context.log.info("master confirmed", metadata: ["master": "\(name)", "address": "\(topology.master.map { "\($0)" } ?? "none")"])

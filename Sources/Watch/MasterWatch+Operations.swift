@@ -9,12 +9,13 @@ extension MasterWatch {
         guard let master = topology.master, context.routes.isOpen else { return done(.failed("there is no master in use at the moment")) }
         // For a second, the leader of a failover names the new master and still lists it as a replica.
         guard !hasFormerReplicas, !replicas.contains(where: { $0.endpoint == master.endpoint }) else {
-            return done(.failed("the sentinels have not told yet who follows the new master; try again in some seconds"))
+            return done(.failed("the sentinels have not yet reported the replicas of the new master; try again in a few seconds"))
         }
         // A sentinel would promote a former master with its old data, unless that is known to be down.
         if let late = replicas.first(where: { !$0.isLinkUp && !$0.flags.contains("s_down") }) {
             return done(
-                .failed("\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in some seconds")
+                .failed(
+                    "\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in a few seconds")
             )
         }
         failovers.noteTrouble("an operator asks for a failover", master: master.endpoint.description)

@@ -4,7 +4,7 @@ import Sentinel
 /// Explains why there is no master, in the log and to clients.
 extension MasterWatch {
     /// Why a candidate that discloses nothing without a password is adopted anyway.
-    static let passwordIsBrought = "it wants a password, which clients bring"
+    static let passwordIsBrought = "the master requires a password, which clients must send"
 
     /// Returns what clients are told while the route is closed.
     func description(of refusal: HoldPolicy.Refusal) -> String {
@@ -25,7 +25,7 @@ extension MasterWatch {
         lastRefusal = refusal
         if context.clientsBringPassword, text == Self.passwordIsBrought {
             return context.log.warning(
-                "Redis wants a password and redis.password is not set: clients have to show it",
+                "Redis wants a password and redis.password is not set: clients must send it with AUTH",
                 metadata: ["master": "\(name)", "candidate": "\(claim)"])
         }
         guard let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(topology.generation == 0, isAnnounced: true))

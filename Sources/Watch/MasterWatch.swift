@@ -282,7 +282,7 @@ final class MasterWatch: PoolWatch {
     func confirmAfterSleep() {
         agreement.processResumed(now: now)
         closeProbes()
-        apply(policy.masterDoubted("a loop stood still"))
+        apply(policy.masterDoubted("the process stalled"))
     }
 
     func masterDoubted(_ reason: String) {

@@ -212,7 +212,7 @@ final class ReplicaWatch {
     private func leave(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: String) {
         group.progress.lost(endpoint)
         guard server.isOpen else { return }
-        context.log.notice("reads leave a replica", metadata: ["replica": "\(endpoint)", "error": "\(reason)"])
+        context.log.notice("a replica no longer gets reads", metadata: ["replica": "\(endpoint)", "error": "\(reason)"])
         server.isOpen = false
         server.links?.routes.close()
     }

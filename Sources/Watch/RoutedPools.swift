@@ -51,6 +51,6 @@ final class RoutedPools: PoolWatch {
     }
 
     func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) {
-        done(.failed("this stands for several pools: name one of them"))
+        done(.failed("this service routes to several pools: name one of them"))
     }
 }

@@ -77,7 +77,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         guard !informed.isEmpty else { return done("no sentinel of that master is connected") }
         LeaderChoice(among: informed) { leader in
             guard let leader else { return done("every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then") }
-            guard mayLead(leader) else { return done("the sentinels have moved on") }
+            guard mayLead(leader) else { return done("the sentinels already name another master") }
             leader.failOver(masterName, done)
         }.start(context.loop)
     }

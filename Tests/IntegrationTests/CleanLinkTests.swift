@@ -119,8 +119,8 @@ extension RealServers {
             }
             #expect(try proxy.metric("mastergate_upstream_errors_total{kind=\"unclean\"}") ?? 0 == 0)
             #expect(
-                !proxy.log.contains("given back in a state"),
-                "\(proxy.log.split(separator: "\n").first { $0.contains("given back in a state") } ?? "")")
+                !proxy.log.contains("has left state on"),
+                "\(proxy.log.split(separator: "\n").first { $0.contains("has left state on") } ?? "")")
             let direct = try redis.client()
             try Patience.wait("links to be as new") { try Self.unclean(direct).isEmpty }
             #expect(try proxy.resp().command("ACL", "WHOAMI") == .bulk("default"))

@@ -261,7 +261,7 @@ extension RealServers {
         @Test("a server that is no node of a cluster is named in the log") func noCluster() throws {
             let redis = try RedisServer()
             let proxy = try MastergateProcess(executable: Program.path, ["--cluster", "127.0.0.1:\(redis.port)"], in: redis.folder)
-            try Patience.wait("a line in the log") { proxy.log.contains("this server is no node of a Redis Cluster") }
+            try Patience.wait("a line in the log") { proxy.log.contains("this server is not a node of a Redis Cluster") }
             #expect(proxy.log.contains("127.0.0.1:\(redis.port)") && proxy.log.contains("name it in the setting upstream"))
             #expect(try proxy.admin("/readyz").status == 503)
         }

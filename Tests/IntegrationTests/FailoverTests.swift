@@ -133,7 +133,7 @@ extension RealServers {
             // The command runs on the new master. The old one sees it only as that one's replica.
             #expect(try client.reply() == .ok)
             #expect(try cluster.client(#require(cluster.server(at: new))).command("GET", "k") == .bulk("while asleep"))
-            #expect(proxy.log.contains("a loop stood still"))
+            #expect(proxy.log.contains("the process stalled"))
             let seen = try cluster.client(old).command("GET", "k")
             let isMasterYet = try cluster.client(old).command("ROLE").elements?.first?.text == "master"
             if isMasterYet { #expect(seen == .bulk("before")) }

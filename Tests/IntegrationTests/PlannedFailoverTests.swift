@@ -116,7 +116,7 @@ extension RealServers {
             }
             try proxy.awaitReady()
             let again = try put(proxy, "/failover").text
-            #expect(again.contains("try again in some seconds"), "\(again)")
+            #expect(again.contains("try again in a few seconds"), "\(again)")
         }
 
         @Test("a pause holds all commands until the resume") func aPauseHoldsAllCommandsUntilTheResume() throws {

@@ -123,7 +123,7 @@ extension RealServers {
             var (code, output) = try reload(proxy, redis)
             #expect(code == 1)
             #expect(output.contains("\(path):3:3: http.no_such_key: unknown key"), "\(output)")
-            #expect(proxy.log.contains("error the new configuration is refused whole; the one in force stays"))
+            #expect(proxy.log.contains("error the new configuration is refused; the current one stays in use"))
             _ = try proxy.http().get("/SET/k/v")
             #expect(try proxy.http().get("/GET/k").fields["etag"] == nil)
 

@@ -68,7 +68,7 @@ extension RealServers {
             for leg in ["listen", "http"] {
                 #expect(
                     output.contains(
-                        "\(leg): TLS files not usable; those read before stay in force: TLS certificate file \(front.certificates.certificate("server")): no start line"
+                        "\(leg): TLS files not usable; the previous ones stay in use: TLS certificate file \(front.certificates.certificate("server")): no start line"
                     ), "\(output)")
             }
             #expect(try shownSerial(front) == before)

@@ -29,7 +29,7 @@ extension RealServers {
         @Test("a Redis server configured as a sentinel is reported") func aRedisServerConfiguredAsASentinelIsReported() throws {
             let redis = try RedisServer()
             let proxy = try MastergateProcess(executable: Program.path, ["--sentinel", "127.0.0.1:\(redis.port)"] + Self.impatient, in: redis.folder)
-            try check(proxy, "this is a Redis server and no sentinel")
+            try check(proxy, "this is a Redis server, not a sentinel")
         }
 
         @Test("wrong and needless passwords are reported") func wrongAndNeedlessPasswordsAreReported() throws {

@@ -36,7 +36,7 @@ extension RealServers {
             #expect(try proxy.http().get("/PING").status == 401)
             let basic = Data("default:right-one".utf8).base64EncodedString()
             #expect(try proxy.http().request("GET", "/FLUSHALL", fields: ["Authorization": "Basic \(basic)"]).status == 403)
-            try Patience.wait("the count") { proxy.log.contains("more of that, not logged") }
+            try Patience.wait("the count") { proxy.log.contains("further messages of this kind were not logged") }
             let lines = proxy.log.split(separator: "\n").filter { $0.contains("client refused") }
             #expect(lines.count >= 2 && lines.count < 10)
             #expect(
@@ -100,7 +100,7 @@ extension RealServers {
             try cluster.startServers()
             try cluster.startSentinels()
             let proxy = try MastergateProcess(executable: Program.path, [flag, "127.0.0.1:\(cluster.sentinels[0].port)"], in: cluster.folder)
-            try Patience.wait("the reason") { (try? proxy.admin("/readyz"))?.text.contains("this is a sentinel and no Redis server") == true }
+            try Patience.wait("the reason") { (try? proxy.admin("/readyz"))?.text.contains("this is a sentinel, not a Redis server") == true }
             #expect(try proxy.admin("/readyz").status == 503)
         }
 
@@ -116,7 +116,7 @@ extension RealServers {
             try Patience.wait("the warning") { proxy.log.contains("clients come near what the limit of open files allows") }
             #expect(try proxy.admin("/livez").status == 200)
             #expect(try clients[0].command("EVAL", "return 7", "0") == .integer(7))
-            try Patience.wait("the line") { proxy.log.contains("no more clients are taken in") }
+            try Patience.wait("the line") { proxy.log.contains("no more clients are accepted") }
             let open = try #require(try proxy.metric("process_open_fds"))
             #expect(open < 200)
         }

@@ -88,7 +88,7 @@ extension RealServers {
             let cluster = try LocalCluster.started { $0.password = "right" }
             let file = try cluster.folder.write("wrong\n", to: "password")
             let proxy = try cluster.mastergate(["--sentinel-redis-password", "right", "--redis-password", "file:\(file)"])
-            try Patience.wait("the reason") { try proxy.admin("/readyz").text.contains("Redis refuses the links of clients") }
+            try Patience.wait("the reason") { try proxy.admin("/readyz").text.contains("Redis refuses the login for clients' commands") }
             #expect(try proxy.admin("/readyz").status == 503)
             func refusals() throws -> Int {
                 let errors = try cluster.client(cluster.servers[0]).command("INFO", "errorstats").text ?? ""
@@ -97,7 +97,7 @@ extension RealServers {
             let before = try refusals()
             try Patience.wait("further attempts") { try refusals() >= before + 3 }
             #expect(try proxy.admin("/readyz").status == 503)
-            let lines = proxy.log.split(separator: "\n").filter { $0.contains("Redis refuses the links of clients") }
+            let lines = proxy.log.split(separator: "\n").filter { $0.contains("Redis refuses the login for clients' commands") }
             #expect(lines.count == 1)
             #expect(
                 lines.first?.contains(" error ") == true && lines.first?.contains("WRONGPASS") == true

@@ -78,7 +78,7 @@ class Gate:
             assert self.status_of(self.http_port, "GET", "/favicon.ico")
 
     def has_stalled(self):
-        return "a loop stood still" in self.log()
+        return "the process stalled" in self.log()
 
     def is_held_by_stall(self):
         """After a stall of its own, Mastergate sends nothing until the master has answered. Only a starved machine causes one."""

@@ -59,7 +59,7 @@ def test_link_is_found_clean_after_a_client(cell):
         assert client.transaction(["INCR", cell.key()])
         cell.home.settle()
         client.must("GET", cell.key())
-    expect("given back in a state" not in gate.log(), f"the log: {gate.log()[-500:]}")
+    expect("has left state on" not in gate.log(), f"the log: {gate.log()[-500:]}")
 
 
 @promise(CALM, [RESP2])

@@ -357,5 +357,5 @@ def test_pause_fails_beside_a_process_of_an_earlier_release(cell):
         site.gate = Gate(site.workspace, starter, site.servers().settings())
         wait_until(lambda: "taking over" in site.gate.log(), "the successor serves")
         status, text = site.put("/pause")
-        expect(status == 409 and "takes no orders" in text, f"the pause says {text}")
+        expect(status == 409 and "cannot take commands" in text, f"the pause says {text}")
         expect_equal(site.connect().call("INCR", KEY), 1, "a write after the refused pause")

@@ -270,7 +270,7 @@ def test_stranger_at_the_address_of_a_master_is_not_served(cell):
         gate.catch_up()
         client.send("SET", key, "held")
         stranger.start()
-        wait_until(lambda: "no node of a Redis Cluster" in gate.log(), "Mastergate has noticed")
+        wait_until(lambda: "not a node of a Redis Cluster" in gate.log(), "Mastergate has noticed")
         replies = [client.receive()]
         # Any change makes a new map.
         move = slot.begin(cell.layout.other.master)
@@ -313,7 +313,7 @@ def test_lost_watch_is_not_left_on_a_link(cell):
     client.must("WATCH", key)
     move.target.direct.must("SET", slot.tag, 1)
     expect_equal(client.transaction(["INCR", key]), [1], "the next transaction")
-    expect("given back in a state" not in cell.last_gate.log(), "a link was not clean")
+    expect("has left state on" not in cell.last_gate.log(), "a link was not clean")
 
 
 @on_a_cluster()

@@ -229,7 +229,7 @@ def test_replicas_that_are_cut_off_are_missed(cell):
     yield Moment.UNREPLICATED
     expect(eventually(lambda: f"{cell.home.master.address} has no replica left" in report(gate, "state_text")), "the page is green")
     # A report does not wait for a server that is starved, and calls it slow.
-    expect(eventually(lambda: shown_everywhere(gate, "NODES", "has no link to its master")), "the cause is missing somewhere")
+    expect(eventually(lambda: shown_everywhere(gate, "NODES", "is not connected to its master")), "the cause is missing somewhere")
 
 
 @promise(CALM, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror)

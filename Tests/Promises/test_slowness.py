@@ -185,7 +185,7 @@ def keeps_replica_when_all_become_slow(cell):
     begun = len(gate.log())
     proxied.network.latency_from_reply_of[cell.home.replicas[0]] = 1.5
     wait_until(lambda: gate.log()[begun:].count("a server is slow") >= 2, "both servers are slow")
-    return "reads leave a replica" not in gate.log()[begun:]
+    return "a replica no longer gets reads" not in gate.log()[begun:]
 
 
 @promise(FAR, [RESP2], where=lambda layout: layout is OneServer)

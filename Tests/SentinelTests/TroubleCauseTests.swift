@@ -54,7 +54,7 @@ import Testing
 
     @Test("a Redis server configured as a sentinel is recognised; missing commands mean nothing elsewhere")
     func notASentinel() {
-        #expect(TroubleCause.words("ERR unknown command 'SENTINEL'", of: .sentinel, Self.plain)?.contains("no sentinel") == true)
+        #expect(TroubleCause.words("ERR unknown command 'SENTINEL'", of: .sentinel, Self.plain)?.contains("not a sentinel") == true)
         #expect(TroubleCause.words("ERR unknown command 'ROLE'", of: .redis, Self.plain) == nil)
     }
 

@@ -60,7 +60,7 @@ import Testing
         #expect(try password(SettingsFixture(file, flags: [("upstream", "other")])) == nil)
         #expect(
             SettingsFixture(file + "\nredis.tls: false").errors() == [
-                "m.yaml:1:11: upstream: the URL says otherwise than redis.tls (m.yaml:2:12); give one of them"
+                "m.yaml:1:11: upstream: the URL contradicts redis.tls (m.yaml:2:12); give one of them"
             ])
     }
 }

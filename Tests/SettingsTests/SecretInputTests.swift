@@ -45,7 +45,7 @@ import Testing
             fixture.files["secret"] = Array("open\n".utf8)
             let loaded = try fixture.load()
             #expect(loaded.resolved.secrets(key) == [Secret(utf8: "open")])
-            #expect(loaded.warnings.map { $0.contains("stands in quotes") } == [true])
+            #expect(loaded.warnings.map { $0.contains("is in quotes") } == [true])
         }
     }
 

@@ -40,7 +40,7 @@ import Testing
                 "listen.allow: [[a]]",
                 "m.yaml:2:16: listen.allow: expected a list of addresses and ranges such as 10.0.0.0/8, found a list in the list"
             ),
-            ("listen.address: [\"off\", \":1\"]", "m.yaml:2:18: listen.address: off cannot stand beside an address"),
+            ("listen.address: [\"off\", \":1\"]", "m.yaml:2:18: listen.address: off cannot be combined with an address"),
             (
                 "listen.address: example.org:1",
                 "m.yaml:2:17: listen.address: expected a list of [NAME=]address:port or unix:/path, or off, found \"example.org:1\""

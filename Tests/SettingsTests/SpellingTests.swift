@@ -236,6 +236,6 @@ import Testing
     @Test("any other unknown variable is reported") func unknownVariables() throws {
         #expect(SettingsFixture("upstream: a", environment: ["MASTERGATE_SENTINEL_PORT": "26379"]).errors().count == 1)
         let warnings = try SettingsFixture("upstream: a", environment: ["MASTERGATE_URL": "secret"]).load().warnings
-        #expect(warnings == ["MASTERGATE_URL: is no setting, and has no effect; mastergate --help-all lists the variables"])
+        #expect(warnings == ["MASTERGATE_URL: is not a setting, and has no effect; mastergate --help-all lists the variables"])
     }
 }

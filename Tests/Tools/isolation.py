@@ -334,7 +334,7 @@ class Test:
                 self.fail('somebody still waits a minute after the end')
         with open(os.path.join(FOLDER, 'mastergate.log'), errors='replace') as file:
             for line in file:
-                if 'given back in a state' in line:
+                if 'has left state on' in line:
                     self.fail(line.strip())
         if self.process.poll() is not None:
             self.fail('the program has ended with %s' % self.process.poll())

@@ -25,8 +25,8 @@ final class AdminConsole {
 
     private static let help = [
         "MASTERGATE STATUS: masters, sentinels, replicas and the last failovers, as text",
-        "MASTERGATE SENTINELS: each sentinel and the master that it names", "MASTERGATE LINKS: links to Redis",
-        "MASTERGATE CLIENTS: clients by front, and those that wait for a master", "MASTERGATE CONFIG: the effective configuration, secrets masked",
+        "MASTERGATE SENTINELS: each sentinel and the master that it names", "MASTERGATE LINKS: connections to Redis",
+        "MASTERGATE CLIENTS: clients by protocol, and those that wait for a master", "MASTERGATE CONFIG: the effective configuration, secrets masked",
         "MASTERGATE TOP: the noisiest clients and users", "MASTERGATE SLOWLOG: slow and failed commands, with their clients",
         "MASTERGATE KEYS: the largest replies, and the keys that are read most", "MASTERGATE ERRORS: errors by kind",
         "MASTERGATE NODES: load, memory and lag of each server", "MASTERGATE CACHE: the hit rate", "MASTERGATE COMMANDS: the share of each command",

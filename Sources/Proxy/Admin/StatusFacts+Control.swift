@@ -35,7 +35,7 @@ extension StatusFacts {
         let settings = control.settings
         func certificate(_ front: Front) -> String {
             control.tls[front]?.certificateSecondsLeft.map {
-                $0 > 0 ? " (certificate for \(DurationText.text($0 * 1000)))" : " (certificate has ended)"
+                $0 > 0 ? " (certificate for \(DurationText.text($0 * 1000)))" : " (certificate has expired)"
             } ?? ""
         }
         listeners =

@@ -187,7 +187,7 @@ final class Acceptor {
         let ownMax = admission.maxClients(of: front)
         let isOwn = clientCount(front) >= ownMax
         log.warning(
-            "no more clients are taken in",
+            "no more clients are accepted",
             metadata: [
                 "front": "\(front.name)", "refused": "\(refused)", "limit": "\(isOwn ? "max_clients" : "open files")",
                 "clients_max": "\(isOwn ? ownMax : clientsMax)",

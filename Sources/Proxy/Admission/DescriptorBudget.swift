@@ -45,7 +45,7 @@ struct DescriptorBudget {
         }
         let settings = loaded.settings
         log.warning(
-            "the limit of open files is too low for max_clients: fewer clients are taken in; raise it (ulimit -n, LimitNOFILE), or lower listen.max_clients and http.max_clients",
+            "the limit of open files is too low for max_clients: fewer clients are accepted; raise it (ulimit -n, LimitNOFILE), or lower listen.max_clients and http.max_clients",
             metadata: [
                 "open_files_max": "\(files)", "open_files_wanted": "\(filesWanted)", "clients_max": "\(clientsMax)",
                 "listen_max_clients": "\(settings.listen.maxClients)",

@@ -188,7 +188,7 @@ final class ControlPlane {
     fileprivate func loopSlept(_ milliseconds: Int) {
         let watched = pools.current.filter { $0.settings.source == .sentinels }
         guard !watched.isEmpty else { return }
-        log.warning("a loop stood still; the master is confirmed anew", metadata: ["milliseconds": "\(milliseconds)"])
+        log.warning("the process stalled; commands wait until the master is confirmed again", metadata: ["milliseconds": "\(milliseconds)"])
         for pool in watched { pool.watch.confirmAfterSleep() }
     }
 
@@ -300,7 +300,7 @@ struct ControlDoor: ControlEvents {
         mailbox.post { control in
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
             guard !control.pools.all[pool].isGone else { return }
-            control.pools.all[pool].watch.masterDoubted("a reply that no master gives")
+            control.pools.all[pool].watch.masterDoubted("the server answered like a replica")
             control.moves.ask()
         }
     }

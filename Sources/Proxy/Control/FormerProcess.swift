@@ -47,7 +47,7 @@ final class FormerProcess {
     private static func answer(to order: ProcessOrder, ofEarlierRelease process: Predecessor) -> ProcessOrder.Answer {
         switch order {
         case .check, .pause, .faultsOn, .faultsOff:
-            let problem = "the former process \(process.processID) still has clients, and is of a release that takes no orders"
+            let problem = "the former process \(process.processID) still has clients, and its release cannot take commands from a newer process"
             return ProcessOrder.Answer(problem: problem + ": wait until it has ended, or send it SIGTERM")
         case .reread, .reload: process.signalReload()
         // It was never paused. And a planned failover stops its writes at the master, like those of any other instance.

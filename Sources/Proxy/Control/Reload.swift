@@ -88,7 +88,7 @@ final class Reload {
     private func tellFormerProcess(of candidate: Configuration.Candidate) {
         control.former.give(candidate.changedKeys.isEmpty ? .reread : .reload) { [self] answer in
             if let problem = answer.problem, !problems.contains(problem) {
-                log.error("the reload may not hold for all clients", metadata: ["error": "\(problem)"])
+                log.error("the reload may not apply to all clients", metadata: ["error": "\(problem)"])
                 problems.append(problem)
             }
             apply(candidate)
@@ -142,7 +142,7 @@ final class Reload {
         tls = control.tls
         problems = reasons + tls.reread(control.settings, log).filter { !reasons.contains($0) }
         publish()
-        for reason in reasons { log.error("the new configuration is refused whole; the one in force stays", metadata: ["error": "\(reason)"]) }
+        for reason in reasons { log.error("the new configuration is refused; the current one stays in use", metadata: ["error": "\(reason)"]) }
         end(isRefused: true)
     }
 

@@ -18,7 +18,7 @@ final class SuccessorOrders {
             channel.send(ProcessOrder.Message(number: message.number, word: "\($0.inFlight)", rest: $0.problem).text)
         }
         guard let order = ProcessOrder(rawValue: message.word) else {
-            return answer(ProcessOrder.Answer(problem: "a former process still has clients, and does not know the order \(message.word)"))
+            return answer(ProcessOrder.Answer(problem: "a former process still has clients, and does not know the command \(message.word)"))
         }
         switch order {
         case .check: control.former.give(.check, answer)

@@ -54,10 +54,10 @@ struct DocumentRules {
         let hosts = describe(document.hosts, of: object)
         guard let host = hosts.first else { return }
         guard !serviceNames.contains(host), !takenHosts.contains(host) else {
-            return note(object, "spec.host", "another RedisService has this host already, and counts")
+            return note(object, "spec.host", "another RedisService has this host already, and takes precedence")
         }
         for host in hosts.dropFirst() where takenHosts.contains(host) {
-            note(object, "spec.host", "another RedisService has the host \(QuotedText.message(host)) already, and counts")
+            note(object, "spec.host", "another RedisService has the host \(QuotedText.message(host)) already, and takes precedence")
         }
         takenHosts.formUnion(hosts)
         var given = document.routes

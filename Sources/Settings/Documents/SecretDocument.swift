@@ -10,7 +10,7 @@ struct SecretDocument {
                 guard let text = member.value.text else { continue }
                 let digits = Array(text.utf8.filter { $0 > 0x20 })
                 guard let bytes = Base64.decode(digits.span) else {
-                    throw DocumentFault(place: member.keyPlace, field: "data.\(member.key)", message: "is no base64")
+                    throw DocumentFault(place: member.keyPlace, field: "data.\(member.key)", message: "is not base64")
                 }
                 fields[member.key] = Self.trimmed(String(decoding: TextEncoding.decoded(bytes), as: UTF8.self))
             }

@@ -220,7 +220,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         noteQuestion()
         guard let limit = pool.settings.replyTimeoutMilliseconds else { return }
         settleDeadline = LoopTimer(pool.loop, milliseconds: limit) { [unowned self] in
-            end(.unreachable("\(name()) did not settle in time"))
+            end(.unreachable("\(name()) did not finish the handshake in time"))
         }
     }
 

@@ -59,7 +59,7 @@ public enum LinkEnd: Error, Sendable, CustomStringConvertible {
         switch self {
         case .handshake(let failure): failure.description
         case .unreachable(let text), .lost(let text): text
-        case .fenced: "cut: the server is master no more"
+        case .fenced: "closed: the server is no longer the master"
         }
     }
 }

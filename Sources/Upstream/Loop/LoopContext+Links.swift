@@ -19,7 +19,7 @@ extension LoopContext {
     /// Logs that a link was not clean when it was returned, and the commands before. This must never happen.
     func foundUncleanLink(_ differences: [String], _ trail: [String]) {
         log.error(
-            "a link to Redis was given back in a state that it should not have; it is closed",
+            "a client has left state on its connection to Redis; the connection is closed",
             metadata: ["found": "\(differences.joined(separator: " "))", "after": "\(trail.joined(separator: ", "))"])
     }
 

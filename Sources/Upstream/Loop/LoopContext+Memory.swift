@@ -21,7 +21,7 @@ extension LoopContext {
         for (slot, bytes) in holders {
             guard memory.isExceeded else { return }
             counters.memoryEvictions += 1
-            boundReached("memory.max", "the client that holds most is disconnected", ["held_bytes": "\(bytes)"])
+            boundReached("memory.max", "the client that uses the most memory is disconnected", ["held_bytes": "\(bytes)"])
             clients[slot: slot]?.evict()
         }
     }

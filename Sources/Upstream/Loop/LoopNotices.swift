@@ -41,12 +41,12 @@ public struct LoopNotices {
     /// Logs how many lines were left out.
     public mutating func timePassed(now: Int) {
         if let omitted = pace.suppressedToTell(now: now) {
-            log.info("more of that, not logged", metadata: ["lines": "\(omitted)", "loop": "\(loopIndex)"])
+            log.info("further messages of this kind were not logged", metadata: ["lines": "\(omitted)", "loop": "\(loopIndex)"])
         }
         for name in bounds.keys {
             guard let times = bounds[name]?.suppressedToTell(now: now) else { continue }
             _ = bounds[name]?.takes(now: now)
-            log.warning("a bound is reached again and again", metadata: ["bound": "\(name)", "times": "\(times)", "loop": "\(loopIndex)"])
+            log.warning("a limit is reached again and again", metadata: ["bound": "\(name)", "times": "\(times)", "loop": "\(loopIndex)"])
         }
     }
 }
@@ -58,7 +58,7 @@ extension LoopContext {
     }
 
     /// Logs that the limit `name` was reached: at once, and then every 10 s how often.
-    func boundReached(_ name: String, _ message: Logger.Message = "a bound is reached", _ metadata: @autoclosure () -> Logger.Metadata = [:]) {
+    func boundReached(_ name: String, _ message: Logger.Message = "a limit is reached", _ metadata: @autoclosure () -> Logger.Metadata = [:]) {
         notices.boundReached(name, message, metadata, now: loop.nowMilliseconds)
     }
 

@@ -66,7 +66,8 @@ final class LoginRenewal {
                 accepted = login
                 nextQuestionAt = 0
             } else if exchange(&reportedAsRefused, with: login) != login {
-                pool.context.notice("Redis refuses the new password; open links keep the former one", ["master": "\(pool.topology.masterName)"])
+                pool.context.notice(
+                    "Redis refuses the new password; open connections stay logged in with the former one", ["master": "\(pool.topology.masterName)"])
             }
         }
     }

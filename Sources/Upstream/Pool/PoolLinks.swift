@@ -150,7 +150,7 @@ public final class PoolLinks {
             pool.counters.linksFailed += 1
             isServerFull = true
             if link.isForAccessCheck { pool.access.checkFailed() }
-            return pool.context.boundReached("maxclients of Redis", "links to it wait for room")
+            return pool.context.boundReached("maxclients of Redis", "new connections to Redis wait")
         case .handshake, .unreachable: pool.counters.linksFailed += 1
         case .lost:
             pool.sampler?.report()

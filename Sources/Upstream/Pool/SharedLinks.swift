@@ -30,7 +30,7 @@ public final class SharedLinks {
         guard pool.hasRoute else { return .waiting }
         let wanted = state.shared
         guard let index = groupIndex(wanted, isNewcomer) ?? (isNewcomer ? groupIndex(wanted, false) : nil) else {
-            pool.context.boundReached("kinds of shared links")
+            pool.context.boundReached("kinds of shared connections")
             return .exhausted
         }
         if let refusal = groups[index].refusal {

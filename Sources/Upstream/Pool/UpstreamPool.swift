@@ -285,7 +285,7 @@ public final class UpstreamPool {
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
         for link in Array(links.all.values) {
             // The role reported to an unsettled link may be from before the stall.
-            if link.isReady { link.holdWriting() } else { link.abandon("not settled before a pause") }
+            if link.isReady { link.holdWriting() } else { link.abandon("still connecting when a pause began") }
         }
     }
 

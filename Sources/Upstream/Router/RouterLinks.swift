@@ -318,7 +318,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             mirror.counters.mirrorCompared += 1
             guard !isSame else { return }
             mirror.counters.mirrorDiffering += 1
-            mirror.context.notice("a mirror answers otherwise", ["mirror": "\(mirror.topology.masterName)", "command": "\(comparison.name)"])
+            mirror.context.notice("a mirror's reply differs", ["mirror": "\(mirror.topology.masterName)", "command": "\(comparison.name)"])
         }
     }
 

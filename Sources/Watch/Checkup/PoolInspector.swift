@@ -50,7 +50,7 @@ package struct PoolInspector {
             }
         }
         if !pool.watch.isAnswering { return masterProblem }
-        return pools.areLinksRefused(of: pool) ? "Redis refuses the links of clients: see \(pool.context.linkCredentials)" : nil
+        return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
     }
 
     private func moveProblem(of pool: WatchedPool) -> String? { moves.first { $0.move.source.name == pool.settings.move?.origin }?.problem }

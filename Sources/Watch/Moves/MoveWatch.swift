@@ -41,7 +41,9 @@ package final class MoveWatch {
     package var problem: String? {
         guard !hasMoved else { return nil }
         if verdict == .nowhere { return "a migration has fenced the master, but the pool \(target.name) has no complete copy; check moves_to" }
-        return records.problem.map { "the record of moves_to in the pool \(target.name) is out of reach (\($0)); mend that, or remove moves_to" }
+        return records.problem.map {
+            "the record of moves_to in the pool \(target.name) is out of reach (\($0)); make that pool reachable, or remove moves_to"
+        }
     }
 
     package func stop() {

@@ -423,7 +423,9 @@ package final class ReplicationWatch {
         switch verdict {
         case .continues: break
         case .unknown:
-            context.log.warning("the master does not continue the former one, so it may lack the last writes", metadata: ["address": "\(master)"])
+            context.log.warning(
+                "the new master has another replication history than the former one, and may lack the last writes", metadata: ["address": "\(master)"]
+            )
         case .lost(let bytes, let since):
             let loss = WriteLoss(
                 master: master, bytes: Int(clamping: bytes), sinceMilliseconds: since, atMilliseconds: MonotonicClock.wallMilliseconds())

@@ -54,7 +54,7 @@ final class SyncFence {
     private func warn(of reply: ReplyValue) {
         guard reply.isWithheld, let error = reply.errorText, !exchange(&hasWarned, with: true) else { return }
         context.log.warning(
-            "the replicas may copy the stale master: allow the watch's user +client|kill +client|pause",
+            "the replicas may copy the stale master: grant +client|kill +client|pause to redis.watch_user, or else to redis.user",
             metadata: ["master": "\(master)", "error": "\(error)"])
     }
 }
