@@ -29,7 +29,7 @@ final class ChangeFeed {
                 try note(report.last ?? .null)
                 reply = try link.receive()
             }
-            if let text = reply.refusalText { throw Obstacle("\(link.title) refuses PING: \(text)") }
+            if let text = reply.errorText { throw Obstacle("\(link.title) refuses PING: \(text)") }
         }
     }
 

@@ -29,7 +29,7 @@ struct FunctionCopier {
             for (name, code) in copied where current[name] != code { try master.call("FUNCTION", "DELETE", name) }
             for (name, code) in current where copied[name] != code {
                 master.queue([Array("FUNCTION".utf8), Array("LOAD".utf8), code])
-                if let text = try master.receive().refusalText { throw Obstacle("\(master.title) refuses the function library \(name): \(text)") }
+                if let text = try master.receive().errorText { throw Obstacle("\(master.title) refuses the function library \(name): \(text)") }
             }
         }
         copied = current

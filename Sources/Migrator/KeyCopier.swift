@@ -30,7 +30,7 @@ final class KeyCopier {
         for batch in plan.batches {
             let requests = try source.dumps(of: batch, in: database).map { (Self.restoration(of: $0), $0.key) }
             let replies = try target.require(requests, in: database, tolerating: Self.foreignFormatErrors)
-            try rebuild(zip(batch, replies).filter { $1.refusalText != nil }.map(\.0), in: database)
+            try rebuild(zip(batch, replies).filter { $1.errorText != nil }.map(\.0), in: database)
         }
     }
 

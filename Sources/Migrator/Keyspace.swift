@@ -71,7 +71,7 @@ extension Keyspace {
         let values = try require(reads, in: database, tolerating: ["WRONGTYPE", "ERR no such key"])
         let expiries = try ask(KeyCommand("PEXPIRETIME"), about: keys, in: database)
         var contents = keys.indices.map { index in
-            guard let type = types[index], values[index].refusalText == nil, let expiry = expiries[index].wholeNumber, expiry != -2 else {
+            guard let type = types[index], values[index].errorText == nil, let expiry = expiries[index].wholeNumber, expiry != -2 else {
                 return KeyContents()
             }
             return KeyContents(type, value: values[index], expiry: expiry)

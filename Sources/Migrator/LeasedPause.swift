@@ -30,7 +30,7 @@ final class LeasedPause {
         startedAt = MonotonicClock.nowMilliseconds()
         let pause = ["CLIENT", "PAUSE", "\(budget.pauseMilliseconds)", "WRITE"]
         let replies = try link.transaction([["SET", lease, "1", "PX", "\(budget.leaseMilliseconds)"], pause])
-        if let text = replies.items.compactMap(\.refusalText).first { throw Obstacle("\(link.title) refuses the pause: \(text)") }
+        if let text = replies.items.compactMap(\.errorText).first { throw Obstacle("\(link.title) refuses the pause: \(text)") }
         tripwire.queue(["DEL", lease])
         try tripwire.flush()
         try link.call("WATCH", lease)
@@ -45,9 +45,9 @@ final class LeasedPause {
     /// Returns false if the lease is over, so that nothing has happened.
     func fence() throws -> Bool {
         guard let replies = try link.transaction(SourceFence.commands + [["CLIENT", "UNPAUSE"]]).elements else { return false }
-        if let text = replies.first?.refusalText { throw Obstacle("\(link.title) refuses REPLICAOF: \(text)") }
+        if let text = replies.first?.errorText { throw Obstacle("\(link.title) refuses REPLICAOF: \(text)") }
         Progress.say("fenced \(link.endpoint) after a pause of \(MonotonicClock.nowMilliseconds() - startedAt) ms")
-        for text in replies.compactMap(\.refusalText) { Progress.say("warning: a restart may lift the fence, so stop that server for good: \(text)") }
+        for text in replies.compactMap(\.errorText) { Progress.say("warning: a restart may lift the fence, so stop that server for good: \(text)") }
         return true
     }
 

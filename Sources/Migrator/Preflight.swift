@@ -46,7 +46,7 @@ struct Preflight {
 
     /// Only an attempt shows whether the server may write its file.
     func rewriteConfigurationFile() throws {
-        if let text = try source.link.attempt(["CONFIG", "REWRITE"]).refusalText { throw fenceWouldNotLast("refuses CONFIG REWRITE (\(text))") }
+        if let text = try source.link.attempt(["CONFIG", "REWRITE"]).errorText { throw fenceWouldNotLast("refuses CONFIG REWRITE (\(text))") }
     }
 
     private func fenceWouldNotLast(_ reason: String) -> Obstacle {

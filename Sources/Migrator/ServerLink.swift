@@ -59,7 +59,7 @@ final class ServerLink {
     /// Sends one command. An error in reply is thrown.
     @discardableResult func call(_ words: [String]) throws -> ReplyValue {
         let reply = try attempt(words)
-        if let text = reply.refusalText { throw Obstacle("\(title) refuses \(words.prefix(2).joined(separator: " ")): \(text)") }
+        if let text = reply.errorText { throw Obstacle("\(title) refuses \(words.prefix(2).joined(separator: " ")): \(text)") }
         return reply
     }
 
@@ -76,10 +76,10 @@ final class ServerLink {
         try call("MULTI")
         for command in commands + [[end]] { queue(command) }
         let refusals = try commands.compactMap { command in
-            try receive().refusalText.map { "\(command.prefix(2).joined(separator: " ")): \($0)" }
+            try receive().errorText.map { "\(command.prefix(2).joined(separator: " ")): \($0)" }
         }
         let result = try receive()
-        if let refusal = refusals.first ?? result.refusalText { throw Obstacle("\(title) refuses \(refusal)") }
+        if let refusal = refusals.first ?? result.errorText { throw Obstacle("\(title) refuses \(refusal)") }
         return result
     }
 

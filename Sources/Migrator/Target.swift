@@ -73,7 +73,7 @@ final class Target: Keyspace {
         let removal = KeyCommand("UNLINK")
         try scan { keys, master, _ in
             for key in keys { master.queue(removal.words(for: key)) }
-            if let text = try keys.compactMap({ _ in try master.receive().refusalText }).first {
+            if let text = try keys.compactMap({ _ in try master.receive().errorText }).first {
                 throw Obstacle("\(master.title) refuses UNLINK: \(text)")
             }
             try afterEachPage()

@@ -42,7 +42,7 @@ struct TargetHealth {
         }
         let lagging = try replicated.filter { master, baseline in
             let reply = try master.receive()
-            if let text = reply.refusalText { throw Obstacle("\(master.title) refuses WAIT: \(text)") }
+            if let text = reply.errorText { throw Obstacle("\(master.title) refuses WAIT: \(text)") }
             return reply.wholeNumber ?? 0 < baseline.onlineReplicaCount
         }
         return lagging.first?.master

@@ -23,20 +23,21 @@ struct KeySpecification: Sendable, Equatable {
 
     /// Nil if it does not tell all of its keys.
     init?(_ reply: ReplyValue) {
-        guard reply["flags"]?.elements?.contains(where: { $0.text == "incomplete" }) != true, let search = reply["begin_search"],
-            let keys = reply["find_keys"], let step = keys["spec"]?["keystep"]?.smallNumber, step > 0
+        let search = reply["begin_search"]["spec"]
+        let keys = reply["find_keys"]["spec"]
+        guard reply["flags"].elements?.contains(where: { $0.text == "incomplete" }) != true, let step = keys["keystep"].smallNumber, step > 0
         else { return nil }
         self.step = step
-        if let index = search["spec"]?["index"]?.smallNumber, index > 0 {
+        if let index = search["index"].smallNumber, index > 0 {
             beginning = .index(index)
-        } else if let word = search["spec"]?["keyword"]?.text, let from = search["spec"]?["startfrom"]?.smallNumber {
+        } else if let word = search["keyword"].text, let from = search["startfrom"].smallNumber {
             beginning = .keyword(word.utf8.map(ASCII.uppercased), from: from)
         } else {
             return nil
         }
-        if let last = keys["spec"]?["lastkey"]?.smallNumber, let limit = keys["spec"]?["limit"]?.smallNumber {
+        if let last = keys["lastkey"].smallNumber, let limit = keys["limit"].smallNumber {
             extent = .range(last: last, limit: max(1, limit))
-        } else if let count = keys["spec"]?["keynumidx"]?.smallNumber, let first = keys["spec"]?["firstkey"]?.smallNumber, count >= 0, first >= 0 {
+        } else if let count = keys["keynumidx"].smallNumber, let first = keys["firstkey"].smallNumber, count >= 0, first >= 0 {
             extent = .counted(count: count, first: first)
         } else {
             return nil
@@ -78,11 +79,6 @@ struct KeySpecification: Sendable, Equatable {
 }
 
 extension ReplyValue {
-    /// The value of a field in a map, or in a list of alternating names and values.
-    fileprivate subscript(name: String) -> ReplyValue? {
-        guard let elements else { return nil }
-        return stride(from: 1, to: elements.count, by: 2).first { elements[$0 - 1].text == name }.map { elements[$0] }
-    }
 
     /// An integer with which no sum or product can overflow.
     var smallNumber: Int? { if case .integer(let value) = self { Int16(exactly: value).map(Int.init) } else { nil } }

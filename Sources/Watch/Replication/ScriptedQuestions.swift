@@ -30,7 +30,6 @@ struct ScriptedQuestions: ServerQuestions {
 }
 
 extension ReplyValue {
-    var errorText: String? { if case .error(let text) = self { ErrorText.withoutArguments(text) } else { nil } }
     /// Whether the server will go on refusing that command.
     var isWithheld: Bool { errorText.map { $0.hasPrefix("NOPERM") || $0.hasPrefix("NOAUTH") || $0.hasPrefix("ERR") } ?? false }
 }
