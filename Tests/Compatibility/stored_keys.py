@@ -10,7 +10,14 @@ ROUTES = [
     {"prefix": "untagged:", "remove_prefix": True, "pool": "main"},
     {"pool": "main", "hash_tag": "jobs"},
 ]
+STANDALONE = [{"pool": "main", "hash_tag": "jobs", "standalone": True}]
 KEYS = [prefix + name for prefix in ("", "kept:", "removed:", "untagged:") for name in ("queue", "{own}queue", "{jobs}queue", "a{}b")]
+
+
+def take_only_key(server: int) -> str:
+    count, _, name, *_ = ask(server, "KEYS *", "FLUSHALL").splitlines()
+    assert count == "*1"
+    return name
 
 
 def observe(program: Path) -> dict[str, str]:
@@ -20,7 +27,10 @@ def observe(program: Path) -> dict[str, str]:
         gate = lab.mastergate({"pools": {"main": {"servers": [f"127.0.0.1:{server}"]}}, "routes": ROUTES})
         for key in KEYS:
             assert ask(gate.resp, f"SET {key} 1").startswith("+OK")
-            count, _, name, *_ = ask(server, "KEYS *", "FLUSHALL").splitlines()
-            assert count == "*1"
-            names[key] = name
+            names[key] = take_only_key(server)
+        gate = lab.mastergate({"pools": {"main": {"servers": [f"127.0.0.1:{server}"]}}, "routes": STANDALONE})
+        for database in (0, 1, 15):
+            for key in ("queue", "{own}queue"):
+                assert ask(gate.resp, f"SELECT {database}", f"SET {key} 1").startswith("+OK\r\n+OK")
+                names[f"standalone, database {database}: {key}"] = take_only_key(server)
     return names

@@ -92,5 +92,8 @@ class ProxiedSide(Side):
         self.gate = gate
         self.processes.append(gate.process)
 
+    def store(self, name, key, *rest):
+        super().store(name, self.layout.stored_name(key), *rest)
+
     def new_client(self, login, shard):
         return HTTPClient(self.gate.http_port, login) if self.protocol == HTTP else RESPClient(self.gate.resp_port)

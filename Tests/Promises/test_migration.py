@@ -12,6 +12,7 @@ from clients import RESP2, is_error
 from groups import Group
 from matrix import expect, expect_equal, needs_version, promise
 from migrations import STEPS, Move, output_of, quorum_of, restart
+from network import Network
 from processes import HOST, eventually, wait_until
 from selection import thorough
 from stages import CALM
@@ -90,6 +91,21 @@ def test_a_cutover_keeps_all_data_and_clients(cell, way):
         expect(heard, "the subscription is lost")
         expect(is_error(move.source.direct.call("GET", "text"), "MASTERDOWN"), "the source still answers")
         move.gates[0].await_ready()
+
+
+@alone(far=["source", "target"])
+def test_a_cutover_works_with_far_servers(cell, far):
+    with Move(cell) as move:
+        move.arrange("sentinels", "cluster")
+        before = fill(move.source)
+        move.load()
+        network = Network([move.source] if far == "source" else [shard.master for shard in move.new.shards])
+        move.callback(network.close)
+        network.latency_seconds = 0.05
+        output_of(move.start("--cutover", more={"redis.address_map": network.address_map()}), status=0)
+        assert network.opened, "the run has bypassed the relays"
+        move.check_writes()
+        expect_equal(move.connect().pipeline(*READS), before, "the data")
 
 
 @alone(feature=["top_level", "confirmed_writes", "cache", "replica_reads", "prefix", "service"])

@@ -191,6 +191,6 @@ TOPOLOGIES = [
     Topology("master_reads", Layout, {"redis.read_policy": "prefer_master"}, promises=("judge.*",)),
     Topology("removed_prefix", Unprefixed, promises=("judge.*", "patterns.*")),
     Topology("hash_tag", Tagged, promises=TAGGED_PROMISES),
-    Topology("standalone", Standalone, promises=TAGGED_PROMISES),
+    Topology("standalone", Standalone, promises=(*TAGGED_PROMISES, "distance.*", "slowness.*")),
     Topology("fleet", Fleet, promises=("reloads.*", "standalone.*")),
 ]
