@@ -10,15 +10,24 @@ struct DoctorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the servers and sentinels: will the next failover work?",
         discussion: """
-            Takes the same flags and file as run, opens no port and changes nothing. Exits with 0 if there is no warning, 1 for warnings, \
-            and 2 if commands would fail or the configuration is invalid.
+            Opens no port and changes nothing. \(SettingsOptions.helpNote)
+
+            EXAMPLES:
+              mastergate doctor --sentinel a:26379,b:26379,c:26379
+              mastergate doctor --config mastergate.yaml
+
+            EXIT STATUS:
+              0   no warning
+              1   warnings
+              2   commands would fail, or the configuration is invalid
+              64  the command line is wrong
             """)
 
     @Flag(help: "Print the report as JSON") var json = false
     @Flag(help: "Print the ACL SETUSER lines for this configuration, without connecting") var acl = false
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))
     var file: String?
-    @OptionGroup var options: SettingsOptions
+    @OptionGroup(visibility: .hidden) var options: SettingsOptions
 
     func validate() throws { if json, acl { throw ValidationError("--acl prints commands for Redis, not JSON: leave out --json") } }
 

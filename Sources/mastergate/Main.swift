@@ -30,9 +30,9 @@ struct Mastergate: ParsableCommand {
         commandName: "mastergate",
         abstract: "A proxy that always leads to the Redis master that Sentinel names, over RESP and HTTP.",
         discussion: """
-            Every setting is a flag, a MASTERGATE_ variable and a key of the YAML file; flags win over variables, variables \
-            over the file. Secrets are a value, file:PATH or env:NAME. These are the settings that most people need; \
-            `mastergate --help-all` lists the rest.
+            Settings are keys of the YAML file. Most are also a flag and a MASTERGATE_ variable; pools, routes and other nested \
+            settings need the file. Flags win over variables, variables over the file. Secrets are a value, file:PATH or env:NAME. \
+            These are the flags that most people need; `mastergate --help-all` lists the rest.
 
               --sentinel HOST:PORT,...     the sentinels that know the master, or
               --upstream HOST:PORT         one Redis server without sentinels, or
@@ -56,6 +56,10 @@ struct Mastergate: ParsableCommand {
               mastergate check-config --config mastergate.yaml
               mastergate doctor --config mastergate.yaml
               mastergate failover --master-name mymaster
+
+            EXIT STATUS:
+              0 success, 1 failure, 64 wrong command line, 78 invalid configuration.
+              For doctor, see `mastergate doctor --help`.
             """,
         version: versionLine,
         subcommands: [
@@ -66,7 +70,7 @@ struct Mastergate: ParsableCommand {
         ],
         defaultSubcommand: RunCommand.self)
 
-    /// Reports unknown flags first, and handles `--help-all`.
+    /// Reports unknown commands and flags first, and handles `--help-all`.
     static func main() {
         // The parser of flags takes longer to set up than everything else.
         if CommandLine.argc == 2, CommandLine.unsafeArgv[1].map({ String(cString: $0) }) == "--version" {
@@ -74,7 +78,7 @@ struct Mastergate: ParsableCommand {
             return "\n".withCString(StandardStreams.writeOutput(cString:))
         }
         let arguments = FlagCheck.completed(Array(CommandLine.arguments.dropFirst()))
-        if let problem = FlagCheck.problem(arguments) {
+        if let problem = CommandCheck.problem(arguments) ?? FlagCheck.problem(arguments) {
             StandardStreams.writeError(problem)
             exit(withError: ExitCode.validationFailure)
         }

@@ -31,6 +31,12 @@ struct MigrateCommand: ParsableCommand {
         }
     }
 
+    /// Prints `message`. After `validate()`, a `ValidationError` would come with the usage of the whole program.
+    private static func refusal(_ message: String) -> ExitCode {
+        StandardStreams.writeError("migrate: \(message)\n")
+        return .validationFailure
+    }
+
     private func budget() throws -> PauseBudget {
         guard let milliseconds = SettingType.milliseconds(pause, in: Self.pauseRange) else {
             throw ValidationError("--pause \(pause): expected a duration from 100ms to 20s")
@@ -48,10 +54,10 @@ struct MigrateCommand: ParsableCommand {
     private func move(in settings: Settings) throws -> Settings.PlannedMove {
         let names = settings.plannedMoves.map(\.source.name)
         guard !names.isEmpty else {
-            throw ValidationError("the configuration has no pools.\(pool ?? "NAME").moves_to; set it to the new pool, and reload every instance")
+            throw Self.refusal("the configuration has no pools.\(pool ?? "NAME").moves_to; set it to the new pool, and reload every instance")
         }
         let moves = settings.plannedMoves.filter { pool == nil || $0.source.name == pool }
-        guard moves.count == 1 else { throw ValidationError("name a pool that has moves_to: \(names.joined(separator: " or "))") }
+        guard moves.count == 1 else { throw Self.refusal("name a pool that has moves_to: \(names.joined(separator: " or "))") }
         return moves[0]
     }
 }

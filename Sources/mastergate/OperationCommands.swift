@@ -13,11 +13,19 @@ struct AdminOptions: ParsableArguments {
             "The admin.token of the running Mastergate, where its address list does not suffice (MASTERGATE_ADMIN_TOKEN)", valueName: "token"))
     var token: String?
 
+    /// Only an error from here comes with the usage of the command itself.
+    func validate() throws { _ = try endpoint() }
+
+    private func endpoint() throws -> Endpoint {
+        guard let endpoint = Endpoint(admin, defaultPort: 9379) else { throw ValidationError("--admin \(admin): not host:port") }
+        return endpoint
+    }
+
     /// Sends one request and returns the response.
     ///
     /// - Throws: `ExitCode` if there is no response, after printing the reason.
     func ask(_ method: String, _ target: String, timeoutMilliseconds: Int) throws -> HTTPClient.Response {
-        guard let endpoint = Endpoint(admin, defaultPort: 9379) else { throw ValidationError("--admin \(admin): not host:port") }
+        let endpoint = try endpoint()
         do {
             guard let address = try Resolver.addresses(of: endpoint.host, port: endpoint.port).get().first else { throw ExitCode.failure }
             let fields = try resolvedToken().map { ["Authorization": "Bearer \($0)"] } ?? [:]
@@ -35,7 +43,10 @@ struct AdminOptions: ParsableArguments {
             let reference = SecretReference(token ?? environment["MASTERGATE_ADMIN_TOKEN"] ?? "")
             let found = try reference.resolve(isList: false, environment: environment) { try BoundedFile.read($0) }
             return found.secrets.first.map { String(decoding: $0.revealedBytes, as: UTF8.self) }
-        } catch { throw ValidationError("--token: \(error.message)") }
+        } catch {
+            StandardStreams.writeError("mastergate: --token: \(error.message)\n")
+            throw ExitCode.validationFailure
+        }
     }
 }
 

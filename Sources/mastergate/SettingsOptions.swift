@@ -7,6 +7,9 @@ import Settings
 /// ArgumentParser needs a stored property per flag. Its name, help text and value name still come from ``SettingKey``, and a test
 /// checks that no flag is missing.
 struct SettingsOptions: ParsableArguments {
+    /// For commands whose help hides these flags, because hundreds of settings would bury the command's own options.
+    static let helpNote = "Takes --config and the flags of all settings, which `mastergate run --help` lists."
+
     @Option(help: ArgumentHelp("Read settings from this YAML file (MASTERGATE_CONFIG)", valueName: "file"))
     var config: String?
     @Option(help: ArgumentHelp("Read settings from this webdis.json; a lone FILE.json does the same", valueName: "file"))

@@ -31,7 +31,8 @@ final class AdminConsole {
         "MASTERGATE KEYS: the largest replies, and the keys that are read most", "MASTERGATE ERRORS: errors by kind",
         "MASTERGATE NODES: load, memory and lag of each server", "MASTERGATE CACHE: the hit rate", "MASTERGATE COMMANDS: the share of each command",
         "MASTERGATE RELOAD: read the configuration again", "MASTERGATE PAUSE [master]: hold commands back",
-        "MASTERGATE RESUME [master]: let commands go on", "MASTERGATE FAILOVER [master]: move the master to a replica",
+        "MASTERGATE RESUME [master]: let commands go on",
+        "MASTERGATE FAILOVER [master] [FORCE]: move the master to a replica; with FORCE, even if a finding advises against the move",
         "MASTERGATE LOGLEVEL level: set the log level until the configuration is read again",
         "MASTERGATE FAULTS on|off: inject the configured faults, or leave them out until the configuration changes",
         "MASTERGATE UPGRADE: start the program again from its file, and let the new process take all new clients",
@@ -133,7 +134,12 @@ final class AdminConsole {
                 let lines = (name == "LINKS" ? Self.links(counters) : Self.clients(counters)) + Self.pools(control, counters)
                 say(Self.text(lines.joined(separator: "\r\n") + "\r\n"))
             }
-        case "RELOAD", "PAUSE", "RESUME", "FAILOVER", "LOGLEVEL", "DRAIN", "UPGRADE", "FAULTS": command(name, rest.first, endpoint, say)
+        case "FAILOVER":
+            // A master may be called "force".
+            let isOnlyName = control.pools.current.contains { [$0.name] == rest }
+            let isForced = rest.last?.uppercased() == "FORCE" && !isOnlyName
+            command(name, rest.dropLast(isForced ? 1 : 0).first, isForced: isForced, endpoint, say)
+        case "RELOAD", "PAUSE", "RESUME", "LOGLEVEL", "DRAIN", "UPGRADE", "FAULTS": command(name, rest.first, endpoint, say)
         default: say(.error("ERR unknown subcommand '\(name.filter { $0.isASCII && !$0.isNewline }.prefix(64))'; MASTERGATE HELP lists them"))
         }
     }
@@ -141,13 +147,16 @@ final class AdminConsole {
     /// Runs a command that changes something, as a PUT to the same port does.
     ///
     /// - Parameter argument: the level for LOGLEVEL, `on` or `off` for FAULTS, otherwise the name of a master.
-    private func command(_ name: String, _ argument: String?, _ endpoint: AdminEndpoint, _ say: @escaping (ReplyValue) -> Void) {
+    private func command(
+        _ name: String, _ argument: String?, isForced: Bool = false, _ endpoint: AdminEndpoint, _ say: @escaping (ReplyValue) -> Void
+    ) {
         guard mayCommand else {
             return say(.error("NOPERM this address may not send commands (admin.commands_allow) without AUTH and admin.token"))
         }
         let isLogLevel = name == "LOGLEVEL"
         let value = (argument ?? "").utf8.map { "%" + String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
-        let query = argument == nil ? "" : "\(isLogLevel ? "level" : name == "FAULTS" ? "state" : "master")=\(value)"
+        let parameter: String? = argument == nil ? nil : "\(isLogLevel ? "level" : name == "FAULTS" ? "state" : "master")=\(value)"
+        let query = [parameter, isForced ? "force=true" : nil].compactMap(\.self).joined(separator: "&")
         endpoint.command(isLogLevel ? "/log_level" : "/\(name.lowercased())", query: query) { page in
             let line = page.text.split(separator: "\n").joined(separator: "; ")
             say(page.status == 200 ? .simpleString(line) : .error("ERR \(line)"))

@@ -1,0 +1,21 @@
+"""What the command line answers to questions and mistakes."""
+
+from clinic import Clinic, alone
+from matrix import expect
+
+
+@alone()
+def test_mistakes_get_help_for_their_command(cell):
+    answers = {"docter --json": "did you mean doctor?", "status --admin :x": "Usage: mastergate status", "doctor --sentinal x": "--sentinel?"}
+    with Clinic(cell) as clinic:
+        for line, answer in answers.items():
+            result = clinic.run(*line.split())
+            expect(result.returncode == 64 and answer in result.stderr, result)
+
+
+@alone()
+def test_help_leaves_the_settings_to_run(cell):
+    with Clinic(cell) as clinic:
+        for command in ["doctor", "check-config", "rules explain"]:
+            text = clinic.run(*command.split(), "--help").stdout
+            expect(text.count("\n") < 40 and "mastergate run --help" in " ".join(text.split()), text)
