@@ -4,7 +4,9 @@ import hashlib
 
 from clients import CLOSED, HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
+from processes import eventually
 from stages import CALM, CRASH, SMALL_VALUES, Moment
+from subscribers import WEBSOCKET, Subscriber
 from topologies import Cluster, Routed
 
 MEGABYTE = 1 << 20
@@ -139,3 +141,16 @@ def test_open_transaction_counts_towards_the_limit(cell):
             break
     expect_equal(client.receive(), CLOSED, "the connection")
     expect_equal(cell.connect(gate).call("SET", cell.key(), b"x" * MEGABYTE), "OK", "SET of another client")
+
+
+@promise(CALM, [HTTP], megabytes=["3", "20"])
+def test_websocket_says_that_a_command_with_too_large_a_reply_was_run(cell, megabytes):
+    """The smaller reply fits into memory, but not as JSON."""
+    gate = cell.own_gate({"memory.max": "8mb"})
+    key = f"{cell.layout.client_prefix(cell.home)}large-frame-{megabytes}"
+    cell.home.master.direct.must("SETRANGE", key, int(megabytes) * MEGABYTE, "x")
+    client = Subscriber(cell, gate, "SUBSCRIBE", key, WEBSOCKET)
+    client.send_frame("GETDEL", key)
+    eventually(lambda: client.has_received(" run") or client.has_ended)
+    expect(b"the command was run" in client.received and b'":503' not in client.received, client.received[-300:])
+    expect_equal(cell.home.master.direct.call("EXISTS", key), 0, "the number of such keys")
