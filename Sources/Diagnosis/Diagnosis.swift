@@ -5,10 +5,17 @@ package enum Diagnosis {
     /// Returns the findings, the worst first.
     ///
     /// - Parameter outage: why the process serves no pool at all.
-    package static func findings(_ pools: [PoolEvidence], outage: String? = nil, refusedDocuments: [String] = []) -> [Finding] {
+    package static func findings(_ pools: [PoolEvidence], outage: String? = nil, isDraining: Bool = false, refusedDocuments: [String] = [])
+        -> [Finding]
+    {
         let process = FindingList()
-        if let outage { process.add(.notServing, .critical, outage, cure: "send clients to another instance, and see the log") }
-        for refusal in refusedDocuments { process.add(.documentRefused, .warning, refusal, cure: "correct Mastergate's access to Kubernetes") }
+        if let outage {
+            let cure = isDraining ? "send clients to another instance" : "restore Mastergate's access to the Kubernetes API"
+            process.add(.notServing, .critical, outage, cure: cure)
+        }
+        for refusal in refusedDocuments {
+            process.add(.documentRefused, .warning, refusal, cure: "let Mastergate's service account get, list and watch that resource")
+        }
         return (process.all + pools.flatMap(findings(of:))).sorted { $0.severity > $1.severity }
     }
 
@@ -25,10 +32,12 @@ package enum Diagnosis {
         let list = FindingList(pool: pool.settings.name, ceiling: pool.isOnlyMirror ? .warning : .critical)
         ServiceRules(pool: pool, list: list).apply()
         if pool.settings.source == .sentinels { SentinelRules(pool: pool, list: list).apply() }
-        for group in pool.groups {
+        for group in pool.groups where group.master.vitals?.isSentinel != true {
             ServerRules(pool: pool, group: group, list: list).apply()
             SuccessionRules(pool: pool, group: group, list: list).apply()
         }
+        RightsRules(pool: pool, list: list).apply()
+        OutageRules(pool: pool, list: list).apply()
         return list.all
     }
 }

@@ -5,12 +5,10 @@ import Settings
 /// What `mastergate doctor` prints.
 package struct DoctorReport {
     private let pools: [PoolEvidence]
-    private let settings: Settings
     private let findings: [Finding]
 
     package init(_ pools: [PoolEvidence], _ settings: Settings) {
         self.pools = pools
-        self.settings = settings
         let documents = FindingList()
         if settings.kubernetes != nil {
             documents.add(.notChecked, .unchecked, "pools from the Kubernetes API are not checked", cure: "ask an instance with `mastergate status`")
@@ -34,7 +32,7 @@ package struct DoctorReport {
         let heading = ["\(pool.settings.name):"]
         guard pool.settings.routes.isEmpty else { return heading + pool.settings.routes.map { "  keys \($0.prefix)* go to \($0.pool)" } }
         let servers = pool.groups.flatMap { ["  master \($0.master.address)"] + $0.replicas.map { "    replica \($0.address)" } }
-        let forecast = FailoverForecast(pool, settings)
+        let forecast = FailoverForecast(pool)
         let unknown =
             pool.failsOver ? "The duration of a failover is not checked." : "Without sentinels or a cluster, nothing replaces a dead master."
         let duration = forecast.failoverMilliseconds.map { "A failover takes about \(Self.seconds($0)), unless a finding prevents it." } ?? unknown
@@ -45,7 +43,7 @@ package struct DoctorReport {
     }
 
     private func object(_ pool: PoolEvidence) -> String {
-        let forecast = FailoverForecast(pool, settings)
+        let forecast = FailoverForecast(pool)
         let masters = pool.groups.map {
             "{\"address\":\(FindingText.quoted($0.master.address)),\"replicas\":\(Self.array($0.replicas.map(\.address)))}"
         }
@@ -62,5 +60,5 @@ package struct DoctorReport {
 
     private static func array(_ texts: [String]) -> String { "[\(texts.map(FindingText.quoted).joined(separator: ","))]" }
 
-    private static func seconds(_ milliseconds: Int) -> String { "\((milliseconds + 999) / 1000) s" }
+    private static func seconds(_ milliseconds: Int) -> String { "\(FailoverForecast.seconds(milliseconds)) s" }
 }

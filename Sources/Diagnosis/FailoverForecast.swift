@@ -1,5 +1,3 @@
-import Settings
-
 /// How long clients wait when a master dies, by the timers of the sentinels or the cluster.
 package struct FailoverForecast {
     /// An election in one round, and the promotion.
@@ -12,10 +10,13 @@ package struct FailoverForecast {
     package let holdMilliseconds: Int
     package var clientTimeoutMilliseconds: Int { holdMilliseconds + Self.marginMilliseconds }
 
-    package init(_ pool: PoolEvidence, _ settings: Settings) {
+    package init(_ pool: PoolEvidence) {
         let timer = (pool.cluster.map(\.nodeTimeoutMilliseconds) ?? pool.topology.downAfterMilliseconds).map { min(max(0, $0), 1 << 40) }
         // A cluster's masters take up to half the timeout more to share their suspicion.
         failoverMilliseconds = timer.map { $0 + (pool.cluster == nil ? 0 : $0 / 2) + Self.electionMilliseconds }
-        holdMilliseconds = pool.topology.holdMilliseconds ?? settings.failover.holdMilliseconds
+        holdMilliseconds = pool.holdMilliseconds
     }
+
+    /// Rounds up.
+    static func seconds(_ milliseconds: Int) -> Int { (milliseconds + 999) / 1000 }
 }

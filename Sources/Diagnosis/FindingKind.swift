@@ -1,8 +1,11 @@
+import Observability
+
 /// The ids of all findings. Alerts and scripts match them, so they never change.
 package enum FindingKind: String {
     case notServing = "not-serving"
     case documentRefused = "document-refused"
     case noMaster = "no-master"
+    case unknownMaster = "unknown-master"
     case slotsUnserved = "slots-unserved"
     case loading
     case slowMaster = "slow-master"
@@ -28,18 +31,29 @@ package enum FindingKind: String {
     case userMissing = "user-missing"
     case masterauth
     case addressUnreachable = "address-unreachable"
+    case fewReplicas = "few-replicas"
+    case shortHold = "short-hold"
 
     case noPersistence = "no-persistence"
     case writesUnprotected = "writes-unprotected"
     case confirmationLimited = "confirmation-limited"
     case rightsMissing = "rights-missing"
+    case commandMissing = "command-missing"
     case notChecked = "not-checked"
 
-    /// Whether a planned failover would begin, and end badly.
-    package var spoilsFailover: Bool { self == .userMissing || self == .masterauth || self == .addressUnreachable }
+    /// Returns whether `finding` says that a planned failover would begin, and end badly.
+    package static func spoilsFailover(_ finding: Finding) -> Bool {
+        // A critical `min-replicas` is about the present master, which a failover may cure.
+        let kinds: [FindingKind?] = [.userMissing, .masterauth, .addressUnreachable, .minReplicas]
+        return finding.severity == .warning && kinds.contains(FindingKind(rawValue: finding.id))
+    }
 
     /// Whether the log has had a line about the event itself, the moment that it happened.
     package var isLoggedAsEvent: Bool {
-        [.notServing, .documentRefused, .noMaster, .loading, .slowMaster, .moveStuck, .paused, .sentinelDown, .sentinelsDisarmed].contains(self)
+        switch self {
+        case .notServing, .documentRefused, .noMaster, .unknownMaster, .loading, .slowMaster, .moveStuck, .paused: true
+        case .sentinelDown, .sentinelsDisarmed, .shortHold: true
+        default: false
+        }
     }
 }

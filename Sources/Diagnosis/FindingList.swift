@@ -11,8 +11,12 @@ final class FindingList {
         self.ceiling = ceiling
     }
 
+    func has(_ kind: FindingKind) -> Bool { all.contains { $0.id == kind.rawValue } }
+
     func add(_ kind: FindingKind, _ severity: Finding.Severity, at server: String = "", _ problem: String, cure: String) {
         let finding = Finding(id: kind.rawValue, severity: min(severity, ceiling), pool: pool, server: server, problem: problem, cure: cure)
-        if !all.contains(finding) { all.append(finding) }
+        guard !all.contains(finding) else { return }
+        // The outage leads the list, although it is found after its causes.
+        all.insert(finding, at: kind == .noMaster ? 0 : all.count)
     }
 }

@@ -20,19 +20,30 @@ package struct PoolEvidence {
         package let report: SentinelReport?
         /// Nil if the sentinel refuses INFO.
         let isInTilt: Bool?
+        /// Why the sentinel cannot be used, if that is known.
+        let trouble: String?
 
-        package init(address: String, report: SentinelReport?, isInTilt: Bool?) {
+        package init(address: String, report: SentinelReport?, isInTilt: Bool?, trouble: String?) {
             self.address = address
             self.report = report
             self.isInTilt = isInTilt
+            self.trouble = trouble
         }
     }
 
     package let settings: Settings.Pool
-    package let topology: Topology
+    package var topology: Topology
+    /// How long commands wait for a master.
+    let holdMilliseconds: Int
     package var cluster: ClusterState?
     /// Why the pool cannot be used; nil if it can.
     package var outage: String?
+    /// Whether Redis refuses the login of the connections for clients.
+    package var areLinksRefused = false
+    /// The masters that the sentinels monitor, if the pool's master is not among them.
+    package var otherMasterNames: [String]?
+    /// The servers at which a master is sought in vain.
+    package var candidates: [ServerEvidence] = []
     package var moveProblem: String?
     /// The masters that have had a checkup, with their replicas.
     package var groups: [Group] = []
@@ -43,9 +54,10 @@ package struct PoolEvidence {
     package var isOnlyMirror = false
     package var dropsCopies = false
 
-    package init(_ settings: Settings.Pool, _ topology: Topology) {
+    package init(_ settings: Settings.Pool, _ topology: Topology, holdMilliseconds: Int) {
         self.settings = settings
         self.topology = topology
+        self.holdMilliseconds = holdMilliseconds
     }
 
     var failsOver: Bool { settings.source == .sentinels || cluster != nil }

@@ -34,7 +34,7 @@ package struct RequiredRights: Equatable {
             if isCluster { watch += Self.needed("failover.empty_master", "cluster|failover") }
         }
         guard writes.areConfirmed else { return }
-        let key = "__mastergate:x"
+        let key = RedisRight.markerKey
         let purpose = "writes.confirm"
         watch += Self.needed(
             purpose, "role", "info", "wait 0 1", "set \(key) 1", "pexpire \(key) 0", "pexpiretime \(key)", "select 0", "client|kill id 0")

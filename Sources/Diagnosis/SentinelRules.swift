@@ -6,17 +6,15 @@ struct SentinelRules {
     let list: FindingList
 
     private var name: String { pool.settings.masterName }
+    private var reports: [SentinelReport] { pool.sentinels.compactMap(\.report) }
 
     func apply() {
-        guard pool.topology.master != nil else { return }
-        checkQuorum()
+        // Until the first checkup, the sentinels may just not have answered yet.
+        guard pool.topology.master != nil || !pool.sentinels.isEmpty || pool.otherMasterNames != nil else { return }
+        if let names = pool.otherMasterNames { noteUnknownMaster(among: names) } else { checkQuorum() }
         pool.sentinels.forEach(check)
-        for sentinel in pool.topology.sentinels where sentinel.isAnswering && sentinel.isContradicting {
-            list.add(
-                .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names another master than the majority",
-                cure: "restore its network, or correct its line `sentinel monitor`")
-        }
-        let reports = pool.sentinels.compactMap(\.report)
+        checkAgreement()
+        checkSuccessors()
         if reports.contains(where: { $0.lostPeerCount > 0 }) {
             list.add(
                 .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
@@ -25,6 +23,33 @@ struct SentinelRules {
         if !reports.isEmpty, reports.allSatisfy({ $0.peers.count < 2 }) {
             list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
         }
+    }
+
+    private func noteUnknownMaster(among names: [String]) {
+        let monitor = "run `SENTINEL MONITOR \(name) HOST PORT QUORUM` at each sentinel"
+        list.add(
+            .unknownMaster, pool.outage == nil ? .warning : .critical, TroubleCause.unknownMaster(name, known: names),
+            cure: names.first.map { "name a master that exists, as in `sentinel.master_names: \($0)`, or \(monitor)" } ?? monitor)
+    }
+
+    private func checkAgreement() {
+        guard let master = pool.topology.master?.endpoint else { return }
+        let quorum = reports.first { $0.monitored == master }?.quorum ?? pool.topology.majority
+        for sentinel in pool.topology.sentinels where sentinel.isAnswering && sentinel.isContradicting {
+            list.add(
+                .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names another master than the majority",
+                cure: "restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
+                    + "there, and set its auth-pass and timers again")
+        }
+    }
+
+    /// While the master answers, ``SuccessionRules`` asks the replicas themselves.
+    private func checkSuccessors() {
+        guard pool.outage != nil, pool.groups.first?.master.state.isServing != true, let master = reports.first?.monitored else { return }
+        guard !reports.flatMap(\.replicas).contains(where: { $0.isAnswering && $0.mayBePromoted }) else { return }
+        list.add(
+            .noReplica, .warning, at: "\(master)", "the sentinels reach no replica of \(master) that may be promoted",
+            cure: "start a replica, with a replica-priority above 0")
     }
 
     private func checkQuorum() {
@@ -36,7 +61,6 @@ struct SentinelRules {
         } else if let obstacle = pool.topology.failoverObstacle {
             list.add(.noQuorum, .warning, obstacle, cure: cure)
         } else {
-            let reports = pool.sentinels.compactMap(\.report)
             guard let first = reports.first, reports.allSatisfy({ $0.quorum > $0.peers.count + 1 }) else { return }
             list.add(.noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.peers.count + 1)", cure: cure)
         }
@@ -46,8 +70,8 @@ struct SentinelRules {
         let address = sentinel.address
         guard let report = sentinel.report else {
             return list.add(
-                .sentinelDown, .warning, at: address, "the sentinel \(address) does not answer",
-                cure: "start or restart it, and check sentinel.password; \(TroubleCause.announcedAddressCure)")
+                .sentinelDown, .warning, at: address, "the sentinel \(address) does not answer" + (sentinel.trouble.map { ": \($0)" } ?? ""),
+                cure: "start or restart that sentinel; if it runs, check its address, sentinel.password and sentinel.tls")
         }
         if sentinel.isInTilt == true {
             list.add(

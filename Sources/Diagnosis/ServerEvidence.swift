@@ -13,6 +13,9 @@ package struct ServerEvidence {
         package var hasRefusedForMemory = false
         package var hasFailedToSave = false
         package var hasAppendOnlyFile = false
+        package var isReplica = false
+        package var isSentinel = false
+        package var isClusterNode = false
         package var isLinkedToMaster = false
         package var hasPriority = true
         package var replicas: [String] = []
@@ -47,10 +50,15 @@ package struct ServerEvidence {
     package var demandsPassword = false
     package var refusedLogins: [RefusedLogin] = []
     package var missingRights: [String: [RedisRight]] = [:]
+    /// The commands that are renamed, or newer than the server.
+    package var unknownCommands: [RedisRight] = []
     /// Whether ACL DRYRUN is refused or unknown.
     package var hidesRights = false
 
     package init(address: String) { self.address = address }
+
+    /// How many replicas the server needs to take writes as a master. INFO tells only whether there is such a limit.
+    var replicaCountMin: Int { vitals?.goodReplicaCount == nil ? 0 : max(1, configuration["min-replicas-to-write"].flatMap { Int($0) } ?? 1) }
 
     var follows: Bool { state.isServing ? vitals?.isLinkedToMaster ?? isReportedOnline : isReportedOnline && !hasEverAnswered }
 }

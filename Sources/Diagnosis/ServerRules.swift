@@ -1,6 +1,6 @@
 import Observability
 
-/// Finds what is wrong with the servers' memory, disks, logins and rights.
+/// Finds what is wrong with the servers' roles, memory and disks.
 struct ServerRules {
     /// A full server hovers just below its limit, as its clients' buffers come and go.
     private static let nearlyFullShare = 0.95
@@ -12,12 +12,6 @@ struct ServerRules {
     private var master: String { group.master.address }
 
     func apply() {
-        for login in group.master.refusedLogins {
-            list.add(
-                .passwordRefused, login.hasWorked ? .warning : .critical, at: master,
-                "\(master) refuses \(login.settings)" + (login.hasWorked ? "; an earlier login is in use, which a restart forgets" : ""),
-                cure: "correct those settings, or set that password at the server with ACL SETUSER")
-        }
         if group.master.state.isServing, let vitals = group.master.vitals {
             checkRole(vitals)
             checkMemory(vitals)
@@ -25,14 +19,13 @@ struct ServerRules {
         }
         for server in [group.master] + group.replicas where server.state.isServing {
             checkDisk(of: server)
-            checkRights(at: server)
             noteGaps(at: server)
         }
     }
 
     /// A single configured server is used whatever its role.
     private func checkRole(_ vitals: ServerEvidence.Vitals) {
-        guard !pool.failsOver, group.replicas.isEmpty, vitals.isLinkedToMaster, pool.outage == nil else { return }
+        guard !pool.failsOver, group.replicas.isEmpty, vitals.isReplica, pool.outage == nil else { return }
         list.add(
             .noMaster, .critical, at: master, "\(master) is a replica, and refuses writes (READONLY)",
             cure: "name its master too in upstream or the pool's servers")
@@ -53,7 +46,7 @@ struct ServerRules {
 
     private func checkDurability(_ vitals: ServerEvidence.Vitals) {
         let configuration = group.master.configuration
-        if let good = vitals.goodReplicaCount, good < max(1, configuration["min-replicas-to-write"].flatMap { Int($0) } ?? 1) {
+        if let good = vitals.goodReplicaCount, good < group.master.replicaCountMin {
             list.add(
                 .minReplicas, .critical, at: master, "\(master) refuses writes (NOREPLICAS): it has fewer replicas than min-replicas-to-write",
                 cure: "start the replicas, or run `CONFIG SET min-replicas-to-write \(good)` there")
@@ -71,16 +64,6 @@ struct ServerRules {
         list.add(.saveFailed, .warning, at: server.address, "\(server.address) has failed to save to its disk", cure: ServiceRules.saveCure)
     }
 
-    private func checkRights(at server: ServerEvidence) {
-        for (user, rights) in server.missingRights.sorted(by: { $0.key < $1.key }) {
-            let purposes = Set(rights.map(\.purpose)).sorted().joined(separator: ", ")
-            list.add(
-                .rightsMissing, rights.allSatisfy(\.isOptional) ? .notice : .warning, at: server.address,
-                "the user \(user) at \(server.address) lacks rights for \(purposes)",
-                cure: "run `ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))` there")
-        }
-    }
-
     private func noteGaps(at server: ServerEvidence) {
         let lacksLogin = server.demandsPassword && pool.settings.redis.credentials == nil && pool.settings.redis.watchCredentials == nil
         let cure =
@@ -92,7 +75,10 @@ struct ServerRules {
             list.add(.notChecked, .unchecked, "persistence and masterauth are not checked: a server does not answer CONFIG GET", cure: cure)
         }
         if server.hidesRights {
-            list.add(.notChecked, .unchecked, "rights are not checked: a server does not answer ACL DRYRUN, which needs Redis 7", cure: cure)
+            let isOld = server.vitals.map { $0.majorVersion < 7 } ?? false
+            list.add(
+                .notChecked, .unchecked, "not all rights are checked: a server does not answer ACL DRYRUN",
+                cure: isOld ? "upgrade to Redis 7 or later" : cure)
         }
     }
 }

@@ -3,7 +3,10 @@ import Sentinel
 
 /// Finds what holds up a pool's commands now, from what the watch knows at every moment.
 struct ServiceRules {
+    static let loadingCure = "wait; INFO persistence shows the progress"
     static let saveCure = "free its disk or correct the rights to its dir, then run `BGSAVE` there"
+    /// For an election that takes a second round.
+    private static let holdMarginSeconds = 8
 
     let pool: PoolEvidence
     let list: FindingList
@@ -18,6 +21,18 @@ struct ServiceRules {
                 cure: "restore the mirror's server or mirror fewer commands, then copy the data again")
         }
         pool.writes.forEach(check)
+        checkHold()
+    }
+
+    private func checkHold() {
+        guard !pool.isOnlyMirror, let needed = FailoverForecast(pool).failoverMilliseconds, pool.holdMilliseconds < needed else { return }
+        let seconds = FailoverForecast.seconds(needed)
+        let timer = pool.cluster == nil ? "the sentinels' down-after-milliseconds" : "cluster-node-timeout"
+        // Whoever turns the hold off wants commands to fail at once.
+        list.add(
+            .shortHold, pool.holdMilliseconds == 0 ? .notice : .warning,
+            "a failover takes about \(seconds) s, which is longer than failover.hold, so commands will be refused meanwhile",
+            cure: "set `failover.hold: \(seconds + Self.holdMarginSeconds)s`, or lower \(timer)")
     }
 
     private func checkAvailability() {
@@ -27,10 +42,7 @@ struct ServiceRules {
                 .moveStuck, pool.outage == nil ? .warning : .critical, problem,
                 cure: "restore the target pool, then run `mastergate migrate` with --cutover or --abort")
         }
-        if let outage = pool.outage, pool.topology.masterState != .loading {
-            guard outage != pool.moveProblem else { return }
-            list.add(.noMaster, .critical, outage, cure: "unless a failover is under way, start the servers, and check addresses and passwords")
-        } else if pool.cluster == nil {
+        if pool.cluster == nil, pool.outage == nil || pool.topology.masterState == .loading {
             check(pool.topology.masterState, of: master, called: "the master")
         }
     }
@@ -38,7 +50,7 @@ struct ServiceRules {
     private func check(_ state: ServerState, of server: String, called name: String, detail: String = "") {
         let problem = "\(name) \(state.problem ?? "")\(detail)"
         switch state {
-        case .loading: list.add(.loading, .critical, at: server, problem, cure: "wait; INFO persistence shows the progress")
+        case .loading: list.add(.loading, .critical, at: server, problem, cure: Self.loadingCure)
         case .refusingWrites: list.add(.saveFailed, .critical, at: server, problem, cure: Self.saveCure)
         case .slow: list.add(.slowMaster, .warning, at: server, problem, cure: "look at its slow commands and its CPU; `SCRIPT KILL` ends a script")
         case .healthy, .unknown, .unreachable, .stranger: break
@@ -68,12 +80,10 @@ struct ServiceRules {
                 .writesUnprotected, areRefused ? .critical : .warning, at: writes.master, problem,
                 cure: "start a replica that can be promoted, or set writes.confirm: none")
         }
-        for concern in writes.concerns where writes.problem == nil {
+        for concern in writes.concerns where writes.problem == nil || concern.isFault {
             list.add(
-                .confirmationLimited, writes.lacksRights ? .warning : .notice, at: writes.master, "confirmed writes to \(writes.master): \(concern)",
-                cure: writes.lacksRights
-                    ? "grant the rights that `mastergate doctor --acl` prints"
-                    : "for the full guarantee, run Redis 7 or later with two replicas of equal priority, under three sentinels or in a cluster")
+                .confirmationLimited, concern.isFault ? .warning : .notice, at: writes.master,
+                "confirmed writes to \(writes.master): \(concern.text)", cure: concern.cure)
         }
     }
 }

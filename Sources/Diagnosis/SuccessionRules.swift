@@ -13,6 +13,7 @@ struct SuccessionRules {
         guard group.master.state.isServing else { return }
         guard pool.failsOver || !group.replicas.isEmpty else { return }
         checkCandidates()
+        checkReplicaCounts()
         group.replicas.forEach(check)
         ([group.master] + group.replicas).forEach(checkReplicationPassword)
     }
@@ -32,6 +33,31 @@ struct SuccessionRules {
             let setting = pool.cluster == nil ? "replica-priority 100" : "cluster-replica-no-failover no"
             list.add(.noReplica, .warning, at: master, "no replica of \(master) may be promoted", cure: "run `CONFIG SET \(setting)` at a replica")
         }
+    }
+
+    /// A new master has one replica fewer, until the former master returns.
+    private func checkReplicaCounts() {
+        let following: [ServerEvidence] = group.replicas.filter(\.follows)
+        // A list of fixed servers may leave replicas out.
+        let count = max(following.count, pool.failsOver ? 0 : group.master.vitals?.replicas.count ?? 0)
+        let successors: [ServerEvidence] = following.filter(mayTakeOver)
+        guard !successors.isEmpty else { return }
+        // The master is a successor in the failover after the next.
+        for server in successors + [group.master] where server.replicaCountMin >= count {
+            let failsAnyway = server.replicaCountMin > count
+            // ServerRules reports a master that refuses writes already.
+            if failsAnyway, server.address == master { continue }
+            list.add(
+                failsAnyway ? .minReplicas : .fewReplicas, .warning, at: server.address,
+                "whenever \(server.address) takes over\(failsAnyway ? "" : " from a dead master"), it will refuse writes: "
+                    + "fewer replicas are left than its min-replicas-to-write",
+                cure: "add replicas, or run `CONFIG SET min-replicas-to-write \(count - 1)` there")
+        }
+        let writes = pool.settings.redis.writes
+        guard count == 1, writes.areConfirmed, writes.refusesWithoutReplica else { return }
+        list.add(
+            .fewReplicas, .warning, at: master, "if \(master) dies, no replica is left to confirm writes, so they will be refused",
+            cure: "add a second replica, or set `writes.without_replica: accept`")
     }
 
     private func check(_ replica: ServerEvidence) {

@@ -37,19 +37,15 @@ package struct WriteLosses: Sendable {
 package struct WriteFacts: Sendable {
     package let master: String
     package let replicasInStep: [String]
-    /// What the promise needs and does not have, in words.
-    package let concerns: [String]
-    /// Whether Redis refuses a command that confirming needs.
-    package let lacksRights: Bool
+    package let concerns: [WriteConcern]
     private let refusesWithoutReplica: Bool
     /// Whether a replica in step can be promoted.
     private let hasSuccessor: Bool
 
     package init(
-        master: String, replicasInStep: [String], concerns: [String], lacksRights: Bool = false, refusesWithoutReplica: Bool = false,
+        master: String, replicasInStep: [String], concerns: [WriteConcern], refusesWithoutReplica: Bool = false,
         hasSuccessor: Bool = true
     ) {
-        self.lacksRights = lacksRights
         (self.refusesWithoutReplica, self.hasSuccessor) = (refusesWithoutReplica, hasSuccessor)
         (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
     }
@@ -63,6 +59,6 @@ package struct WriteFacts: Sendable {
     package var text: String {
         let bare = refusesWithoutReplica ? "wait for a replica, or are refused" : "are not protected"
         let state = replicasInStep.isEmpty ? bare : "wait for \(replicasInStep.joined(separator: ", "))"
-        return (["writes to \(master) \(state)"] + concerns).joined(separator: "; ")
+        return (["writes to \(master) \(state)"] + concerns.map(\.text)).joined(separator: "; ")
     }
 }

@@ -429,7 +429,7 @@ final class ClusterWatch: PoolWatch {
     private var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }
 
     /// Returns how long commands wait for the next master of some slots; nil if the configured time applies.
-    private func adaptedHold() -> Int? {
+    func adaptedHold() -> Int? {
         let timeout = nodeTimeoutMilliseconds
         return holdTime.adapted(to: failoverMilliseconds, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
     }

@@ -20,6 +20,7 @@ extension MasterWatch {
 
     /// Logs why a candidate is not adopted, but only if the reason is new: it is asked many times.
     func noteRefusal(_ claim: MasterClaim, _ text: String) {
+        refusedCandidate = claim.endpoint
         let refusal = "\(claim): \(text)"
         guard refusal != lastRefusal, refusalLines.takes(now: context.loop.nowMilliseconds) else { return }
         lastRefusal = refusal

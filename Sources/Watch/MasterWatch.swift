@@ -29,6 +29,8 @@ final class MasterWatch: PoolWatch {
     private var published: Topology?
     /// Why the candidate is not adopted, in words.
     var candidateTrouble: String?
+    /// The server that the sentinels name, and that has not confirmed being the master.
+    var refusedCandidate: Endpoint?
     var lastRefusal: String?
     /// Limits how many hellos per second trigger queries, because anyone who may publish on a server can forge them.
     private var helloPace = LinePace(linesMax: 10, milliseconds: 1000)
@@ -323,6 +325,7 @@ final class MasterWatch: PoolWatch {
     private func adopt(_ claim: MasterClaim) {
         closeProbes()
         candidateTrouble = nil
+        refusedCandidate = nil
         let old = topology.master
         topology.master = claim
         address = candidateAddress

@@ -43,6 +43,8 @@ final class SentinelConnection {
     var hasAnswered = false
     /// The names of masters that it does not monitor.
     var unmonitored: Set<String> = []
+    /// The names of the masters that it monitors; asked only if one is missing.
+    private(set) var monitoredNames: [String] = []
     /// The masters whose sentinels have endorsed it by majority. Seeds don't need this.
     var endorsedFor: Set<String> = []
     /// The latest claim, by master name.
@@ -209,7 +211,7 @@ final class SentinelConnection {
             isRefusing = true
         case .identified: isRefusing = false
         case .reported(let masterName, let report): reports[masterName] = report
-        case .monitors: break
+        case .monitors(let names): monitoredNames = names
         }
         delegate.sentinel(self, answered: answer)
     }

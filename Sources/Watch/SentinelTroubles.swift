@@ -70,6 +70,9 @@ struct SentinelTroubles {
 
     mutating func forget(_ address: SocketAddress) { standing[address] = nil }
 
+    /// Returns why the sentinel at `address` cannot be used; nil if no problem is known.
+    func words(of address: SocketAddress) -> String? { standing[address]?.words }
+
     /// Returns the most likely reason why the master was not found.
     func words(masterName: String) -> String? {
         if let words = unknownMasters[masterName] { return words }

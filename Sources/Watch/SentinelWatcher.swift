@@ -296,6 +296,20 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         if troubles.note(connection, text, context) { for master in masters { master.troubleChanged() } }
     }
 
+    /// The configured sentinels whose names lead to no address.
+    var unresolvedSeeds: [Endpoint] {
+        context.settings.sentinel.addresses.filter { seed in unresolved[seed] != nil && !connections.values.contains { $0.endpoint == seed } }
+    }
+
+    /// Returns the masters that the sentinels monitor; nil unless all sentinels that answer lack `masterName`.
+    func names(inPlaceOf masterName: String) -> [String]? {
+        let answering: [SentinelConnection] = connections.values.filter(\.isAnswering)
+        guard !answering.isEmpty, answering.allSatisfy({ $0.unmonitored.contains(masterName) }) else { return nil }
+        return Set(answering.flatMap(\.monitoredNames)).sorted()
+    }
+
+    func trouble(of sentinel: SentinelConnection) -> String? { troubles.words(of: sentinel.address) }
+
     /// Returns the most likely reason why `masterName` was not found; nil if no problem is known.
     func trouble(masterName: String) -> String? { troubles.words(masterName: masterName) }
 }

@@ -205,7 +205,7 @@ extension RealServers {
                 executable: Program.path,
                 ["--config", "\(groups[0].folder.path)/mastergate.yaml", "--listen", "second=127.0.0.1:\(secondPort)", "--failover-hold", "1s"],
                 in: groups[0].folder)
-            try Patience.wait("both pools") { try proxy.admin("/readyz").text == "ready\n" }
+            for name in ["first", "second"] { try Patience.wait("the pool \(name)") { try proxy.admin("/readyz?pool=\(name)").status == 200 } }
             #expect(try Self.port(behind: proxy.resp()) == groups[0].servers[0].port)
             #expect(try Self.port(behind: RESPClient(port: secondPort)) == groups[1].servers[0].port)
             let adopted = proxy.log.split(separator: "\n").filter { $0.contains("master adopted") }

@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import http.client
+import json
 
 import pytest
 from api_server import APIServer
@@ -50,6 +51,12 @@ class Deployment:
             response = connection.getresponse()
             return response.status, response.read().decode()
 
+    def findings(self):
+        return {finding["id"]: finding["severity"] for finding in json.loads(self.gate.admin("GET", "/status"))["findings"]}
+
+    def sees(self, name, severity):
+        wait_until(lambda: self.findings().get(name) == severity, f"{name} is found")
+
     def await_refusal(self, cause):
         wait_until(lambda: cause in self.readiness()[1] and self.readiness()[0] == 503, f"/readyz names {cause}")
         wait_until(lambda: not self.admits("old"), "the password is refused")
@@ -93,3 +100,11 @@ def test_nobody_is_let_in_while_the_right_is_lost(deploy):
     deployment.api.refusals.clear()
     deployment.gate.await_ready()
     wait_until(lambda: deployment.admits("old"), "the password is taken again")
+
+
+def test_findings_go_when_the_right_is_granted(deploy):
+    deployment = deploy(redisservices=403)
+    deployment.sees("not-serving", "critical")
+    deployment.sees("document-refused", "warning")
+    deployment.api.refusals.clear()
+    wait_until(lambda: not deployment.findings().keys() & {"not-serving", "document-refused"}, "the findings are gone")

@@ -5,6 +5,7 @@ import re
 import subprocess
 
 from clients import RESP2
+from gate import SETTINGS
 from matrix import expect, promise
 from migrations import Move
 from processes import PATIENCE, eventually
@@ -15,6 +16,10 @@ from topologies import OneServer
 
 def alone(**variants):
     return promise(CALM, [RESP2], where=lambda layout: layout is OneServer, **variants)
+
+
+def quotes(finding):
+    return re.findall("`(.*?)`", finding["cure"])
 
 
 class Clinic(Move):
@@ -28,7 +33,8 @@ class Clinic(Move):
 
     def doctor(self, *flags):
         file = self.workspace.subfolder(f"doctor-{next(self.run_numbers)}") / "mastergate.yaml"
-        file.write_text(json.dumps(self.settings))
+        settings = {"failover.hold": SETTINGS["failover.hold"]} | self.settings
+        file.write_text(json.dumps({name: value for name, value in settings.items() if value is not None}))
         result = self.run("doctor", "--config", file, *flags)
         expect("-secret" not in result.stdout + result.stderr, f"a password is shown: {result}")
         return result
@@ -38,22 +44,30 @@ class Clinic(Move):
         self.last = json.loads(self.gates[-1].admin("GET", "/status") if self.gates else self.doctor("--json").stdout)["findings"]
         return self.last
 
-    def find(self, name, server):
-        return next((each for each in self.findings() if each["id"] == name and (not server or each["server"] == server.address)), None)
+    def find(self, name, server, about):
+        named = [each for each in self.findings() if each["id"] == name and about in each["problem"]]
+        return [each for each in named if not server or each["server"] == server.address]
 
-    def sees(self, name, severity, server=None):
-        finding = eventually(lambda: self.find(name, server))
-        expect(finding and finding["severity"] == severity, f"no {severity} {name} among {self.last}")
-        return finding
+    def sees(self, name, severity, server=None, about="", cure=""):
+        found = eventually(lambda: [each for each in self.find(name, server, about) if each["severity"] == severity and cure in each["cure"]])
+        expect(found, f"no {severity} {name} about '{about}' with the cure '{cure}' among {self.last}")
+        return found[0]
 
-    def sees_no(self, name, server=None):
-        expect(eventually(lambda: not self.find(name, server)), f"{name} stays: {self.last}")
+    def sees_no(self, name, server=None, about=""):
+        expect(eventually(lambda: not self.find(name, server, about)), f"{name} stays: {self.last}")
 
-    def cure(self, finding, *daemons):
-        """Runs the command that the cure quotes."""
+    def cure(self, finding, *daemons, about=""):
+        """Runs the commands that the cure quotes."""
         for daemon in daemons:
-            daemon.direct.must(*re.search("`(.*?)`", finding["cure"])[1].replace("PASSWORD", PASSWORD).split())
-        self.sees_no(finding["id"], daemons[0] if finding["server"] == daemons[0].address else None)
+            for command in quotes(finding):
+                daemon.direct.must(*command.replace("PASSWORD", PASSWORD).split())
+        self.sees_no(finding["id"], next((daemon for daemon in daemons if daemon.address == finding["server"]), None), about)
+
+    def configure(self, finding, about=""):
+        """Takes the setting that the cure quotes."""
+        name, value = quotes(finding)[0].split(": ")
+        self.settings[name] = value
+        self.sees_no(finding["id"], about=about)
 
     def grant(self, pools):
         """Gives Mastergate users of its own, with just the rights that doctor prints. `pools` has the shards of each pool, in order."""

@@ -12,7 +12,7 @@ from processes import HOST, wait_until
 SETTINGS = {
     "threads": 1,
     "reload_on_change": False,
-    "failover.hold": "10m",
+    "failover.hold": "20m",
     "redis.connect_timeout": "1m",
     "redis.probe_timeout": "1m",
     "redis.command_timeout": "10m",

@@ -1,24 +1,19 @@
 """Each finding appears when a real set-up is broken, and goes with its cure."""
 
 import json
+import re
 import time
 
 from clients import is_error
-from clinic import Clinic, alone
+from clinic import Clinic, alone, quotes
 from groups import Group
-from matrix import expect, expect_equal
+from matrix import expect, expect_equal, needs_version
 from migrations import restart
 from processes import HOST, eventually, wait_until
 from selection import thorough
-from servers import PASSWORD, WATCHER, WRITER
+from servers import PASSWORD, WATCHER, WRITER, Sentinel, Server
 
 KINDS = ["sentinels", "cluster"]
-# The setting that breaks a master, and the severity.
-MISCONFIGURATIONS = {
-    "min-replicas": ("min-replicas-to-write", 2, "critical"),
-    "no-persistence": ("save", "", "notice"),
-    "masterauth": ("masterauth", "", "warning"),
-}
 
 
 @alone()
@@ -35,9 +30,11 @@ def test_sound_set_up_has_no_warning_and_stays_unchanged(cell):
 def test_misconfigured_servers(cell, kind):
     with Clinic(cell) as clinic:
         home = clinic.admit(kind, password=PASSWORD)
-        for name, (setting, value, severity) in MISCONFIGURATIONS.items():
-            home.master.direct.must("CONFIG", "SET", setting, value)
-            clinic.cure(clinic.sees(name, severity, home.master), home.master)
+        home.master.direct.must("CONFIG", "SET", "min-replicas-to-write", 2)
+        clinic.cure(clinic.sees("min-replicas", "critical", home.master), home.master)
+        clinic.cure(clinic.sees("no-persistence", "notice", home.master), home.master)
+        home.master.direct.must("CONFIG", "SET", "masterauth", "")
+        clinic.cure(clinic.sees("masterauth", "warning", home.master), home.master)
         home.master.direct.must("CONFIG", "SET", "maxmemory", 1000)
         clinic.sees("maxmemory", "critical", home.master)
         expect_equal(clinic.doctor().returncode, 2, "the exit status")
@@ -55,11 +52,14 @@ def test_logins_and_rights(cell, kind):
     with Clinic(cell) as clinic:
         home = clinic.admit(kind)
         clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1], "redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]}
-        for server, name, severity in [(home.master, "password-refused", "critical"), (home.replicas[0], "user-missing", "warning")]:
-            server.direct.must("ACL", "SETUSER", WRITER[0], "resetpass")
-            clinic.sees(name, severity, server)
-            server.direct.must("ACL", "SETUSER", WRITER[0], f">{WRITER[1]}")
-            clinic.sees_no(name)
+        home.master.direct.must("ACL", "SETUSER", WRITER[0], "resetpass")
+        clinic.sees("password-refused", "critical", home.master)
+        home.master.direct.must("ACL", "SETUSER", WRITER[0], f">{WRITER[1]}")
+        clinic.sees_no("password-refused")
+        home.replicas[0].direct.must("ACL", "SETUSER", WRITER[0], "resetpass")
+        clinic.sees("user-missing", "warning", home.replicas[0])
+        home.replicas[0].direct.must("ACL", "SETUSER", WRITER[0], f">{WRITER[1]}")
+        clinic.sees_no("user-missing")
         clinic.settings["writes.confirm"] = "replicas"
         home.master.direct.must("ACL", "SETUSER", WATCHER[0], "-wait", "-config")
         clinic.sees("not-checked", "unchecked")
@@ -108,7 +108,7 @@ def test_slow_paused_dead_and_loading_master(cell):
         clinic.sees_no("paused")
         master.direct.pipeline(["DEBUG", "POPULATE", 1000, "key", 2000], ["SAVE"])
         master.kill()
-        clinic.sees("no-master", "critical")
+        clinic.sees("no-master", "critical", cure="start ")
         master.start()
         clinic.sees("loading", "critical")
         master.direct.must("CONFIG", "SET", "key-load-delay", 0)
@@ -133,13 +133,11 @@ def test_cluster_that_serves_nothing_is_red(cell):
 def test_misconfigured_sentinel(cell):
     with Clinic(cell) as clinic:
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
-        clinic.sees("few-voters", "notice")
-        for name, quorum in [("no-quorum", 2), ("sentinels-disarmed", 1001)]:
-            sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", quorum)
-            clinic.sees(name, "warning")
-            expect_equal(clinic.doctor().returncode, 1, "the exit status")
-            sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
-            clinic.sees_no(name)
+        sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
+        clinic.sees("no-quorum", "warning", cure="lower the quorum")
+        expect_equal(clinic.doctor().returncode, 1, "the exit status")
+        sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
+        clinic.sees_no("no-quorum")
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "auth-pass", "")
         restart(sentinel)
         clinic.cure(clinic.sees("sentinel-blind", "warning"), sentinel)
@@ -148,6 +146,7 @@ def test_misconfigured_sentinel(cell):
 @alone()
 @thorough
 def test_frozen_and_dead_sentinel(cell):
+    needs_version(7, 0, feature="SENTINEL DEBUG")
     with Clinic(cell) as clinic, Group(cell) as group:
         *others, victim = group.sentinels
         clinic.settings = {"sentinel.addresses": [sentinel.address for sentinel in others]}
@@ -157,7 +156,8 @@ def test_frozen_and_dead_sentinel(cell):
         time.sleep(2)
         victim.process.thaw()
         clinic.sees("sentinel-tilt", "warning", victim)
-        restart(victim)
+        # The cure is to wait, which this shortens.
+        victim.direct.must("SENTINEL", "DEBUG", "tilt-period", 1000)
         clinic.sees_no("sentinel-tilt")
         clinic.sees_no("sentinel-down")
         victim.kill()
@@ -174,7 +174,6 @@ def test_replica_out_of_reach_or_dead(cell, kind):
         del clinic.settings["redis.address_map"]
         clinic.sees_no("address-unreachable")
         clinic.settings["writes.confirm"] = "replicas"
-        clinic.sees("confirmation-limited", "notice", home.master)
         home.stop_replication()
         clinic.sees("replica-down", "notice", replica)
         clinic.sees("writes-unprotected", "critical", home.master)
@@ -210,3 +209,136 @@ def test_stuck_mirror(cell):
         clinic.sees("mirror-stuck", "warning")
         mirror.master.process.thaw()
         clinic.sees_no("mirror-stuck")
+
+
+@alone()
+def test_console_forces_a_failover(cell):
+    with Clinic(cell) as clinic:
+        clinic.admit("sentinels").replicas[0].direct.must("CONFIG", "SET", "min-replicas-to-write", 2)
+        gate = clinic.serve()
+        clinic.sees("min-replicas", "warning")
+        expect("min-replicas-to-write" in str(gate.command("FAILOVER")), "the failover is not refused")
+        expect(eventually(lambda: not is_error(gate.command("FAILOVER", "mymaster", "force"))), "the forced failover fails")
+
+
+@alone(kind=KINDS)
+def test_limits_that_a_failover_would_exceed(cell, kind):
+    with Clinic(cell) as clinic:
+        home = clinic.admit(kind)
+        for server in home.servers:
+            server.direct.must("CONFIG", "SET", "min-replicas-to-write", 1)
+            clinic.cure(clinic.sees("few-replicas", "warning", server), server)
+        clinic.settings["writes.confirm"] = "replicas"
+        clinic.configure(clinic.sees("few-replicas", "warning", home.master))
+        clinic.settings["failover.hold"] = "2s"
+        clinic.configure(clinic.sees("short-hold", "warning"))
+        # The default hold grows with the timers, up to a limit under sentinels.
+        clinic.settings["failover.hold"] = None
+        if kind == "sentinels":
+            home.sentinel.direct.must("SENTINEL", "SET", "mymaster", "down-after-milliseconds", 60000)
+        clinic.sees_no("short-hold")
+
+
+@alone()
+def test_renamed_command(cell):
+    with Clinic(cell) as clinic:
+        master = clinic.admit("server", renamed=[("PEXPIREAT", "")]).master
+        clinic.settings["writes.confirm"] = "replicas"
+        clinic.sees("command-missing", "warning", master, cure="without a rename-command for PEXPIREAT")
+        master.kill()
+        master.configuration.remove('rename-command PEXPIREAT ""')
+        master.start()
+        clinic.sees_no("no-master")
+        clinic.sees_no("command-missing")
+
+
+@alone()
+@thorough
+def test_small_set_up_grows_to_the_full_guarantee(cell):
+    needs_version(7, 0, feature="the full guarantee")
+    with Clinic(cell) as clinic:
+        home = clinic.admit("sentinels")
+        clinic.settings |= {"writes.confirm": "replicas", "failover.empty_master": "serve"}
+        clinic.configure(clinic.sees("confirmation-limited", "notice", about="restarts empty"), about="restarts empty")
+        clinic.sees("confirmation-limited", "notice", cure="add a second replica")
+        home.replicas.append(Server(clinic.workspace, configuration=[f"replicaof {HOST} {home.master.port}"]))
+        home.replicas[-1].start()
+        home.settle()
+        clinic.cure(clinic.sees("confirmation-limited", "notice", about="diskless"), *home.servers, about="diskless")
+        clinic.sees("few-voters", "notice", cure="run three sentinels")
+        for _ in range(2):
+            Sentinel(clinic.workspace, "mymaster", home.master, home.replicas).start()
+        clinic.sees_no("few-voters")
+        clinic.sees_no("confirmation-limited")
+
+
+@alone()
+@thorough
+def test_sentinel_with_another_master(cell):
+    with Clinic(cell) as clinic, Group(cell) as group:
+        stray = Sentinel(clinic.workspace, "mymaster", clinic.admit("server").master, [])
+        stray.start()
+        clinic.settings = {"sentinel.addresses": [sentinel.address for sentinel in [*group.sentinels, stray]]}
+        clinic.cure(clinic.sees("sentinel-disagrees", "warning", stray), stray)
+        expect(stray.names(group.master), "the sentinel names another master")
+
+
+@alone()
+@thorough
+def test_migration_that_is_cut_short(cell):
+    with Clinic(cell) as clinic:
+        clinic.arrange("sentinels")
+        run, stop = clinic.start_until("pause")
+        run.kill()
+        stop.close()
+        finding = clinic.sees("sentinels-disarmed", "warning")
+        clinic.migrate(quotes(finding)[0].removeprefix("mastergate migrate "))
+        clinic.sees_no("sentinels-disarmed")
+        clinic.target.kill()
+        clinic.sees("move-stuck", "critical", cure="restore the target pool")
+        restart(clinic.target)
+        clinic.migrate("--cutover")
+        clinic.sees_no("move-stuck")
+
+
+@alone(kind=["server", *KINDS])
+@thorough
+def test_no_master_for_a_wrong_password(cell, kind):
+    with Clinic(cell) as clinic:
+        master = clinic.admit(kind, password=PASSWORD).master
+        clinic.settings["redis.password"] = "wrong-secret"
+        clinic.sees("password-refused", "critical", master)
+        expect("[password-refused]" in clinic.last[0]["cure"], f"the first finding: {clinic.last[0]}")
+        clinic.settings["redis.password"] = PASSWORD
+        clinic.sees_no("no-master")
+
+
+@alone()
+@thorough
+def test_no_master_for_lack_of_the_right_sentinel(cell):
+    with Clinic(cell) as clinic:
+        sentinel = clinic.admit("sentinels").sentinel
+        clinic.settings = {"upstream": sentinel.address}
+        clinic.sees("no-master", "critical", cure="to sentinel.addresses")
+        expect_equal([finding["id"] for finding in clinic.last], ["no-master"], "the findings")
+        clinic.settings = {"sentinel.addresses": [sentinel.address], "sentinel.master_names": "typo"}
+        clinic.configure(clinic.sees("unknown-master", "critical", about="they know: mymaster"))
+        sentinel.kill()
+        clinic.sees("sentinel-down", "warning", sentinel, about="nobody listens")
+        expect_equal([finding["id"] for finding in clinic.last], ["no-master", "no-quorum", "sentinel-down"], "the findings")
+        sentinel.start()
+        clinic.sees_no("no-master")
+
+
+@alone(kind=KINDS)
+@thorough
+def test_demo_has_no_warning(cell, kind):
+    with Clinic(cell) as clinic:
+        demo = clinic.workspace.start([cell.scene.program, "demo", *(["--cluster"] if kind == "cluster" else [])], clinic.workspace.folder)
+        admin = wait_until(lambda: demo.assert_alive() or re.search(r"Watch: +http://(.*?)/", demo.log.read_text()), "the demo stands")[1]
+
+        def findings():
+            return json.loads(clinic.run("status", "--json", "--admin", admin).stdout)["findings"]
+
+        # This notice shows that the servers have had their checkup.
+        expect(eventually(lambda: {(each["id"], each["severity"]) for each in findings()} == {("no-persistence", "notice")}), findings())

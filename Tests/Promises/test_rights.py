@@ -1,9 +1,10 @@
 """Each feature works with just the rights that `mastergate doctor --acl` prints."""
 
-from clinic import Clinic, alone
+from clinic import Clinic, alone, quotes
 from matrix import expect, expect_equal
 from migrations import output_of
 from processes import HOST, eventually
+from servers import WRITER
 
 FEATURES = {
     "plain": {},
@@ -61,3 +62,20 @@ def test_move_to_a_standalone_route_needs_no_other_rights(cell):
         clinic.settings = restricted
         expect_equal(work(clinic).call("GET", "key:1"), "value:1", "a moved key")
         expect_no_refusal([clinic.old, *clinic.new.shards])
+
+
+@alone(kind=["sentinels", "cluster"], dry_run=["allowed", "refused"])
+def test_doctor_finds_each_needed_right_and_changes_nothing(cell, kind, dry_run):
+    needed = {"role", "info", "wait", "set", "pexpire", "pexpireat", "pexpiretime", "select", "client|kill", "client|pause"}
+    needed |= {"asking", "readonly", "cluster|failover"} if kind == "cluster" else {"client|tracking"}
+    with Clinic(cell) as clinic:
+        home = clinic.admit(kind)
+        clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1], "writes.confirm": "replicas"}
+        clinic.settings |= FEATURES["replicas" if kind == "cluster" else "cache"]
+        for server in home.servers:
+            server.direct.must("ACL", "SETUSER", WRITER[0], "+acl" if dry_run == "allowed" else "-acl")
+        home.master.direct.must("ACL", "SETUSER", WRITER[0], *(f"-{command}" for command in needed))
+        finding = clinic.sees("rights-missing", "critical", home.master)
+        expect_equal({rule[1:] for rule in quotes(finding)[0].split() if rule[0] == "+"}, needed, "the missing rights")
+        clinic.cure(finding, home.master)
+        expect_equal([home.master.direct.call("DBSIZE"), home.master.info("replication")["role"]], [0, "master"], "the keys and the role")

@@ -124,7 +124,7 @@ enum StatusPage {
             }.joined(separator: ",")
         }
         let confirmed = writes.map {
-            "{\"master\":\(quoted([$0.master])),\"replicas_in_step\":[\(quoted($0.replicasInStep))],\"concerns\":[\(quoted($0.concerns))]}"
+            "{\"master\":\(quoted([$0.master])),\"replicas_in_step\":[\(quoted($0.replicasInStep))],\"concerns\":[\(quoted($0.concerns.map(\.text)))]}"
         }
         let lost = losses.last.map {
             "{\"master\":\(quoted([$0.master])),\"bytes\":\($0.bytes),\"since_ms\":\($0.sinceMilliseconds),\"at_ms\":\($0.atMilliseconds)}"

@@ -32,7 +32,8 @@ final class Health {
             evidence.dropsCopies = droppingPools.contains(pool.context.pool)
             return evidence
         }
-        return Diagnosis.findings(pools, outage: Readiness.problemOfProcess(control), refusedDocuments: control.documents?.refusals ?? [])
+        return Diagnosis.findings(
+            pools, outage: Readiness.problemOfProcess(control), isDraining: control.isDraining, refusedDocuments: control.documents?.refusals ?? [])
     }
 
     func start() { timer = LoopTimer(control.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in timePassed() } }
@@ -45,7 +46,7 @@ final class Health {
         let waiting: Polls.Count = { $0(pool.checkup.isWaiting ? 1 : 0) }
         control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.patienceMilliseconds, of: waiting) { [self] _ in
             let findings = Diagnosis.findings([inspector.evidence(of: pool, isFinal: true)])
-            done(findings.first { $0.severity >= .warning && FindingKind(rawValue: $0.id)?.spoilsFailover == true })
+            done(findings.first(where: FindingKind.spoilsFailover))
         }
     }
 
@@ -60,7 +61,7 @@ final class Health {
         }
         let round = tick / Self.ticksPerRound
         // A cure shows in the next round.
-        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .rightsMissing, .minReplicas].map(\.rawValue)
+        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .rightsMissing, .minReplicas, .fewReplicas].map(\.rawValue)
         let awaitingCure = Set(findings.filter { $0.severity >= .warning && audited.contains($0.id) }.map(\.pool))
         for pool in control.pools.current {
             let isAuditDue = round.isMultiple(of: Self.roundsPerAudit) || awaitingCure.contains(pool.name)

@@ -22,8 +22,9 @@ package final class Checkup {
     /// The masters in the last round. What a server has said in another role is outdated.
     private var masters: Set<Endpoint> = []
     private(set) var hasBegun = false
-    /// The default user is seldom restricted, so a running instance spares Redis those questions.
-    var auditsDefaultUser = false
+    /// Whether to audit the default user, which is seldom restricted, and to try commands where ACL DRYRUN is refused. A running instance
+    /// spares Redis both.
+    var isThorough = false
 
     init(_ pool: WatchedPool) { self.pool = pool }
 
@@ -40,11 +41,11 @@ package final class Checkup {
         hasBegun = true
         let groups = pool.watch.replicaGroups
         masters = Set(groups.compactMap(\.master))
-        let endpoints = masters.union(groups.flatMap(announcedReplicas))
+        let endpoints = masters.union(groups.flatMap(announcedReplicas)).union(candidates)
         for endpoint in Set(servers.keys).subtracting(endpoints) { servers.removeValue(forKey: endpoint)?.stop() }
         let accounts = accounts
         for endpoint in endpoints {
-            let server = servers[endpoint] ?? ServerCheckup(pool.context, endpoint)
+            let server = servers[endpoint] ?? ServerCheckup(pool.context, endpoint, triesRights: isThorough)
             servers[endpoint] = server
             server.ask(accounts, depth: depth)
         }
@@ -81,6 +82,18 @@ package final class Checkup {
         return PoolEvidence.Group(master: master.evidence, replicas: replicas.sorted { $0.address < $1.address })
     }
 
+    var evidenceOfCandidates: [ServerEvidence] { candidates.compactMap { servers[$0]?.evidence }.sorted { $0.address < $1.address } }
+
+    /// The servers at which the watch looks for a master in vain. A server that only some sentinel names must not get the passwords.
+    private var candidates: [Endpoint] {
+        let lacksMaster = pool.watch.topology.master == nil
+        if let watch = pool.watch as? ClusterWatch, lacksMaster || watch.cluster?.unservedSlotCount != 0 {
+            return watch.nodes.values.filter { $0.id == nil && $0.trouble != nil }.map(\.endpoint)
+        }
+        guard lacksMaster else { return [] }
+        return (pool.watch as? MasterWatch)?.refusedCandidate.map { [$0] } ?? pool.settings.source.servers
+    }
+
     /// A cluster's groups lack the replicas that have never answered.
     private func announcedReplicas(of group: ReplicaGroup) -> [Endpoint] {
         guard let cluster = pool.watch as? ClusterWatch, let links = group.master.flatMap({ cluster.nodes[$0]?.links }),
@@ -95,7 +108,7 @@ package final class Checkup {
         let links = ChangingLogin.Login(context.settings.redis.credentials)
         let watch = context.redisLogin.configured
         func account(_ settings: String, _ login: ChangingLogin.Login, _ rights: [RedisRight]) -> ServerAudit.Account {
-            ServerAudit.Account(settings: settings, login: login, rights: login.user != nil || auditsDefaultUser ? rights : [])
+            ServerAudit.Account(settings: settings, login: login, rights: login.user != nil || isThorough ? rights : [])
         }
         guard links != watch else { return [account(context.linkCredentials, links, rights.links + rights.watch)] }
         // Without a password, clients log in as users that Mastergate does not know beforehand.

@@ -58,12 +58,13 @@ package final class Examination {
             sentinels.askAll()
             return false
         }
-        return inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && pool.watch.topology.sentinels.allSatisfy(\.isAnswering)
+        let topology = pool.watch.topology
+        return inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && topology.sentinels.allSatisfy(topology.isAgreed)
     }
 
     private func beginCheckup() {
         for pool in examined {
-            pool.checkup.auditsDefaultUser = true
+            pool.checkup.isThorough = true
             pool.checkup.ask(.everything)
         }
         wait(until: { [self] in !examined.contains(where: \.checkup.isWaiting) }, then: loop.stop)
@@ -80,6 +81,11 @@ package final class Examination {
 
     private func evidence(of pool: WatchedPool) -> PoolEvidence {
         var evidence = inspector.evidence(of: pool, isFinal: true)
+        // The sentinels have had the whole discovery to agree.
+        let topology = evidence.topology
+        for (index, sentinel) in topology.sentinels.enumerated() where topology.master != nil && sentinel.claim != nil {
+            evidence.topology.sentinels[index].isContradicting = !topology.isAgreed(by: sentinel)
+        }
         guard pool.settings.redis.writes.areConfirmed, let arbiter = pool.watch as? any FailoverArbiter else { return evidence }
         evidence.writes = evidence.groups.compactMap { WriteConcerns.forecast(for: $0, arbiter) }
         return evidence

@@ -4,20 +4,30 @@ import EventLoop
 import Forwarding
 import RESP
 
-/// Tries one login at one server. That takes a connection of its own, because AUTH would change the user of the observer's.
+/// Tries one login at one server, and then commands as that user.
+///
+/// That takes a connection of its own, because AUTH would change the user of the observer's.
 final class LoginTrial: ReconnectingStreamDelegate {
-    private static let replyBytesMax = 4096
+    enum Outcome {
+        case refused
+        /// With a reply for each command.
+        case accepted([ReplyValue])
+    }
 
     private let login: ChangingLogin.Login
+    private let commands: [[String]]
+    private var received: [ReplyValue] = []
     private var stream: ReconnectingStream?
-    private var replies = ReplyStream(bytesMax: LoginTrial.replyBytesMax)
+    private var replies = ReplyStream(bytesMax: ObserverQuestions.replyBytesMax)
     private var deadline: LoopTimer?
-    private let answered: (_ isAccepted: Bool) -> Void
+    private let answered: (Outcome) -> Void
 
     var isOver: Bool { deadline == nil }
 
-    init(_ context: WatchContext, _ server: Endpoint, _ login: ChangingLogin.Login, answered: @escaping (_ isAccepted: Bool) -> Void) {
+    init(_ context: WatchContext, _ server: Endpoint, _ login: ChangingLogin.Login, commands: [[String]] = [], answered: @escaping (Outcome) -> Void)
+    {
         self.login = login
+        self.commands = commands
         self.answered = answered
         let options = context.redisConnectOptions(serverName: context.observers.serverName(of: server) ?? server.host)
         stream = ReconnectingStream(context, to: .name(server, isUrgent: false), peer: "server", backoff: nil, options: { options }, delegate: self)
@@ -30,13 +40,20 @@ final class LoginTrial: ReconnectingStreamDelegate {
         stream?.close()
     }
 
-    func streamOpened(_ stream: ReconnectingStream) { stream.send(OwnCommand.encode("AUTH", [login.user, login.password].compactMap { $0 })) }
+    func streamOpened(_ stream: ReconnectingStream) {
+        if login.password != nil { stream.send(OwnCommand.encode("AUTH", [login.user, login.password].compactMap { $0 })) }
+        for words in commands { stream.send(OwnCommand.encode(words[0].uppercased(), words.dropFirst().map { Array($0.utf8) })) }
+    }
 
     func stream(_ stream: ReconnectingStream, received bytes: UnsafeRawBufferPointer) {
         replies.append(bytes)
         do {
-            guard let reply = try replies.next() else { return }
-            answered(!ErrorText.refusesPassword(reply.errorText ?? ""))
+            let count = commands.count + (login.password == nil ? 0 : 1)
+            while received.count < count {
+                guard let reply = try replies.next() else { return }
+                received.append(reply)
+            }
+            answered(ErrorText.refusesPassword(received.first?.errorText ?? "") ? .refused : .accepted(received.suffix(commands.count)))
             close()
         } catch {
             close()

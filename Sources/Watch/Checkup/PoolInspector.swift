@@ -16,9 +16,13 @@ package struct PoolInspector {
 
     /// - Parameter isFinal: whether a server that has not answered yet counts as silent.
     package func evidence(of pool: WatchedPool, isFinal: Bool = false) -> PoolEvidence {
-        var evidence = PoolEvidence(pool.settings, pool.watch.topology)
+        let adaptedHold: Int? = (pool.watch as? ClusterWatch)?.adaptedHold() ?? pool.watch.topology.holdMilliseconds
+        var evidence = PoolEvidence(
+            pool.settings, pool.watch.topology, holdMilliseconds: adaptedHold ?? pool.context.settings.failover.holdMilliseconds)
         evidence.cluster = pool.watch.cluster
         evidence.outage = outage(of: pool)
+        evidence.areLinksRefused = pools.areLinksRefused(of: pool)
+        evidence.otherMasterNames = pool.sentinels?.names(inPlaceOf: pool.settings.masterName)
         evidence.moveProblem = moveProblem(of: pool)
         evidence.writes = pools.writeFacts(of: pool)
         let routes = pool.context.settings.pools.flatMap(\.routes)
@@ -26,12 +30,23 @@ package struct PoolInspector {
         guard pool.checkup.hasBegun else { return evidence }
         let groups = pool.watch.replicaGroups.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
         evidence.groups = groups.sorted { $0.master.address < $1.master.address }
-        let name = pool.settings.masterName
-        let sentinels = (pool.sentinels?.monitors(of: name) ?? []).map {
-            PoolEvidence.Witness(address: "\($0.address.endpoint)", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt)
-        }
-        evidence.sentinels = sentinels.sorted { $0.address < $1.address }
+        evidence.candidates = pool.checkup.evidenceOfCandidates
+        evidence.sentinels = witnesses(of: pool).sorted { $0.address < $1.address }
         return evidence
+    }
+
+    private func witnesses(of pool: WatchedPool) -> [PoolEvidence.Witness] {
+        guard let sentinels = pool.sentinels else { return [] }
+        let name = pool.settings.masterName
+        let resolved = sentinels.monitors(of: name).map {
+            PoolEvidence.Witness(
+                address: "\($0.address.endpoint)", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt,
+                trouble: sentinels.trouble(of: $0))
+        }
+        let unresolved = sentinels.unresolvedSeeds.map {
+            PoolEvidence.Witness(address: "\($0)", report: nil, isInTilt: nil, trouble: "the name is not known here: see sentinel.addresses")
+        }
+        return resolved + unresolved
     }
 
     /// Returns why `pool` cannot be used; nil if it can.
@@ -53,5 +68,12 @@ package struct PoolInspector {
         return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
     }
 
-    private func moveProblem(of pool: WatchedPool) -> String? { moves.first { $0.move.source.name == pool.settings.move?.origin }?.problem }
+    private func moveProblem(of pool: WatchedPool) -> String? {
+        guard let watch = moves.first(where: { $0.move.source.name == pool.settings.move?.origin }) else { return nil }
+        if let problem = watch.problem { return problem }
+        // A target that has never had a master is asked nothing, so the move's watch sees no error.
+        let target = watch.move.target.name
+        let lacksMaster = pools.current.contains { $0.name == target && $0.watch.topology.master == nil }
+        return lacksMaster && pool.context.routes.holds.contains(.move) ? "\(Hold.move.reason), but the pool \(target) has no master" : nil
+    }
 }

@@ -20,6 +20,7 @@ final class ServerAudit {
 
     private(set) var configuration: [String: String] = [:]
     private(set) var missingRights: [String: [RedisRight]] = [:]
+    private(set) var unknownCommands: [RedisRight] = []
     private(set) var hidesRights = false
     private var pending: ScriptedQuestions.Script = []
 
@@ -55,6 +56,7 @@ final class ServerAudit {
     private func askForRights(of account: Account) {
         for right in account.rights {
             ask(["ACL", "DRYRUN", account.user] + right.words) { audit, reply in
+                if reply.errorText?.hasPrefix("ERR Command") == true { audit.unknownCommands.append(right) }
                 if reply.errorText == nil, reply.text != "OK" { audit.missingRights[account.user, default: []].append(right) }
             }
         }

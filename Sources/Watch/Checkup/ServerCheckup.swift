@@ -7,6 +7,7 @@ import Sentinel
 final class ServerCheckup {
     private let context: WatchContext
     private let endpoint: Endpoint
+    private let triesRights: Bool
     private var interest: ServerInterest?
     private var known: ServerEvidence
     private var accounts: [ServerAudit.Account] = []
@@ -22,9 +23,10 @@ final class ServerCheckup {
     /// Whether a round has ended, if only by a timeout.
     private(set) var hasResult = false
 
-    init(_ context: WatchContext, _ endpoint: Endpoint) {
+    init(_ context: WatchContext, _ endpoint: Endpoint, triesRights: Bool) {
         self.context = context
         self.endpoint = endpoint
+        self.triesRights = triesRights
         known = ServerEvidence(address: "\(endpoint)")
         interest = context.observers.observe(endpoint, .information) { [weak self] in self?.received($0) }
     }
@@ -60,8 +62,8 @@ final class ServerCheckup {
         let tried = accounts.filter { $0.login.password != nil }
         refusedLogins.formIntersection(tried.map(\.settings))
         trials = tried.map { account in
-            LoginTrial(context, endpoint, account.login) { [unowned self] isAccepted in
-                if isAccepted {
+            LoginTrial(context, endpoint, account.login) { [unowned self] outcome in
+                if case .accepted = outcome {
                     refusedLogins.remove(account.settings)
                     onceAcceptedLogins.insert(account.settings)
                 } else {
@@ -69,6 +71,20 @@ final class ServerCheckup {
                 }
             }
         }
+    }
+
+    /// Finds missing rights without ACL DRYRUN, which the usual `-@dangerous` forbids.
+    private func tryRights(of account: ServerAudit.Account) {
+        let rights: [RedisRight] = account.rights.filter { !$0.isOptional && $0.harmlessWords != nil }
+        guard !rights.isEmpty else { return }
+        let trial = LoginTrial(context, endpoint, account.login, commands: rights.compactMap(\.harmlessWords)) { [unowned self] outcome in
+            guard case .accepted(let replies) = outcome else { return }
+            for (right, reply) in zip(rights, replies) {
+                if reply.errorText?.hasPrefix("NOPERM") == true { known.missingRights[account.user, default: []].append(right) }
+                if reply.errorText?.hasPrefix("ERR unknown command") == true { known.unknownCommands.append(right) }
+            }
+        }
+        trials.append(trial)
     }
 
     private func received(_ event: ServerInterest.Event) {
@@ -103,6 +119,8 @@ final class ServerCheckup {
         known.configuration = audit.configuration
         known.missingRights = audit.missingRights
         known.hidesRights = audit.hidesRights
+        known.unknownCommands = audit.unknownCommands
+        if audit.hidesRights, triesRights { accounts.forEach(tryRights) }
     }
 
     private func read(_ information: ServerInformation) {
@@ -119,6 +137,9 @@ final class ServerCheckup {
         vitals.hasFailedToSave = information["rdb_last_bgsave_status:"] == "err" || information["aof_last_write_status:"] == "err"
         vitals.hasAppendOnlyFile = information["aof_enabled:"] == "1"
         vitals.isLinkedToMaster = information["master_link_status:"] == "up"
+        vitals.isReplica = information.isReplica
+        vitals.isSentinel = information.identity.isSentinel
+        vitals.isClusterNode = information["cluster_enabled:"] == "1"
         vitals.hasPriority = information.mayBePromoted
         vitals.goodReplicaCount = information.number("min_slaves_good_slaves:")
         vitals.replicas = information.replication?.replicas.map { "\($0)" } ?? []

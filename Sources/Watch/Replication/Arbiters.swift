@@ -4,10 +4,8 @@ import Durability
 import EventLoop
 import Observability
 
-private let emptyRestart = "a master that restarts empty loses everything"
-
-private func riskOfEmptyRestart(_ context: WatchContext) -> String? {
-    context.settings.redis.writes.replacesEmptyMaster ? nil : "\(emptyRestart): see failover.empty_master"
+private func riskOfEmptyRestart(_ context: WatchContext) -> WriteConcern? {
+    context.settings.redis.writes.replacesEmptyMaster ? nil : .emptyMasterIsServed
 }
 
 extension MasterWatch: FailoverArbiter {
@@ -24,13 +22,13 @@ extension MasterWatch: FailoverArbiter {
 
     func askArbiters() { sentinels.askAll() }
 
-    var concerns: [String] {
+    var concerns: [WriteConcern] {
         let priorities = Set(replicas.filter { $0.mayBePromoted && $0.isIdentified }.map(\.priority))
         return [
-            priorities.count > 1 ? "the replicas differ in replica-priority, so one that has fallen behind can be promoted" : nil,
-            priorities.isEmpty && replicas.contains(where: \.isIdentified) ? "every replica has replica-priority 0" : nil,
+            priorities.count > 1 ? WriteConcern.unequalPriorities : nil,
+            priorities.isEmpty && replicas.contains(where: \.isIdentified) ? WriteConcern.noPriority : nil,
             riskOfEmptyRestart(context),
-            topology.sentinels.count == 1 ? "a single sentinel cannot undo the promotion of a replica that has fallen behind: run three" : nil,
+            topology.sentinels.count == 1 ? WriteConcern.singleSentinel : nil,
         ].compactMap(\.self)
     }
 
@@ -46,12 +44,7 @@ extension FixedUpstream: FailoverArbiter {
     func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { nil }
     func followingReplicas(at context: WatchContext) -> [Endpoint]? { nil }
     func askArbiters() {}
-    var concerns: [String] {
-        [
-            "without sentinels, a replica that is cut off and then promoted lacks writes",
-            "\(emptyRestart): use appendonly with appendfsync always, or restart it only after a replica has taken over",
-        ]
-    }
+    var concerns: [WriteConcern] { [.noSentinels, .emptyMasterIsIrreplaceable] }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext) { context.losses.add(loss) }
 }
 
@@ -79,7 +72,7 @@ extension ClusterWatch: FailoverArbiter {
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
     func askArbiters() { linkFailed() }
-    var concerns: [String] { riskOfEmptyRestart(context).map { [$0] } ?? [] }
+    var concerns: [WriteConcern] { riskOfEmptyRestart(context).map { [$0] } ?? [] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)

@@ -14,8 +14,8 @@ protocol FailoverArbiter: AnyObject {
     func followingReplicas(at context: WatchContext) -> [Endpoint]?
     /// Brings what ``backing(ofMasterAt:since:against:)`` knows up to date.
     func askArbiters()
-    /// What weakens confirmed writes here, in words.
-    var concerns: [String] { get }
+    /// What weakens confirmed writes here.
+    var concerns: [WriteConcern] { get }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext)
 }
 

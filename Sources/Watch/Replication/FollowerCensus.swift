@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Observability
 import RESP
 
 /// Finds out which of a master's followers could take over. The others neither confirm nor delay writes.
@@ -35,16 +36,15 @@ final class FollowerCensus {
     func isKnownToBePromotable(_ follower: Endpoint) -> Bool { standings[follower] == .promotable || hasReplicaUnderOtherAddress }
 
     /// Why listed followers give no protection, in words.
-    var remarks: [String] {
-        listed.compactMap { follower in
+    var remarks: [WriteConcern] {
+        listed.compactMap { follower -> WriteConcern? in
             switch standings[follower] {
-            case .barred: "\(follower) cannot take over and confirms nothing: its replica-priority is 0, or cluster-replica-no-failover is on"
-            case .unproven where excluded.contains(follower): "\(follower) confirms nothing: no replica answers at that address"
-            case .unproven where !hasReplicaUnderOtherAddress:
-                "\(follower) may be unable to take over: no replica answers at that address; see redis.address_map"
+            case .barred: .barred(follower)
+            case .unproven where excluded.contains(follower): .excluded(follower)
+            case .unproven where !hasReplicaUnderOtherAddress: .unproven(follower)
             default: nil
             }
-        }.sorted()
+        }.sorted { $0.text < $1.text }
     }
 
     func review(_ followers: some Collection<Endpoint>, _ arbiter: any FailoverArbiter) {

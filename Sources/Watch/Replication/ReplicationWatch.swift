@@ -88,7 +88,7 @@ package final class ReplicationWatch {
         guard confirms, arbiter != nil, let place else { return nil }
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.roster.inStep.members.map { "\($0)" }.sorted() : [],
-            concerns: concerns.all, lacksRights: concerns.lacksRights, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
+            concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
             hasSuccessor: rounds.roster.hasSuccessor)
     }
 

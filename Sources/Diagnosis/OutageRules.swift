@@ -1,0 +1,68 @@
+import Sentinel
+
+/// Finds why a pool has no usable master. These rules come last, because the cure depends on the other findings.
+struct OutageRules {
+    let pool: PoolEvidence
+    let list: FindingList
+
+    /// The servers that should be masters.
+    private var servers: [ServerEvidence] { pool.groups.map(\.master) + pool.candidates }
+
+    func apply() {
+        servers.forEach(checkLogins)
+        for server in pool.candidates where server.state == .loading {
+            list.add(.loading, .critical, at: server.address, "\(server.address) is loading its data", cure: ServiceRules.loadingCure)
+        }
+        guard let outage = pool.outage, outage != pool.moveProblem, pool.topology.masterState != .loading else { return }
+        list.add(.noMaster, .critical, outage, cure: cureOfSettings ?? cureOfSentinels ?? cureOfServers)
+    }
+
+    private func checkLogins(at server: ServerEvidence) {
+        for login in server.refusedLogins {
+            list.add(
+                .passwordRefused, login.hasWorked ? .warning : .critical, at: server.address,
+                "\(server.address) refuses \(login.settings)" + (login.hasWorked ? "; an earlier login is in use, which a restart forgets" : ""),
+                cure: "correct those settings, or set that password at the server with ACL SETUSER")
+        }
+    }
+
+    private var cureOfSettings: String? {
+        if list.has(.unknownMaster) { return "correct the name of the master; see [unknown-master]" }
+        if list.has(.passwordRefused) { return "correct the login; see [password-refused]" }
+        if pool.areLinksRefused { return "correct redis.user, redis.password or the database, as the log says" }
+        if pool.candidates.contains(where: \.demandsPassword) { return "set redis.password, or redis.watch_password if clients bring their own" }
+        if let sentinel = servers.first(where: { $0.vitals?.isSentinel == true }) {
+            return "move \(sentinel.address) to sentinel.addresses (--sentinel)"
+        }
+        if pool.cluster != nil, let single = servers.first(where: { $0.vitals?.isClusterNode == false }) {
+            return "move \(single.address) from cluster to upstream (--upstream)"
+        }
+        return list.has(.rightsMissing) && pool.topology.master == nil ? "grant the rights; see [rights-missing]" : nil
+    }
+
+    private var cureOfSentinels: String? {
+        guard pool.settings.source == .sentinels, !pool.topology.hasQuorum else { return nil }
+        return "make a majority of the sentinels answer" + (list.has(.sentinelDown) ? "; see [sentinel-down]" : "")
+    }
+
+    private var cureOfServers: String {
+        if list.has(.loading) { return ServiceRules.loadingCure }
+        let silent: [String] = servers.filter { !$0.state.isServing }.map(\.address)
+        guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
+        let names = silent.isEmpty ? "the master" : silent.joined(separator: ", ")
+        let start = "start \(names), or " + (pool.topology.master == nil ? "correct the address or the TLS settings" : "restore the network")
+        guard pool.settings.source == .sentinels else { return start }
+        let obstacles: [FindingKind] = [.noQuorum, .sentinelsDisarmed, .noReplica]
+        if let obstacle = obstacles.first(where: list.has) { return "\(start); no failover will come because of [\(obstacle.rawValue)]" }
+        return "if the master is dead, wait for the failover or start \(names); \(TroubleCause.announcedAddressCure)"
+    }
+
+    private var cureOfAnsweringServers: String {
+        guard pool.topology.master == nil else { return "wait until the change of the master has ended" }
+        if pool.cluster != nil { return "assign the slots with `redis-cli --cluster create` or `redis-cli --cluster fix`" }
+        if servers.contains(where: { $0.vitals == nil }) { return "give Mastergate's user the rights +role +info" }
+        return pool.failsOver
+            ? "wait until the sentinels name a server that is a master, or correct their line `sentinel monitor`"
+            : "add the master to upstream or the pool's servers, or promote a replica with `REPLICAOF NO ONE`"
+    }
+}

@@ -1,0 +1,47 @@
+import Observability
+
+/// Finds the commands that Mastergate needs, and that a server forbids or lacks.
+struct RightsRules {
+    let pool: PoolEvidence
+    let list: FindingList
+
+    func apply() {
+        let servers: [ServerEvidence] = pool.groups.flatMap { [$0.master] + $0.replicas } + pool.candidates
+        for server in servers where server.state.isServing && server.vitals?.isSentinel != true {
+            checkRights(at: server)
+            checkCommands(at: server)
+        }
+    }
+
+    private func checkRights(at server: ServerEvidence) {
+        for (user, rights) in server.missingRights.sorted(by: { $0.key < $1.key }) {
+            list.add(
+                .rightsMissing, severity(without: rights, at: server), at: server.address,
+                "the user \(user) at \(server.address) lacks rights for \(Self.listed(rights.map(\.purpose)))",
+                cure: "run `ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))` there")
+        }
+    }
+
+    private func checkCommands(at server: ServerEvidence) {
+        // Mastergate does not send the newer commands to an older server.
+        let isOld = (server.vitals?.majorVersion ?? 0) < 7
+        let needed: [RedisRight] = server.unknownCommands.filter { !$0.isOptional && !(isOld && ["pexpiretime", "eval_ro"].contains($0.command)) }
+        guard !needed.isEmpty else { return }
+        let names = Self.listed(needed.map { $0.words[0].uppercased() })
+        list.add(
+            .commandMissing, severity(without: needed, at: server), at: server.address,
+            "\(server.address) does not know \(names), needed for \(Self.listed(needed.map(\.purpose)))",
+            cure: "restart that server without a rename-command for \(names), on Redis 7 or later")
+    }
+
+    private func severity(without rights: [RedisRight], at server: ServerEvidence) -> Finding.Severity {
+        let needed: [String] = rights.filter { !$0.isOptional }.map(\.command)
+        let writes = pool.settings.redis.writes
+        let isMaster = pool.groups.contains { $0.master.address == server.address }
+        // Only ROLE tells how far the replicas are.
+        if isMaster, writes.areConfirmed, writes.refusesWithoutReplica, needed.contains("role") { return .critical }
+        return needed.isEmpty ? .notice : .warning
+    }
+
+    private static func listed(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
+}

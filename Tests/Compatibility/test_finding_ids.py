@@ -1,0 +1,21 @@
+"""Every finding has a row in the manual, and a test that provokes it."""
+
+import re
+
+import records
+
+
+def matches(pattern: str, *files: str) -> set[str]:
+    return {name for glob in files for path in records.ROOT.glob(glob) for name in re.findall(pattern, path.read_text(), re.M)}
+
+
+def ids() -> set[str]:
+    return matches(r'^    case (?:\w+ = ")?([\w-]+)', "Sources/Diagnosis/FindingKind.swift")
+
+
+def test_every_finding_has_a_test():
+    assert matches(r'\.sees\("([a-z-]+)"', "Tests/Promises/test_findings*.py", "Tests/KubernetesAPI/test_api.py") == ids()
+
+
+def test_every_finding_is_in_the_manual():
+    assert matches(r"^\| `([a-z-]+)` \| (?:critical|warning|notice|unchecked) \|", "Sources/mastergate/Documentation.docc/Doctor.md") == ids()
