@@ -13,7 +13,7 @@ package struct RedisRight: Equatable {
     let command: String
     /// An example of the command, for ACL DRYRUN.
     package let words: [String]
-    let rules: [String]
+    private(set) var rules: [String]
     let purpose: String
     /// Whether the configured features work without the right.
     package let isOptional: Bool
@@ -31,6 +31,14 @@ package struct RedisRight: Equatable {
 
     /// A form of the command that may really be sent; nil if there is none.
     package var harmlessWords: [String]? { Self.harmlessArguments[command].map { command.split(separator: "|").map(String.init) + $0 } }
+
+    /// Returns the right with just the rules that `refusal` calls for, because Redis rejects a pattern for a user who has `~*` or `&*`.
+    package func narrowed(to refusal: String) -> RedisRight {
+        let isAboutPattern = refusal.split(separator: " ").contains("access")
+        var right = self
+        if !isAboutPattern { right.rules = ["+\(command)"] }
+        return right
+    }
 
     static func rules(of rights: [RedisRight]) -> [String] { Set(rights.flatMap(\.rules)).sorted() }
 }

@@ -57,7 +57,8 @@ final class ServerAudit {
         for right in account.rights {
             ask(["ACL", "DRYRUN", account.user] + right.words) { audit, reply in
                 if reply.errorText?.hasPrefix("ERR Command") == true { audit.unknownCommands.append(right) }
-                if reply.errorText == nil, reply.text != "OK" { audit.missingRights[account.user, default: []].append(right) }
+                guard reply.errorText == nil, let verdict = reply.text, verdict != "OK" else { return }
+                audit.missingRights[account.user, default: []].append(right.narrowed(to: verdict))
             }
         }
     }

@@ -80,8 +80,9 @@ final class ServerCheckup {
         let trial = LoginTrial(context, endpoint, account.login, commands: rights.compactMap(\.harmlessWords)) { [unowned self] outcome in
             guard case .accepted(let replies) = outcome else { return }
             for (right, reply) in zip(rights, replies) {
-                if reply.errorText?.hasPrefix("NOPERM") == true { known.missingRights[account.user, default: []].append(right) }
-                if reply.errorText?.hasPrefix("ERR unknown command") == true { known.unknownCommands.append(right) }
+                guard let error = reply.errorText else { continue }
+                if error.hasPrefix("NOPERM") { known.missingRights[account.user, default: []].append(right.narrowed(to: error)) }
+                if error.hasPrefix("ERR unknown command") { known.unknownCommands.append(right) }
             }
         }
         trials.append(trial)
