@@ -35,7 +35,7 @@ def build():
     os.makedirs(BUILD, exist_ok=True)
     objects, sources = [], [os.path.abspath(__file__)]
     for module in MODULES:
-        own = sorted(glob.glob(os.path.join(ROOT, 'Sources', module, '*.swift')))
+        own = sorted(glob.glob(os.path.join(ROOT, 'Sources', module, '**', '*.swift'), recursive=True))
         sources += own
         objects.append(os.path.join(BUILD, module + '.o'))
         if not is_newer(objects[-1], sources):
