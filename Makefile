@@ -55,6 +55,12 @@ PACKED = $(shell grep -qs GLIBC_ABI_DT_RELR "$$(clang -print-file-name=libc.so.6
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
     && swift build -c release --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
 
+# $(call provide,PROGRAMS,PACKAGES) installs the packages by apt if one of the programs is missing.
+provide = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true || { \
+    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
+    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $(2); \
+}
+
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
 
@@ -84,10 +90,7 @@ dist: $(BUILT) packaging-tools
 	docker/dist.sh '$(BUILT)' .build/dist
 
 packaging-tools:
-	@command -v help2man >/dev/null 2>&1 && command -v patchelf >/dev/null 2>&1 || { \
-	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
-	    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends help2man patchelf; \
-	}
+	@$(call provide,help2man patchelf,help2man patchelf)
 
 # Built in a folder with nothing but debian/ in it, so that no file of it lands in the source tree.
 deb:
@@ -175,10 +178,7 @@ soak: build
 	LONG_TESTS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
 
 write-histories: dependencies $(BUILT)
-	@command -v ip >/dev/null 2>&1 || { \
-	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
-	    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends iproute2; \
-	}
+	@$(call provide,ip,iproute2)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
 
@@ -193,6 +193,7 @@ pods: build hit-counter
 	python3 Tests/Tools/pods.py
 
 kubernetes: build
+	@$(call provide,containerd runc conntrack podman buildah debootstrap nft ip,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark)
 	python3 Tests/Tools/kubernetes.py $(KUBERNETES)
 
 pods-tls: build
@@ -215,10 +216,7 @@ status-page: build
 	python3 Tests/Tools/status-page.py
 
 browser: build
-	@command -v chromium >/dev/null 2>&1 || { \
-	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
-	    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends chromium; \
-	}
+	@$(call provide,chromium,chromium)
 	python3 Tests/Tools/browser.py
 	python3 Tests/Tools/browser-upstash.py
 
