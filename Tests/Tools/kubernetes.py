@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
 """All of k8s/ on a real Kubernetes of three nodes, while clients write: what is acknowledged stays, whatever ends.
+Neither `mastergate doctor` nor `mastergate status` may warn of anything in the manifests that bring their own Redis.
 
     make kubernetes                 # about twenty minutes, the first time five more; root is needed
     make kubernetes KUBERNETES=chart # only the scenarios that are named
     SHELL_AFTER=yes make kubernetes # keeps the cluster at the end, for kubectl by hand
 
-On Debian: `apt-get install containerd runc nftables conntrack podman buildah debootstrap redis-tools`, and micromamba for Kubernetes itself
+`make kubernetes` installs containerd, podman and the other packages of Debian. It needs micromamba for Kubernetes itself
 and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
 """
 import collections, glob, json, os, re, shutil, subprocess, sys, tempfile, threading, time
 
-import containers, exhaustion, image_contents, kubernetes_upgrade
+import containers, exhaustion, findings, image_contents, kubernetes_upgrade
 from blocking_redis import Redis
 from kubernetes_nodes import Kubernetes, enter, run, wait
 from network_policies import NetworkPolicies
@@ -99,6 +100,10 @@ class Space:
     def status(self):
         return self.kubectl('exec', 'deploy/mastergate', '--', 'mastergate', 'status')
 
+    def check_findings(self, deployment='mastergate'):
+        program = ['kubectl', '-n', self.name, 'exec', 'deploy/' + deployment, '--', 'mastergate']
+        tell('%s/%s: %s' % (self.name, deployment, findings.check_none(program, ['--config', '/etc/mastergate/mastergate.yaml'])))
+
     def roll_out(self, *sets):
         for name in sets:
             wait(name + ' to be rolled out', lambda: self.is_rolled_out(name), 180)
@@ -186,6 +191,7 @@ def demonstration(cluster):
     wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
     tell('the demonstration is there')
     space.check_redis_version()
+    space.check_findings()
 
     writers = Writers(space)
     space.kubectl('delete', 'pod', 'redis-0')
@@ -213,6 +219,8 @@ def demonstration(cluster):
         # Those that the last master had not answered yet. It ends its connections one by one, so a client can meet two.
         writers.finish(what + ' deleted at once', unknownMax=8)
 
+    # Replaced pods must leave nothing behind, such as dead sentinels that still count.
+    space.check_findings()
     fill_memory(space)
     lose_a_node(cluster, space)
     fill_volumes(cluster, space)
@@ -288,6 +296,8 @@ def components(cluster):
     space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/mastergate-replicas', 'deployment/hit-counter')
     wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
     space.check_redis_version()
+    space.check_findings()
+    space.check_findings('mastergate-replicas')
 
     client, reader = space.client(), space.client('mastergate-replicas')
     assert client.command('SET', 'kept', 'yes') == 'OK'
@@ -316,6 +326,7 @@ def redis_cluster(cluster):
     space.kubectl('wait', '--for=condition=complete', 'job/create-cluster', '--timeout=200s')
     space.roll_out('deployment/mastergate', 'deployment/hit-counter')
     space.check_redis_version()
+    space.check_findings()
     writers = Writers(space)
     space.kubectl('rollout', 'restart', 'statefulset/redis-cluster')
     space.roll_out('statefulset/redis-cluster')
@@ -326,6 +337,7 @@ def redis_cluster(cluster):
     space.roll_out('statefulset/redis-cluster')
     writers.finish('a Redis Cluster whose six pods got new addresses at once', unknownMax=12)
     assert 'redis-cluster:' not in space.status(), 'a name of all nodes is none of them: ' + space.status()
+    space.check_findings()
     run('kubectl', 'delete', 'namespace', space.name)
 
 
@@ -336,6 +348,7 @@ def chart(cluster):
     password = run('kubectl', '-n', 'chart', 'get', 'secret', 'mastergate-passwords', '-o', 'go-template={{index .data "clients" | base64decode}}')
     space = Space('chart', password)
     space.check_redis_version()
+    space.check_findings()
     assert Redis(26379, space.address()).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.chart', '6379']
     writers = Writers(space)
     run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '180s', '--set', 'redis.resources.limits.memory=1Gi', *options)

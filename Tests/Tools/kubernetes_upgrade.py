@@ -77,6 +77,7 @@ def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers
         space.check_redis_version()
         # Each of the four writers can be with both Mastergates when they end.
         writing.finish("upgraded by the changelog's commands, with the same volumes and data", closedMax=8)
+        space.check_findings()
         run("kubectl", "delete", "namespace", space.name)
 
 
