@@ -18,9 +18,10 @@ package enum ACLText {
             .user
         // Redis refuses a pattern after ~* or &*.
         let commands = RedisRight.rules(of: rights.links + (watcher == user ? rights.watch : [])).filter { $0.hasPrefix("+") }
-        var lines = ["# \(pool.name): at every Redis server"] + definition(of: user, setting: "redis.user", applicationRules + commands)
-        if watcher != user { lines += definition(of: watcher, setting: "redis.watch_user", RedisRight.rules(of: rights.watch)) }
-        if watcher == user { lines.append("# clients get these administrative rights too; set redis.watch_user to keep them apart") }
+        var lines =
+            ["# \(pool.name): at every Redis server"] + definition(of: user, setting: "\(pool.settingsPrefix).user", applicationRules + commands)
+        if watcher != user { lines += definition(of: watcher, setting: "\(pool.settingsPrefix).watch_user", RedisRight.rules(of: rights.watch)) }
+        if watcher == user { lines.append("# clients get these administrative rights too; set \(pool.settingsPrefix).watch_user to keep them apart") }
         guard pool.source == .sentinels, let credentials = pool.sentinel.credentials else { return lines }
         return lines + ["# \(pool.name): at every sentinel"] + definition(of: credentials.user, setting: "sentinel.user", sentinelRules)
     }
@@ -28,7 +29,7 @@ package enum ACLText {
     /// Never narrows the default user, on which replicas, sentinels and operators may depend.
     private static func definition(of user: String?, setting: String, _ rules: [String]) -> [String] {
         let named = user == "default" ? nil : user
-        let name = named ?? (setting == "redis.watch_user" ? "mastergate-watch" : "mastergate")
+        let name = named ?? (setting.hasSuffix(".watch_user") ? "mastergate-watch" : "mastergate")
         let line = "ACL SETUSER \(name) on >PASSWORD resetkeys resetchannels \(rules.joined(separator: " "))"
         return named == nil ? [line, "# then set \(setting): \(name)"] : [line]
     }

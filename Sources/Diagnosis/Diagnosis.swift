@@ -38,6 +38,7 @@ package enum Diagnosis {
         }
         RightsRules(pool: pool, list: list).apply()
         OutageRules(pool: pool, list: list).apply()
+        for group in pool.groups { AccessRules(pool: pool, group: group, list: list).apply() }
         return list.all
     }
 }

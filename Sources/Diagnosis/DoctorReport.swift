@@ -35,11 +35,17 @@ package struct DoctorReport {
         let forecast = FailoverForecast(pool)
         let unknown =
             pool.failsOver ? "The duration of a failover is not checked." : "Without sentinels or a cluster, nothing replaces a dead master."
-        let duration = forecast.failoverMilliseconds.map { "A failover takes about \(Self.seconds($0)), unless a finding prevents it." } ?? unknown
+        let duration = forecast.failoverMilliseconds.map { "A failover takes about \(Self.seconds($0)). \(outlook(pool))" } ?? unknown
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
         return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)", "  \(timeout)"]
+    }
+
+    private func outlook(_ pool: PoolEvidence) -> String {
+        let severities: [Finding.Severity] = findings.filter { $0.pool == pool.settings.name }.map(\.severity)
+        if severities.contains(where: { $0 >= .warning }) { return "It may fail until the findings below are cured." }
+        return severities.contains(.unchecked) ? "Nothing that could be checked stands in its way." : "Nothing was found that stands in its way."
     }
 
     private func object(_ pool: PoolEvidence) -> String {

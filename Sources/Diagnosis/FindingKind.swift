@@ -27,9 +27,11 @@ package enum FindingKind: String {
     case fewVoters = "few-voters"
     case noReplica = "no-replica"
     case replicaDown = "replica-down"
+    case promotionRefused = "promotion-refused"
 
     case userMissing = "user-missing"
     case masterauth
+    case tlsReplication = "tls-replication"
     case addressUnreachable = "address-unreachable"
     case fewReplicas = "few-replicas"
     case shortHold = "short-hold"
@@ -44,7 +46,7 @@ package enum FindingKind: String {
     /// Returns whether `finding` says that a planned failover would begin, and end badly.
     package static func spoilsFailover(_ finding: Finding) -> Bool {
         // A critical `min-replicas` is about the present master, which a failover may cure.
-        let kinds: [FindingKind?] = [.userMissing, .masterauth, .addressUnreachable, .minReplicas]
+        let kinds: [FindingKind?] = [.userMissing, .masterauth, .tlsReplication, .addressUnreachable, .minReplicas]
         return finding.severity == .warning && kinds.contains(FindingKind(rawValue: finding.id))
     }
 

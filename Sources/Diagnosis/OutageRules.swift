@@ -47,6 +47,7 @@ struct OutageRules {
 
     private var cureOfServers: String {
         if list.has(.loading) { return ServiceRules.loadingCure }
+        if let trouble = servers.compactMap(\.trouble).first { return trouble }
         let silent: [String] = servers.filter { !$0.state.isServing }.map(\.address)
         guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
         let names = silent.isEmpty ? "the master" : silent.joined(separator: ", ")

@@ -53,6 +53,8 @@ package struct PoolEvidence {
     /// Whether the pool gets copies only, so that no client notices its failure.
     package var isOnlyMirror = false
     package var dropsCopies = false
+    /// Whether clients log in to Mastergate, and so cannot bring a password for Redis.
+    package var checksClientPasswords = false
 
     package init(_ settings: Settings.Pool, _ topology: Topology, holdMilliseconds: Int) {
         self.settings = settings

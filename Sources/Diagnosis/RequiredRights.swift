@@ -21,10 +21,12 @@ package struct RequiredRights: Equatable {
 
     private mutating func addMonitoring(_ pool: Settings.Pool, isCluster: Bool) {
         watch += Self.optional("monitoring", "ping", "role", "info", "slowlog|get", "config|get save", "acl|dryrun default ping")
+        watch += Self.optional("mastergate doctor", "acl|getuser default")
         if isCluster { watch += Self.needed("Redis Cluster", "cluster|nodes") }
         if pool.redis.reading.policy != .master { watch += Self.needed("redis.read_policy", "info") }
         guard pool.source == .sentinels else { return }
         watch += Self.optional("monitoring", "subscribe __sentinel__:hello")
+        watch += Self.optional("mastergate doctor", "client|list", "command|list")
         watch += Self.optional("planned failovers", "client|pause 0", "client|unpause", "replicaof no one", "config|rewrite")
     }
 

@@ -2,6 +2,10 @@ import Sentinel
 
 /// Finds why the sentinels could not replace a master.
 struct SentinelRules {
+    /// A sentinel may take a second to connect to a server again.
+    private static let reconnectionMilliseconds = 1500
+    private static let peerLoginCure = "if they run, check sentinel-user, sentinel-pass and the network between the sentinels"
+
     let pool: PoolEvidence
     let list: FindingList
 
@@ -18,7 +22,7 @@ struct SentinelRules {
         if reports.contains(where: { $0.lostPeerCount > 0 }) {
             list.add(
                 .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
-                cure: "start those peers, or run `SENTINEL RESET \(name)` at each sentinel, 30 s apart")
+                cure: "start those peers, or run `SENTINEL RESET \(name)` at each sentinel, 30 s apart; \(Self.peerLoginCure)")
         }
         if !reports.isEmpty, reports.allSatisfy({ $0.peers.count < 2 }) {
             list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
@@ -49,20 +53,22 @@ struct SentinelRules {
         guard !reports.flatMap(\.replicas).contains(where: { $0.isAnswering && $0.mayBePromoted }) else { return }
         list.add(
             .noReplica, .warning, at: "\(master)", "the sentinels reach no replica of \(master) that may be promoted",
-            cure: "start a replica, with a replica-priority above 0")
+            cure: "start a replica with a replica-priority above 0; if one runs, give it the sentinels' auth-user and auth-pass")
     }
 
     private func checkQuorum() {
-        let cure = "start the missing sentinels, or lower the quorum with SENTINEL SET \(name) quorum"
         if !pool.topology.hasQuorum {
             list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
         } else if pool.topology.failoverObstacle == SentinelReport.disarmed {
             list.add(.sentinelsDisarmed, .warning, SentinelReport.disarmed, cure: "finish the migration, or run `mastergate migrate --abort`")
         } else if let obstacle = pool.topology.failoverObstacle {
-            list.add(.noQuorum, .warning, obstacle, cure: cure)
+            list.add(.noQuorum, .warning, obstacle, cure: "start the missing sentinels; \(Self.peerLoginCure)")
         } else {
             guard let first = reports.first, reports.allSatisfy({ $0.quorum > $0.peers.count + 1 }) else { return }
-            list.add(.noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.peers.count + 1)", cure: cure)
+            let count = first.peers.count + 1
+            list.add(
+                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(count)",
+                cure: "start more sentinels, or lower the quorum: run `SENTINEL SET \(name) quorum \(count / 2 + 1)` at each sentinel")
         }
     }
 
@@ -80,11 +86,26 @@ struct SentinelRules {
         } else if sentinel.isInTilt == nil {
             list.add(.notChecked, .unchecked, "TILT mode is not checked: a sentinel refuses INFO", cure: "give sentinel.user +info")
         }
-        guard let master = pool.groups.first?.master, master.state == .healthy, report.monitored?.description == master.address else { return }
-        if report.flags.contains("s_down") || !report.hasIdentifiedMaster {
+        guard let group = pool.groups.first, report.monitored?.description == group.master.address else { return }
+        checkSight(of: sentinel.address, report, group)
+    }
+
+    /// Finds the servers that have answered Mastergate while the sentinel waited in vain.
+    private func checkSight(of sentinel: String, _ report: SentinelReport, _ group: PoolEvidence.Group) {
+        func isUnseen(_ server: ServerEvidence) -> Bool {
+            let waited: Int = report.unansweredMilliseconds.first { $0.key.description == server.address }?.value ?? 0
+            return server.state == .healthy && waited > server.silentMilliseconds + Self.reconnectionMilliseconds
+        }
+        let failure = "the sentinel \(sentinel) cannot reach or log in to"
+        guard !isUnseen(group.master) else {
+            return list.add(
+                .sentinelBlind, .warning, at: sentinel, "\(failure) the master \(group.master.address), which is up",
+                cure: "run `SENTINEL SET \(name) auth-pass PASSWORD` at that sentinel, and check its auth-user and its network")
+        }
+        for replica in group.replicas where replica.follows && replica.vitals?.hasPriority != false && isUnseen(replica) {
             list.add(
-                .sentinelBlind, .warning, at: address, "the sentinel \(address) cannot reach or log in to the master \(master.address), which is up",
-                cure: "run `SENTINEL SET \(name) auth-pass PASSWORD` there, and check its auth-user and its network")
+                .sentinelBlind, .warning, at: sentinel, "\(failure) the replica \(replica.address), which is up, and will not promote it",
+                cure: "give that replica the user and password of the sentinel's auth-user and auth-pass, and check the network between the two")
         }
     }
 }

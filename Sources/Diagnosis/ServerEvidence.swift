@@ -40,6 +40,10 @@ package struct ServerEvidence {
     package let address: String
     package var state = ServerState.unknown
     package var hasEverAnswered = false
+    /// The time since the last answer.
+    package var silentMilliseconds = 0
+    /// Why connections to the server fail, if a setting is the likely cause.
+    package var trouble: String?
     /// Whether the sentinels or the cluster take this replica for sound.
     package var isReportedOnline = false
     /// Whether the sentinels or the cluster would promote this replica.
@@ -54,6 +58,8 @@ package struct ServerEvidence {
     package var unknownCommands: [RedisRight] = []
     /// Whether ACL DRYRUN is refused or unknown.
     package var hidesRights = false
+    /// Nil in a running instance.
+    package var access: AccessEvidence?
 
     package init(address: String) { self.address = address }
 

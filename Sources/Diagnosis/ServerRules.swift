@@ -16,6 +16,12 @@ struct ServerRules {
             checkRole(vitals)
             checkMemory(vitals)
             checkDurability(vitals)
+            checkClusterMode(vitals)
+        }
+        checkPassword()
+        // A full master explains full replicas.
+        if !list.all.contains(where: { $0.id == FindingKind.maxmemory.rawValue && $0.server == master }) {
+            group.replicas.forEach(checkMemory(ofReplica:))
         }
         for server in [group.master] + group.replicas where server.state.isServing {
             checkDisk(of: server)
@@ -29,6 +35,30 @@ struct ServerRules {
         list.add(
             .noMaster, .critical, at: master, "\(master) is a replica, and refuses writes (READONLY)",
             cure: "name its master too in upstream or the pool's servers")
+    }
+
+    private func checkClusterMode(_ vitals: ServerEvidence.Vitals) {
+        guard vitals.isClusterNode, pool.cluster == nil else { return }
+        list.add(
+            .slotsUnserved, .warning, at: master, "\(master) is a node of a Redis Cluster, so clients get MOVED for the keys of any other node",
+            cure: "move \(master) to the setting cluster (--cluster)")
+    }
+
+    private func checkPassword() {
+        guard group.master.demandsPassword, pool.settings.redis.credentials == nil, pool.checksClientPasswords else { return }
+        list.add(
+            .passwordRefused, .critical, at: master, "\(master) requires a password, and with client.password the clients' AUTH does not reach it",
+            cure: "set \(pool.settings.settingsPrefix).password")
+    }
+
+    /// A replica ignores its maxmemory until it is promoted.
+    private func checkMemory(ofReplica replica: ServerEvidence) {
+        guard let vitals = replica.vitals, vitals.hasPriority, vitals.evictionPolicy == "noeviction", vitals.memoryBytesMax > 0,
+            vitals.memoryBytes > vitals.memoryBytesMax
+        else { return }
+        list.add(
+            .maxmemory, .warning, at: replica.address, "the replica \(replica.address) is above its maxmemory, and will refuse writes as a master",
+            cure: "raise the maxmemory of that replica")
     }
 
     private func checkMemory(_ vitals: ServerEvidence.Vitals) {
@@ -69,15 +99,15 @@ struct ServerRules {
         let cure =
             lacksLogin
             ? "Redis wants a password: set redis.password, or redis.watch_password if clients bring their own"
-            : "grant the rights that `mastergate doctor --acl` prints"
-        if server.vitals == nil { list.add(.notChecked, .unchecked, "memory and saves are not checked: a server does not answer INFO", cure: cure) }
+            : "grant the rights that `mastergate doctor --acl` prints, unless the command is renamed"
+        if server.vitals == nil { list.add(.notChecked, .unchecked, "memory and saves are not checked: a server refuses INFO", cure: cure) }
         if server.configuration.isEmpty {
-            list.add(.notChecked, .unchecked, "persistence and masterauth are not checked: a server does not answer CONFIG GET", cure: cure)
+            list.add(.notChecked, .unchecked, "persistence and masterauth are not checked: a server refuses CONFIG GET", cure: cure)
         }
         if server.hidesRights {
             let isOld = server.vitals.map { $0.majorVersion < 7 } ?? false
             list.add(
-                .notChecked, .unchecked, "not all rights are checked: a server does not answer ACL DRYRUN",
+                .notChecked, .unchecked, "not all rights are checked: a server refuses ACL DRYRUN",
                 cure: isOld ? "upgrade to Redis 7 or later" : cure)
         }
     }

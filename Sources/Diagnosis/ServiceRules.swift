@@ -60,7 +60,7 @@ struct ServiceRules {
     private func check(_ cluster: ClusterState) {
         guard pool.outage == nil else { return }
         if cluster.unservedSlotCount > 0, let problem = cluster.problem {
-            list.add(.slotsUnserved, .critical, problem, cure: "start the missing master, or assign the slots with `redis-cli --cluster fix`")
+            list.add(.slotsUnserved, .critical, problem, cure: Self.cure(ofUnserved: cluster))
         }
         for shard in cluster.shards {
             guard let state = [ServerState.loading, .refusingWrites, .slow].first(where: { $0.name == shard.state }) else { continue }
@@ -71,6 +71,16 @@ struct ServiceRules {
                 .fewVoters, .warning, "with fewer than three masters, the cluster has no majority to replace one",
                 cure: "spread the slots over at least three masters")
         }
+    }
+
+    private static func cure(ofUnserved cluster: ClusterState) -> String {
+        let lacksMajority = 2 * cluster.shards.count(where: \.isAnswering) <= cluster.shards.count
+        let takeover = "run `CLUSTER FAILOVER TAKEOVER` at one replica of each"
+        if lacksMajority {
+            return "without a majority of masters, all commands fail and no failover comes: start the missing masters, or \(takeover)"
+        }
+        guard !cluster.unownedSlots.isEmpty else { return "wait for the failover; without a replica, start the missing master" }
+        return "start the missing masters, or, if most are gone, \(takeover); only slots that never had data need `redis-cli --cluster fix`"
     }
 
     private func check(_ writes: WriteFacts) {

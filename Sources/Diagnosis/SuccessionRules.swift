@@ -16,6 +16,7 @@ struct SuccessionRules {
         checkReplicaCounts()
         group.replicas.forEach(check)
         ([group.master] + group.replicas).forEach(checkReplicationPassword)
+        ([group.master] + group.replicas).forEach(checkReplicationTLS)
     }
 
     /// A cluster ignores `replica-priority`.
@@ -74,12 +75,37 @@ struct SuccessionRules {
         if replica.isReportedOnline, !replica.hasEverAnswered {
             list.add(
                 .addressUnreachable, severity, at: address, "the replica \(address) can be promoted, but Mastergate cannot reach it",
-                cure: TroubleCause.announcedAddressCure)
+                cure: replica.trouble ?? TroubleCause.announcedAddressCure)
         } else if !replica.follows {
-            list.add(
-                .replicaDown, .notice, at: address, "the replica \(address) \(replica.state.problem ?? "is not connected to its master")",
-                cure: "start it, or see its log; \(TroubleCause.announcedAddressCure)")
+            explainAbsence(of: replica)
         }
+    }
+
+    private func explainAbsence(of replica: ServerEvidence) {
+        let address = replica.address
+        if let problem = replica.state.problem {
+            list.add(
+                .replicaDown, .notice, at: address, "the replica \(address) \(problem)",
+                cure: replica.trouble ?? "start it, or see its log; \(TroubleCause.announcedAddressCure)")
+        } else if replica.vitals?.isReplica == false, !pool.failsOver {
+            list.add(
+                .replicaDown, .warning, at: address, "\(address) is a second master beside \(master), with data of its own",
+                cure: "make one of the two a replica of the other with REPLICAOF, which drops its data, or name only one")
+        } else {
+            list.add(
+                .replicaDown, .notice, at: address, "the replica \(address) is not connected to its master",
+                cure: "wait for its sync; if that does not end, see its log, and check its masteruser, masterauth and tls-replication")
+        }
+    }
+
+    private func checkReplicationTLS(of server: ServerEvidence) {
+        let following: [ServerEvidence] = group.replicas.filter(\.follows)
+        guard server.configuration["tls-replication"] == "no", !following.isEmpty,
+            following.allSatisfy({ $0.configuration["tls-replication"] == "yes" })
+        else { return }
+        list.add(
+            .tlsReplication, .warning, at: server.address, "\(server.address) would replicate without TLS, so it cannot follow a new master",
+            cure: "run `CONFIG SET tls-replication yes` there")
     }
 
     private func checkReplicationPassword(of server: ServerEvidence) {

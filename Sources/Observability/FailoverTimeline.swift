@@ -40,7 +40,7 @@ package struct FailoverRecord: Sendable, Equatable {
 
     /// Says what has become of the old master, if there is no new one.
     package static func fate(isUnderWay: Bool, isDown: Bool) -> String {
-        !isUnderWay ? "stayed" : isDown ? "is in trouble" : "was in trouble, and answers"
+        !isUnderWay ? "stayed" : isDown ? "is in trouble" : "was in trouble, and answers again"
     }
 
     /// All entries in one line: `0 ms sentinel 127.0.0.1:26379: +sdown …; …`.

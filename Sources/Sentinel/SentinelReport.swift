@@ -35,8 +35,8 @@ package struct SentinelReport: Sendable, Equatable {
     package var peers: [SentinelPeer] = []
     /// How many of the peers it does not reach. They count all the same when a leader is elected.
     package var lostPeerCount = 0
-    /// Whether the master has answered its INFO, which needs the password.
-    package var hasIdentifiedMaster = true
+    /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
+    package var unansweredMilliseconds: [Endpoint: Int] = [:]
 
     package static let disarmed =
         "a migration has disarmed sentinels, so automatic failover is off; if none runs, undo that by `mastergate migrate --abort`"
@@ -98,13 +98,14 @@ extension SentinelReport {
             claim = MasterClaim(Endpoint(host: host, port: port), epoch: epoch)
             monitored = Self.endpoint(fields)
             flags = Self.flags(fields)
-            hasIdentifiedMaster = fields["runid"] != ""
+            noteUnansweredPing(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }
         for fields in (replicas.elements ?? []).prefix(Self.replicasMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
+            noteUnansweredPing(fields)
             self.replicas.append(
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
@@ -116,6 +117,11 @@ extension SentinelReport {
             if Self.flags(fields).contains(where: { $0 == "s_down" || $0 == "disconnected" }) { lostPeerCount += 1 }
             peers.append(SentinelPeer(endpoint: endpoint, runID: fields["runid"] ?? ""))
         }
+    }
+
+    private mutating func noteUnansweredPing(_ fields: [String: String]) {
+        guard let server = Self.endpoint(fields), let milliseconds = fields["last-ping-sent"].flatMap(Int.init), milliseconds > 0 else { return }
+        unansweredMilliseconds[server] = milliseconds
     }
 
     private static func endpoint(_ fields: [String: String]) -> Endpoint? {

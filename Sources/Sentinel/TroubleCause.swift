@@ -47,10 +47,12 @@ package enum TroubleCause {
             word
         } else if text.contains("protected mode") || text.hasPrefix("DENIED") {
             "\(who) is in protected mode, which accepts only local clients: give it a password, and set \(group).password"
+        } else if text.hasPrefix(tooManyClients) {
+            "\(who) has no room for another connection: raise its maxclients"
         } else if text.hasPrefix("LOADING") {
             "Redis is loading its data"
         } else if text.hasPrefix("NOPERM") {
-            "\(who) does not let \(manner.credentials?.prefix { $0 != " " } ?? "\(group).user") do what is needed (\(text)); see the guide Security.md for the ACL"
+            "\(who) does not let \(manner.credentials?.prefix { $0 != " " } ?? "\(group).user") do what is needed (\(text)); `mastergate doctor --acl` prints the rights"
         } else if peer == .sentinel, text.hasPrefix("ERR unknown command") {
             "this is a Redis server, not a sentinel: sentinel.addresses must name sentinels, which usually listen on port 26379"
         } else if text.contains("cluster support disabled") {
@@ -60,6 +62,13 @@ package enum TroubleCause {
         }
     }
 
+    /// Returns the cause of `text` if it shows that a Redis server is there, and turns connections away.
+    package static func refusal(_ text: String, _ manner: Manner) -> String? {
+        let isRefusal = [tooManyClients, "certificate", "wrong version number", "protected mode"].contains { text.contains($0) }
+        return isRefusal ? words(text, of: .redis, manner) : nil
+    }
+
+    package static let tooManyClients = "ERR max number of clients"
     package static let announcedAddressCure =
         "if it runs, but cannot be reached from here at the address that it announces, set redis.address_map, "
         + "or its announce-ip (replica-announce-ip, sentinel announce-ip, cluster-announce-ip)"

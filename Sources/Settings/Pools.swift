@@ -43,6 +43,9 @@ extension Settings {
                 && redis.writes.holdsReads == other.redis.writes.holdsReads
         }
 
+        /// What stands before `.user`, `.password` and the like in the names of its settings.
+        package var settingsPrefix: String { isDescribed ? "pools.\(name)" : "redis" }
+
         /// Returns whether `other` is found and queried in the same way, apart from the credentials.
         package func isWatched(as other: Pool) -> Bool {
             var (own, others) = (sentinel, other.sentinel)

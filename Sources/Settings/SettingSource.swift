@@ -25,7 +25,8 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .standard: "default"
         case .file(let name, let line, let column): "\(name):\(line):\(column)"
-        case .wholeFile(let name): name
+        // A URL that was given without its flag is taken for a file.
+        case .wholeFile(let name): name.contains("://") ? QuotedText.message(name) : name
         case .environment(let name): name
         case .flag(let flag): flag
         }

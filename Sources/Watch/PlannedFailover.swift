@@ -40,7 +40,10 @@ package final class PlannedFailover {
         guard let refusal else { return }
         // Both are usual for some seconds after a failover: it is not over, or the replicas are not known as such yet.
         let isPassing = refusal.contains("INPROG") || refusal.contains("NOGOODSLAVE")
-        end(.failed("the sentinel refuses: \(refusal)\(isPassing ? "; after a failover, try again in a few seconds" : "")"))
+        end(
+            .failed(
+                "the sentinel refuses: \(refusal)\(isPassing ? "; after a failover, try again in a few seconds, or else see `mastergate status`" : "")"
+            ))
     }
 
     func found(late replica: Endpoint) {

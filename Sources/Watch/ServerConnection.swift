@@ -170,6 +170,8 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         replies.append(bytes)
         do {
             while let reply = try replies.next() {
+                // This error answers no question, and the server closes the connection after it.
+                if let text = reply.errorText, text.hasPrefix(TroubleCause.tooManyClients) { return stream.fail(text) }
                 guard !awaited.isEmpty else { continue }
                 switch awaited.removeFirst() {
                 case .login: loginAnswered(reply)

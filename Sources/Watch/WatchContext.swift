@@ -139,7 +139,7 @@ package final class WatchContext {
     var clientsBringPassword: Bool { hasSentinels && redisPassword == nil }
     /// Whether the addresses of replicas come from other servers, not from a setting.
     var areReplicasAnnounced: Bool { if case .fixed(let servers) = settings.source { servers.count == 1 } else { true } }
-    private var hasSentinels: Bool { settings.source == .sentinels }
+    var hasSentinels: Bool { settings.source == .sentinels }
     private var redisPassword: [UInt8]? { redisLogin.shown.password }
 
     private static func redisLogin(_ settings: Settings) -> ChangingLogin.Login {

@@ -40,7 +40,7 @@ package final class WatchedPool {
     fileprivate func configure(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) {
         isGone = false
         settings = pool
-        context.settingsPrefix = pool.isDescribed ? "pools.\(pool.name)" : "redis"
+        context.settingsPrefix = pool.settingsPrefix
         context.settings = scoped
         context.tls = tls
     }

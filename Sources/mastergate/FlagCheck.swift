@@ -31,12 +31,13 @@ enum FlagCheck {
                 return nil
             }
         }
+        let ownFlags: [String] = arguments.first == "doctor" ? ["json", "acl"] : []
         let keys = SettingsSource.settingFlags
         while let argument = rest.popFirst(), argument != "--" {
             guard argument.hasPrefix("--") else { continue }
             let name = String(argument.dropFirst(2).prefix { $0 != "=" })
             let key = keys[name]
-            guard key != nil || others[name] != nil else { return unknown(name, among: Array(keys.keys) + Array(others.keys)) }
+            guard key != nil || others[name] != nil else { return unknown(name, among: Array(keys.keys) + Array(others.keys) + ownFlags) }
             guard !argument.contains("="), key != nil || others[name] == true, let next = rest.first else { continue }
             // The value may begin with a minus sign if it is a rule.
             if key?.type == .rules || !next.hasPrefix("-") { rest = rest.dropFirst() }
@@ -45,7 +46,7 @@ enum FlagCheck {
     }
 
     private static func unknown(_ name: String, among known: [String]) -> String {
-        let nearest = NearestName.find(name, among: known.sorted()).map { "; did you mean --\($0)?" } ?? ""
+        let nearest = NearestName.find(name, among: known.sorted()).map { "; did you mean --\($0)?" } ?? "."
         return "mastergate: unknown flag --\(name)\(nearest) `mastergate --help-all` lists them all.\n"
     }
 }

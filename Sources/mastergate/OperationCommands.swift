@@ -113,7 +113,7 @@ struct ReloadCommand: ParsableCommand {
 /// `mastergate upgrade`: replaces the running program without interrupting clients.
 struct UpgradeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "upgrade", abstract: "Have the program, as it lies in its file now, take over without a failed request.",
+        commandName: "upgrade", abstract: "Start the newly installed program, and hand the ports over to it without a failed request.",
         discussion: """
             The same as SIGUSR2. A running Mastergate starts its program anew with the same arguments and hands over the sockets it \
             listens at. Once the new process leads to the master, all new connections are its own; the old one serves its clients until \

@@ -134,10 +134,9 @@ def test_misconfigured_sentinel(cell):
     with Clinic(cell) as clinic:
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
-        clinic.sees("no-quorum", "warning", cure="lower the quorum")
+        finding = clinic.sees("no-quorum", "warning", cure="lower the quorum")
         expect_equal(clinic.doctor().returncode, 1, "the exit status")
-        sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
-        clinic.sees_no("no-quorum")
+        clinic.cure(finding, sentinel)
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "auth-pass", "")
         restart(sentinel)
         clinic.cure(clinic.sees("sentinel-blind", "warning"), sentinel)

@@ -61,7 +61,8 @@ final class Health {
         }
         let round = tick / Self.ticksPerRound
         // A cure shows in the next round.
-        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .rightsMissing, .minReplicas, .fewReplicas].map(\.rawValue)
+        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .tlsReplication, .rightsMissing, .minReplicas, .fewReplicas].map(
+            \.rawValue)
         let awaitingCure = Set(findings.filter { $0.severity >= .warning && audited.contains($0.id) }.map(\.pool))
         for pool in control.pools.current {
             let isAuditDue = round.isMultiple(of: Self.roundsPerAudit) || awaitingCure.contains(pool.name)

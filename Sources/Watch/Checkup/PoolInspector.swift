@@ -25,6 +25,8 @@ package struct PoolInspector {
         evidence.otherMasterNames = pool.sentinels?.names(inPlaceOf: pool.settings.masterName)
         evidence.moveProblem = moveProblem(of: pool)
         evidence.writes = pools.writeFacts(of: pool)
+        let listen = pool.context.settings.listen
+        evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
         let routes = pool.context.settings.pools.flatMap(\.routes)
         evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
         guard pool.checkup.hasBegun else { return evidence }

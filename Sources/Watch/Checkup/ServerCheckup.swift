@@ -14,6 +14,7 @@ final class ServerCheckup {
     private var runningAudit: ServerAudit?
     private var lastAudit: ServerAudit?
     private var trials: [LoginTrial] = []
+    private var accessAudit: AccessAudit?
     /// By the names of the settings.
     private var refusedLogins: Set<String> = []
     private var onceAcceptedLogins: Set<String> = []
@@ -31,11 +32,13 @@ final class ServerCheckup {
         interest = context.observers.observe(endpoint, .information) { [weak self] in self?.received($0) }
     }
 
-    var isWaiting: Bool { interest?.isWaiting == true || trials.contains { !$0.isOver } }
+    var isWaiting: Bool { interest?.isWaiting == true || trials.contains { !$0.isOver } || accessAudit?.isOver == false }
 
     var evidence: ServerEvidence {
         var evidence = known
         evidence.state = interest?.observer.state ?? .unknown
+        evidence.silentMilliseconds = context.loop.nowMilliseconds - (interest?.observer.answeredAt ?? 0)
+        evidence.access = accessAudit?.evidence
         let usesFormer = context.redisLogin.shown != context.redisLogin.configured
         evidence.refusedLogins = refusedLogins.sorted().map { .init(settings: $0, hasWorked: usesFormer || onceAcceptedLogins.contains($0)) }
         return evidence
@@ -54,6 +57,7 @@ final class ServerCheckup {
 
     func stop() {
         interest.take()?.cancel()
+        accessAudit?.stop()
         for trial in trials { trial.close() }
     }
 
@@ -94,13 +98,15 @@ final class ServerCheckup {
             // A restarted server may have another configuration.
             if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { lastAudit = nil }
             known.hasEverAnswered = true
+            known.trouble = nil
             known.demandsPassword = report.information.refusal?.errorText?.hasPrefix("NOAUTH") == true
             read(report.information)
             if report.condition == .busy { runningAudit = nil }
             continueAudit()
         case .interrupted:
             if runningAudit != nil { runningAudit = ServerAudit(accounts, after: nil) }
-        case .lost:
+        case .lost(let reason):
+            known.trouble = TroubleCause.refusal(reason, context.mannerTowardsServers)
             runningAudit = nil
             known.vitals = nil
             hasResult = true
@@ -122,6 +128,7 @@ final class ServerCheckup {
         known.hidesRights = audit.hidesRights
         known.unknownCommands = audit.unknownCommands
         if audit.hidesRights, triesRights { accounts.forEach(tryRights) }
+        if triesRights, accessAudit == nil { accessAudit = AccessAudit(context, endpoint, replicationUser: audit.configuration["masteruser"] ?? "") }
     }
 
     private func read(_ information: ServerInformation) {

@@ -27,6 +27,8 @@ final class ServerObserver {
     private var refusalBackoff = ReconnectBackoff(minMilliseconds: 250, maxMilliseconds: 5000)
     private var pausedUntil = 0
     private var interruptedAt = 0
+    /// When the server last answered, in monotonic milliseconds.
+    private(set) var answeredAt = 0
     /// The names for which the server's certificate is accepted, in the order in which they are tried.
     private var serverNames: [String]
     private var loggedState = ServerState.healthy
@@ -129,6 +131,7 @@ final class ServerObserver {
         switch answer {
         case .found(let report, let address, _):
             refusalBackoff.succeeded()
+            answeredAt = now
             health.answered(report.condition, now: now)
             deliver(.answered(report, from: address))
         case .lost(let reason, isTimeout: true):
