@@ -37,7 +37,7 @@ secretGenerator:
     files: [secrets/clients]
     options: {disableNameSuffixHash: true}
 images:
-  - {name: mastergate, newName: registry.example.internal/mastergate, newTag: 0.3.0}
+  - {name: mastergate, newName: registry.example.internal/mastergate, newTag: 0.4.0}
 patches:
   - path: ingress.yaml
   - path: spread-sentinels.yaml
