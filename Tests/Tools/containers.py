@@ -12,7 +12,7 @@ conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and
 """
 import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback, venv
 
-import image_contents
+import findings, image_contents
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PLACE = os.path.join(ROOT, '.build', 'containers')
@@ -47,7 +47,8 @@ def settings():
         with open(os.path.join(PLACE, name), 'w') as file:
             file.write(text)
     os.environ.update(CONTAINERS_CONF=PLACE + '/containers.conf', CONTAINERS_STORAGE_CONF=PLACE + '/storage.conf', REDIS_IMAGE=REDIS,
-                      MASTERGATE_IMAGE=IMAGE, RESP_PORT=str(RESP_PORT), HTTP_PORT=str(HTTP_PORT), SUBNET=SUBNET)
+                      MASTERGATE_IMAGE=IMAGE, RESP_PORT=str(RESP_PORT), HTTP_PORT=str(HTTP_PORT), SUBNET=SUBNET,
+                      CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT))
     if not os.path.exists(COMPOSE):
         venv.create(os.path.join(PLACE, 'compose'), with_pip=True, symlinks=True)
         run(os.path.join(PLACE, 'compose', 'bin', 'pip'), 'install', '-q', '--disable-pip-version-check', 'podman-compose==1.6.0')
@@ -239,6 +240,10 @@ def check_redis_version():
     tell('servers and sentinels run Redis %s' % ', '.join(versions))
 
 
+def check_findings(name):
+    tell('%s: %s' % (name, findings.check_none(['podman', 'exec', container(name), 'mastergate'])))
+
+
 def check_container(is_tuned):
     status = open('/proc/%d/status' % state('mastergate')['Pid']).read()
     fields = dict(line.split(':\t', 1) for line in status.splitlines())
@@ -292,6 +297,7 @@ def scenarios(is_tuned):
     wait('every healthcheck', lambda: all(is_healthy(name) for name in SERVERS + SENTINELS + ['mastergate']))
     check_redis_version()
     check_container(is_tuned)
+    check_findings('mastergate')
     check_first_answer(is_tuned)
     wait('everybody', is_whole)
 
@@ -334,6 +340,14 @@ def scenarios(is_tuned):
     run('podman', 'stop', '-t', '15', container('mastergate'))
     assert state('mastergate')['ExitCode'] == 0, log[-1000:]
     tell('Mastergate drained and ended with 0')
+
+
+def cluster_scenario():
+    # In two steps: podman 4.3 cannot start a container whose dependencies are three levels deep.
+    compose('--profile', 'cluster', 'up', '-d', '--no-build', 'create-cluster')
+    compose('--profile', 'cluster', 'up', '-d', '--no-build', '--no-deps', 'cluster-mastergate')
+    wait('the cluster', lambda: curl('/MSET/one/1/two/2', 2) == '{"MSET":[true,"OK"]}')
+    check_findings('cluster-mastergate')
 
 
 def check_service(folder):
@@ -396,7 +410,7 @@ def check_service(folder):
 
 
 def down():
-    subprocess.run([COMPOSE, '-f', 'docker/compose.yaml', 'down', '-v', '-t', '1'], cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    subprocess.run([COMPOSE, '-f', 'docker/compose.yaml', '--profile', 'cluster', 'down', '-v', '-t', '1'], cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def main():
@@ -418,6 +432,8 @@ def main():
         down()
         atexit.register(down)
         scenarios(is_tuned=not arguments.program)
+        down()
+        cluster_scenario()
         down()
         check_service(folder)
     except AssertionError as problem:
