@@ -123,6 +123,7 @@ def archive_alone(folder):
     run('sha256sum', '--check', archive + '.sha256', cwd=os.path.dirname(archive))
     os.makedirs(path('/opt/archive'))
     run('tar', '-xzf', archive, '-C', path('/opt/archive'), '--strip-components', '1')
+    check_manual('/opt/archive')
     assert LIBC.unshare(CLONE_NEWNET) == 0, 'no network namespace'
     run('ip', 'link', 'set', 'lo', 'up')
     start_redis(folder)
@@ -134,6 +135,14 @@ def archive_alone(folder):
         process.terminate()
         process.wait()
     print('the archive serves on a bare Debian', flush=True)
+
+
+def check_manual(prefix):
+    """Every page of the manual is there, and none is compressed, which would break the links to it."""
+    pages = glob.glob('Sources/mastergate/Documentation.docc/**/*.md', root_dir=ROOT, recursive=True)
+    assert pages, 'the source tree has no manual'
+    missing = [page for page in ['README.md'] + pages if not os.path.isfile(path(prefix + '/share/doc/mastergate/manual/' + page))]
+    assert not missing, 'the manual below %s lacks %s' % (prefix, missing)
 
 
 def check_served():
@@ -190,6 +199,7 @@ def configure():
 def without_systemd(folder):
     inside('apt-get', 'install', '-q', '-y', '--no-install-recommends', '/first.deb')
     assert not os.path.exists(path('/usr/bin/systemctl'))
+    check_manual('/usr')
     print('installed in a Debian without Swift and without systemd', flush=True)
 
     # From here on the network is one's own.
