@@ -145,13 +145,14 @@ def main():
         Redis(old).command('CONFIG', 'SET', 'maxmemory', '0')
         # Before the sentinels agree on it, the page tells of trouble; they are given long for that, so that there is time to look.
         for port in cluster.sentinels:
-            Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '20000')
+            Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '60000')
         cluster.processes[old].kill()
         cluster.processes[old].wait()
         time.sleep(1)
         check('during', browser, admin, options.out, old, ['does not answer'])
+        # No shorter: sentinels promote no replica that had been without its master for ten times this long when they noticed.
         for port in cluster.sentinels:
-            Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '1200')
+            Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '7000')
         wait('a new master', lambda: cluster.master() != old)
         wait('the page to show it', lambda: '127.0.0.1:%d</h1>' % cluster.master() in page(admin, '/'))
         time.sleep(8)
