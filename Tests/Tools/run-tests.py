@@ -3,6 +3,7 @@
 
     Tests/Tools/run-tests.py                     # all but the integration tests in Swift
     Tests/Tools/run-tests.py --integration       # those
+    Tests/Tools/run-tests.py --swift             # all tests in Swift, and no others
     Tests/Tools/run-tests.py Unseen Promises     # the jobs of either kind whose names contain one of these words
     Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
 
@@ -33,7 +34,7 @@ SERVER_TARGET = "IntegrationTests"
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
-JOB_SECONDS_MAX = 1200
+JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
 
 
 class Kind(Enum):
@@ -78,12 +79,14 @@ def swift_job(name: str, runner: list[str], patterns: Iterable[str], test_count:
     return Job(name, runner + filters, "--xunit-output", kind, test_count, is_integration)
 
 
-def swift_jobs(build: Path) -> list[Job]:
+def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
     runner = [str(build / "mastergatePackageTests.xctest"), "--testing-library", "swift-testing"]
     listed = subprocess.run([*runner, "--list-tests"], check=True, capture_output=True, text=True).stdout.splitlines()
     groups: dict[str, list[str]] = defaultdict(list)
     for test in listed:
         target = test.partition(".")[0]
+        if target == SERVER_TARGET and any(word in test for word in skipped):
+            continue
         groups[test.rpartition("/")[0] if target == SERVER_TARGET else target].append(test)
     jobs = []
     # The longest first.
@@ -197,6 +200,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("words", nargs="*", help="run only the jobs whose names contain one of these, in any case")
     parser.add_argument("--integration", action="store_true", help="run the integration tests in Swift in place of the others")
+    parser.add_argument("--swift", action="store_true", help="run the tests in Swift of both kinds, and none in Python")
+    parser.add_argument("--skip", action="append", default=[], metavar="WORD", help="leave out the integration tests whose names contain this")
     parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
     parser.add_argument("--build", type=Path, default=ROOT / ".build/debug", help="the folder with the program and the tests")
     parser.add_argument("--times", action="store_true", help="show the CPU time of each job")
@@ -204,13 +209,13 @@ def main() -> int:
     build = options.build.resolve()
     if not (build / "mastergatePackageTests.xctest").exists():
         parser.error(f"there are no tests in {build}; `make test` builds and runs them")
-    jobs = python_jobs(build) + swift_jobs(build)
+    jobs = ([] if options.swift else python_jobs(build)) + swift_jobs(build, options.skip)
     for word in options.words:
         if not any(word.lower() in job.name.lower() for job in jobs):
             parser.error(f"no job has {word!r} in its name; there are: {', '.join(dict.fromkeys(job.name.split()[0] for job in jobs))}")
     if options.words:
         jobs = [job for job in jobs if any(word.lower() in job.name.lower() for word in options.words)]
-    else:
+    elif options.integration or not options.swift:
         jobs = [job for job in jobs if job.is_integration == options.integration]
 
     start = time.monotonic()

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs every Swift test, real servers included, with the address sanitizer and then with the thread sanitizer.
 #
-#     Tests/Tools/sanitize.sh                                      # both
-#     Tests/Tools/sanitize.sh thread --filter IntegrationTests     # one; the rest goes to `swift test`
+#     Tests/Tools/sanitize.sh                          # both
+#     Tests/Tools/sanitize.sh thread --integration     # one; the rest goes to run-tests.py
 #
 # The programs that the tests start are built with the sanitizer too. They inherit the environment, so what is found in
 # them, or in the tests, is written to one folder; a run fails when that folder holds anything, whatever the tests say.
@@ -12,16 +12,17 @@ cd "$(dirname "$0")/../.."
 if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 
 # Not run here, and why:
-# - how much memory large values and slow readers take: a sanitizer multiplies memory, and keeps what is freed for a while.
+# - how much memory large values, slow readers and idle clients take: a sanitizer multiplies memory, and keeps what is freed for a while.
 skipped=(
     --skip aValueOf64MBCanBeWrittenAndReadWithLittleMemory
     --skip aValueOf512MB
     --skip unusedMemoryIsReturnedToTheSystem
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
+    --skip tenThousandIdleClientsCostNextToNothing
 )
 
-run_seconds_max=2400
+export JOB_SECONDS_MAX=3600
 
 # The leak sanitizer is off. It takes every side table of a weakly referenced Swift object for lost, with all that the
 # object holds, since Swift keeps the table's address shifted, where a scan for addresses does not see it; and XCTest
@@ -45,14 +46,10 @@ run() {
     # The thread of the log lives as long as the program.
     printf 'race:%s\n' LogWriter RecentProblems RateLimit ListWriter UpgradeTests PlannedFailover FalseServer >"$scratch/suppressions"
     export TSAN_OPTIONS="exitcode=66:log_path=$reports/report:suppressions=$(pwd)/$scratch/suppressions:report_thread_leaks=0"
-    local test=(timeout "$run_seconds_max" swift test --skip-build --sanitize="$kind" --scratch-path "$scratch" -Xswiftc -use-ld=lld "${skipped[@]}")
-    if [ $# -gt 0 ]; then
-        "${test[@]}" "$@" || status=$?
-    else
-        # The simulations take every thread for so long that a test with servers beside them would count as hanging.
-        "${test[@]}" --no-parallel --skip IntegrationTests || status=$?
-        "${test[@]}" --filter IntegrationTests || status=$?
-    fi
+    # By default it sleeps for a second at the exit, and tests measure how soon the program ends.
+    TSAN_OPTIONS+=:atexit_sleep_ms=0
+    # Fewer jobs than usual: with a sanitizer, the tests with servers compute more than they wait.
+    python3 Tests/Tools/run-tests.py --swift --jobs "$(nproc)" --build "$scratch/debug" "${skipped[@]}" "$@" || status=$?
     if [ -n "$(ls -A "$reports")" ]; then
         head -n 60 "$reports"/*
         echo "the $kind sanitizer found something in $(ls "$reports" | wc -l) processes: $scratch/reports" >&2
@@ -65,7 +62,7 @@ run() {
 declare -A marks=([address]=asan [thread]=tsan)
 result=0
 for kind in $kinds; do
-    [ -n "${marks[$kind]:-}" ] || { echo "usage: $0 [address|thread [options of swift test]]" >&2; exit 2; }
+    [ -n "${marks[$kind]:-}" ] || { echo "usage: $0 [address|thread [options of run-tests.py]]" >&2; exit 2; }
     run "$kind" "$@" || result=1
 done
 exit $result
