@@ -41,7 +41,7 @@ def observe(program: Path) -> Surface:
     def play(scene: Callable[[Lab], Surface]) -> Surface:
         with Lab(program) as lab:
             try:
-                return merge(scene(lab), {"scenes": {scene.__name__: "runs"}})
+                return merge(_without_late_findings(scene(lab)), {"scenes": {scene.__name__: "runs"}})
             except Unsupported as refusal:
                 return {"scenes": {scene.__name__: f"refused: {refusal}".replace(f"{lab.folder}/", "")}}
 
@@ -272,6 +272,16 @@ def _console_help(gate: Gate) -> str:
     with connect(gate.admin) as link:
         link.sendall(b"*2\r\n$10\r\nMASTERGATE\r\n$4\r\nHELP\r\n*1\r\n$4\r\nQUIT\r\n")
         return link.makefile().read()
+
+
+def _without_late_findings(surface: Surface) -> Surface:
+    """Most findings come with the first checkup, which a scene may not live to see. Two scenes have a finding from their start."""
+
+    def is_certain(name: str) -> bool:
+        is_finding = "findings[]" in name or "mastergate_findings" in name
+        return not is_finding or name.startswith("no_master: /status") or name == "two_masters: mastergate_findings"
+
+    return {part: {name: value for name, value in items.items() if is_certain(name)} for part, items in surface.items()}
 
 
 def _without_history(surface: Surface, *awaited: str) -> Surface:
