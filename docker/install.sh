@@ -27,6 +27,7 @@ ln -s "$(realpath "$program")" "$made/mastergate"
 for shell in bash zsh fish; do "$made/mastergate" --generate-completion-script $shell >"$made/$shell"; done
 sed -i '1{/^#!/d}' "$made/bash"
 # Flags without a command are those of run, which the generated script does not know.
+# shellcheck disable=SC2016 # the variables are those of the generated script
 sed -i '/^    local -a unparsed_words=/a\    [[ ${COMP_WORDS[1]} != -* ]] || unparsed_words=(run "${unparsed_words[@]}")' "$made/bash"
 help2man --no-info --include="$debian/mastergate.h2m" --version-string="$("$made/mastergate" --version | cut -d' ' -f2)" \
     --output="$made/manual" "$made/mastergate"
