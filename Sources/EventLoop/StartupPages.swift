@@ -13,7 +13,7 @@ public enum StartupPages {
     public static func release() {
         var mapping: (start: UInt, end: UInt)?
         // The list has thousands of lines, so only those that matter are looked at closely.
-        for line in list(of: "/proc/self/smaps").split(separator: UInt8(ascii: "\n")) {
+        for line in lines(of: list(of: "/proc/self/smaps")) {
             switch line[line.startIndex] {
             case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "f"):
                 let words = words(of: line)
@@ -26,6 +26,21 @@ public enum StartupPages {
                 madvise(UnsafeMutableRawPointer(bitPattern: start), Int(bitPattern: end &- start), MADV_DONTNEED)
             default: break
             }
+        }
+    }
+
+    /// Returns the lines that are not empty. With a sanitizer, `split` takes so long that the loop counts as suspended.
+    private static func lines(of bytes: [UInt8]) -> [ArraySlice<UInt8>] {
+        bytes.withUnsafeBytes { buffer in
+            guard let base = buffer.baseAddress else { return [] }
+            var lines: [ArraySlice<UInt8>] = []
+            var start = 0
+            while let found = memchr(base + start, Int32(UInt8(ascii: "\n")), buffer.count - start) {
+                let end = UnsafeRawPointer(found) - base
+                if end > start { lines.append(bytes[start..<end]) }
+                start = end + 1
+            }
+            return lines
         }
     }
 
