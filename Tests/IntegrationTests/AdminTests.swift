@@ -174,8 +174,10 @@ extension RealServers {
             try proxy.awaitReady()
             let console = try RESPClient(port: proxy.adminPort)
             #expect(try console.command("PING") == .simpleString("PONG"))
-            guard case .bulkString(let status) = try console.command("MASTERGATE", "STATUS") else { return #expect(Bool(false)) }
-            #expect(String(decoding: status, as: UTF8.self) == (try proxy.admin("/status?format=text").text))
+            // Just after the start, the status can change between two questions.
+            try Patience.wait("the same status over RESP and HTTP") {
+                try console.command("MASTERGATE", "STATUS") == .bulk(proxy.admin("/status?format=text").text)
+            }
             guard case .array(let sentinels) = try console.command("mastergate", "sentinels") else { return #expect(Bool(false)) }
             #expect(sentinels.count == 3)
             guard case .bulkString(let clients) = try console.command("MASTERGATE", "CLIENTS") else { return #expect(Bool(false)) }

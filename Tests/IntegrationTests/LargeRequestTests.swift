@@ -11,7 +11,11 @@ extension RealServers {
         private static let value = (0..<count).map { UInt8(ascii: "a") + UInt8(truncatingIfNeeded: $0 % 23) }
         private let redis: RedisServer
 
-        init() throws { redis = try RedisServer() }
+        init() throws {
+            // Made now: with a sanitizer that takes longer than a new connection may stay silent.
+            _ = Self.value
+            redis = try RedisServer()
+        }
 
         /// A way to store the value under `key`, with the expected response.
         private struct WayIn: Sendable {
