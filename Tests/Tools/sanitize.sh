@@ -13,6 +13,7 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 
 # Not run here, and why:
 # - how much memory large values, slow readers and idle clients take: a sanitizer multiplies memory, and keeps what is freed for a while.
+# - how long clients wait behind large replies: a sanitizer makes the program several times slower, but not the Redis it is compared with.
 skipped=(
     --skip aValueOf64MBCanBeWrittenAndReadWithLittleMemory
     --skip aValueOf512MB
@@ -20,6 +21,7 @@ skipped=(
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
     --skip tenThousandIdleClientsCostNextToNothing
+    --skip whenManyClientsRequestLargeRepliesAtOnce
 )
 
 export JOB_SECONDS_MAX=3600
