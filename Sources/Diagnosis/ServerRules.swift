@@ -95,6 +95,9 @@ struct ServerRules {
     }
 
     private func noteGaps(at server: ServerEvidence) {
+        guard server.state != .slow || server.vitals != nil else {
+            return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) is too busy to be checked", cure: "check again later")
+        }
         let lacksLogin = server.demandsPassword && pool.settings.redis.credentials == nil && pool.settings.redis.watchCredentials == nil
         let cure =
             lacksLogin
