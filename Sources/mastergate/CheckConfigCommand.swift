@@ -6,11 +6,11 @@ import Settings
 struct CheckConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check-config", abstract: "Check the configuration: prints ok, or every error with its place.",
-        discussion: "Ends with 0 if all is well and 78 if not. Nothing is connected to. \(SettingsOptions.helpNote)")
+        discussion: "Ends with 0 if all is well and 78 if not. Nothing is connected to.")
 
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))
     var file: String?
-    @OptionGroup(visibility: .hidden) var options: SettingsOptions
+    @OptionGroup var options: SettingsOptions
 
     func run() throws {
         var source = options.source

@@ -12,12 +12,12 @@ struct RulesCommand: ParsableCommand {
 struct ExplainRulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Print which route, pool, server, mirrors and faults a command would meet.",
-        discussion: "Reads the same configuration and documents as Mastergate. Nothing is connected to. \(SettingsOptions.helpNote)")
+        discussion: "Reads the same configuration and documents as Mastergate. Nothing is connected to.")
 
     @Argument(help: "The key, as clients know it") var key: String
     @Argument(help: "The command, such as GET") var command: String?
     @Option(help: ArgumentHelp("The service, by its name in listen.address", valueName: "name")) var service: String?
-    @OptionGroup(visibility: .hidden) var options: SettingsOptions
+    @OptionGroup var options: SettingsOptions
 
     func run() throws {
         let loaded = try options.source.loadOrExit()

@@ -16,6 +16,5 @@ def test_mistakes_get_help_for_their_command(cell):
 @alone()
 def test_help_leaves_the_settings_to_run(cell):
     with Clinic(cell) as clinic:
-        for command in ["doctor", "check-config", "rules explain"]:
-            text = clinic.run(*command.split(), "--help").stdout
-            expect(text.count("\n") < 40 and "mastergate run --help" in " ".join(text.split()), text)
+        text = clinic.run("doctor", "--help").stdout
+        expect(text.count("\n") < 40 and "mastergate run --help" in " ".join(text.split()), text)
