@@ -139,7 +139,7 @@ def test_misconfigured_sentinel(cell):
         clinic.cure(finding, sentinel)
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "auth-pass", "")
         restart(sentinel)
-        clinic.cure(clinic.sees("sentinel-blind", "warning"), sentinel)
+        clinic.cure(clinic.sees("sentinel-blind", "warning", about="the master"), sentinel)
 
 
 @alone()
