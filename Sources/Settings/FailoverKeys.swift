@@ -15,6 +15,10 @@ extension SettingKey {
     package static let failoverPauseHold = SettingKey(
         "failover.pause_hold", .duration(SettingBounds.wait), default: "60s",
         "How long commands wait while Mastergate is paused, before they are refused")
+    /// An idle loop wakes every 50 ms, and must not look stalled.
+    package static let failoverStallLimit = SettingKey(
+        "failover.stall_limit", .duration(100...SettingBounds.wait.upperBound), default: "400ms",
+        "How long a thread may stand still before commands wait until the sentinels confirm the master again. A longer stall may hide a failover")
     package static let failoverLinkMemory = SettingKey(
         "failover.link_memory", .size(4096...SettingBounds.sizeMax), default: "16mb",
         "Maximum memory for unanswered commands of a shared connection, kept to run them again; more commands wait")
@@ -30,7 +34,7 @@ extension SettingKey {
     )
 
     static let failoverKeys: [SettingKey] = [
-        failoverHold, failoverConnections, failoverBlocking, failoverEarlyHold, failoverPauseHold, failoverLinkMemory, failoverClientMemory,
-        failoverScriptMemory,
+        failoverHold, failoverConnections, failoverBlocking, failoverEarlyHold, failoverPauseHold, failoverStallLimit, failoverLinkMemory,
+        failoverClientMemory, failoverScriptMemory,
     ]
 }

@@ -368,6 +368,8 @@ package struct Settings: Sendable, Equatable {
         package var earlyHoldMilliseconds: Int
         /// How long requests wait while the proxy is paused.
         package var pauseHoldMilliseconds: Int
+        /// A longer stall of a loop may have hidden a failover.
+        package var stallLimitMilliseconds: Int
         /// Most bytes of unanswered requests kept per shared link.
         package var linkMemoryBytes: Int
         /// Most bytes of unanswered requests, and of subscription names, kept per client with its own link.

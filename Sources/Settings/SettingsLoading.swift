@@ -104,6 +104,7 @@ extension Settings {
             restartsScans: values[.scanRestart].boolean,
             earlyHoldMilliseconds: values[.failoverEarlyHold].number,
             pauseHoldMilliseconds: values[.failoverPauseHold].number,
+            stallLimitMilliseconds: values[.failoverStallLimit].number,
             linkMemoryBytes: values[.failoverLinkMemory].number,
             clientMemoryBytes: values[.failoverClientMemory].number,
             scriptMemoryBytes: values[.failoverScriptMemory].number)

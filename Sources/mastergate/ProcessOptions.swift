@@ -14,6 +14,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.scanRestart) var scanRestart: GivenFlag?
     @Option(.failoverEarlyHold) var failoverEarlyHold: GivenFlag?
     @Option(.failoverPauseHold) var failoverPauseHold: GivenFlag?
+    @Option(.failoverStallLimit) var failoverStallLimit: GivenFlag?
     @Option(.failoverLinkMemory) var failoverLinkMemory: GivenFlag?
     @Option(.failoverClientMemory) var failoverClientMemory: GivenFlag?
     @Option(.failoverScriptMemory) var failoverScriptMemory: GivenFlag?

@@ -86,7 +86,7 @@ final class ControlPlane {
         if let first = workers.first {
             for worker in workers { worker.post { $0.http.archives.onFirstLoop = { work in first.post { work($0.http.archives) } } } }
         }
-        loop.sleepLimitMilliseconds = Worker.sleepLimitMilliseconds
+        loop.sleepLimitMilliseconds = settings.failover.stallLimitMilliseconds
         loop.slept = { [unowned self] in loopSlept($0) }
         noteDocumentProblems(since: [])
         pools.apply(settings, tls) { _ in }

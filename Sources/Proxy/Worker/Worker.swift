@@ -18,8 +18,6 @@ final class Worker {
     private static let sweepMilliseconds = 50
     /// Each sweep checks one of this many parts of the connections in turn. Clients that wait for a master are checked every time.
     private static let connectionSweepParts = 5
-    /// A longer stall of the loop may have hidden a failover.
-    static let sleepLimitMilliseconds = 400
 
     let context: LoopContext
     let http: HTTPLoopState
@@ -65,7 +63,7 @@ final class Worker {
         http = HTTPLoopState(context)
         meter = loopCount > 1 ? LoadMeter() : nil
         context.events = self
-        loop.sleepLimitMilliseconds = Self.sleepLimitMilliseconds
+        loop.sleepLimitMilliseconds = settings.failover.stallLimitMilliseconds
         loop.slept = { [unowned self] milliseconds in slept(milliseconds) }
         apply(plan)
         context.limitRates(plan.rates)
