@@ -241,6 +241,14 @@ def replica_reads(lab: Lab) -> Surface:
     return read_metrics("replica_reads", gate.metrics())
 
 
+def confirmed_writes(lab: Lab) -> Surface:
+    master = lab.redis()
+    lab.replica(master)
+    gate = lab.mastergate({"upstream": f"127.0.0.1:{master}", "writes": {"confirm": "replicas"}})
+    wait("a replica in step", lambda: re.search(r"^mastergate_replicas_in_step\S* 1", gate.metrics(), re.M))
+    return read_metrics("confirmed_writes", gate.metrics())
+
+
 def routes_and_mirror(lab: Lab) -> Surface:
     gate = lab.mastergate(
         {
@@ -264,7 +272,7 @@ def cluster(lab: Lab) -> Surface:
     return _without_history(look("cluster", gate))
 
 
-SCENES = [command_line, sentinels, two_masters, one_server, no_master, cache, replica_reads, routes_and_mirror, cluster]
+SCENES = [command_line, sentinels, two_masters, one_server, no_master, cache, replica_reads, confirmed_writes, routes_and_mirror, cluster]
 
 
 def _console_help(gate: Gate) -> str:
