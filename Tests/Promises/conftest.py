@@ -1,37 +1,35 @@
 """The promise matrix: each promise of the guides, tried on the built program in each topology and over each protocol.
 
-    pytest-3 Tests/Promises -n 3                       # all cells
-    pytest-3 Tests/Promises -n 3 --cells=quick         # each promise on one topology
+    pytest-3 Tests/Promises -n auto                    # all cells
+    pytest-3 Tests/Promises -n auto --cells=quick      # those of make test; selection.py has the rules
     pytest-3 Tests/Promises -k 'cluster and scan'      # some
-    pytest-3 Tests/Promises -n 3 -rx                   # list the known issues
+    pytest-3 Tests/Promises -n auto -rs                # list the skips
     REDIS_SERVER=valkey-server pytest-3 Tests/Promises --program=.build/release/mastergate
 
 The logs of all servers and of Mastergate stay in pytest's temporary folder.
+With STRICT_SKIPS=1, a cell fails if it is skipped for another reason than the kind or version of the server.
 """
 
-import contextlib
 import os
 import shutil
 import sys
-import warnings
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 
 import pytest  # noqa: E402
 import servers  # noqa: E402
-from matrix import Scene, Starved  # noqa: E402
+from matrix import SERVER_LACKS, Scene  # noqa: E402
 from processes import Ports, Workspace, allow_many_sockets, die_with_parent  # noqa: E402
-from selection import quick_cases  # noqa: E402
+from selection import RULES, has_own_servers, place_among_own_servers, select  # noqa: E402
 from stages import STAGES  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
-REPEATS_MAX = 2
 
 
 def pytest_addoption(parser):
     parser.addoption("--program", default=str(HERE.parents[1] / ".build/debug/mastergate"), help="the mastergate program to test")
-    parser.addoption("--cells", choices=["all", "quick", "rest"], default="all", help="quick: each promise on one topology; rest: all other cells")
+    parser.addoption("--cells", choices=["all", *RULES], default="all", help="the rule of selection.py that chooses the cells")
 
 
 def pytest_configure(config):
@@ -40,6 +38,11 @@ def pytest_configure(config):
         die_with_parent()
     elif not os.access(config.getoption("program"), os.X_OK) and not (config.option.collectonly or config.option.help):
         raise pytest.UsageError(f"there is no program at {config.getoption('program')}; build it, or name it with --program")
+
+
+def pytest_xdist_auto_num_workers():
+    """Cells wait most of their time. Each worker claims one of the 25 blocks of ports."""
+    return min(4 * len(os.sched_getaffinity(0)), 16)
 
 
 def pytest_unconfigure():
@@ -55,12 +58,29 @@ def case_of(item):
     return item.callspec.params["case"]
 
 
+def running_order(item):
+    """Long groups come first. The cells that share nothing come last, and fill the time that the groups leave."""
+    case = case_of(item)
+    if has_own_servers(case.function):
+        return len(STAGES), place_among_own_servers(case.function)
+    return [stage.cast for stage in STAGES].index(case.stage.cast), case.group, STAGES.index(case.stage)
+
+
+# Before -k, so that it narrows a selection and does not change it.
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    if (cells := config.getoption("cells")) != "all":
-        quick = quick_cases([case_of(item) for item in items])
-        items[:] = [item for item in items if (case_of(item) in quick) == (cells == "quick")]
-    casts = [stage.cast for stage in STAGES]
-    items.sort(key=lambda item: (casts.index(case_of(item).stage.cast), case_of(item).group, STAGES.index(case_of(item).stage)))
+    if (rule := config.getoption("cells")) != "all":
+        chosen = select([case_of(item) for item in items], rule)
+        items[:] = [item for item in items if case_of(item) in chosen]
+    items.sort(key=running_order)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    report = (yield).get_result()
+    if report.skipped and os.environ.get("STRICT_SKIPS") and SERVER_LACKS not in report.longrepr[2]:
+        report.outcome = "failed"
+        report.longrepr = f"no version of the server explains this: {report.longrepr[2]}"
 
 
 class Theatre:
@@ -74,22 +94,7 @@ class Theatre:
         self.group = self.workspace = self.scene = None
 
     def judge(self, case):
-        for repeat in range(REPEATS_MAX + 1):
-            try:
-                return self.judge_on_new_servers(case) if repeat else self.scene_for(case).judge(case)
-            except Starved as starved:
-                if repeat == REPEATS_MAX:
-                    raise
-                warnings.warn(f"the cell runs again: {starved}", stacklevel=1)
-
-    def judge_on_new_servers(self, case):
-        with contextlib.closing(Workspace(self.folders.mktemp(case.group), self.ports)) as workspace:
-            print(f"logs: {workspace.folder}")
-            self.new_scene(workspace, case, [case]).judge(case)
-
-    def new_scene(self, workspace, case, cases):
-        program = self.config.invocation_params.dir / self.config.getoption("program")
-        return Scene(workspace, program, case, cases, self.config.getoption("runxfail"))
+        self.scene_for(case).judge(case)
 
     def scene_for(self, case):
         if case.group != self.group:
@@ -97,7 +102,8 @@ class Theatre:
             self.group, self.scene = case.group, None
             self.workspace = Workspace(self.folders.mktemp(case.group), self.ports)
             cases = [other for other in self.cases if other.group == case.group]
-            self.scene = self.new_scene(self.workspace, case, cases)
+            program = self.config.invocation_params.dir / self.config.getoption("program")
+            self.scene = Scene(self.workspace, program, case, cases)
         assert self.scene, "the servers did not start; the first cell of this group says why"
         print(f"logs: {self.workspace.folder}")
         return self.scene

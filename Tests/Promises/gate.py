@@ -13,6 +13,7 @@ SETTINGS = {
     "threads": 1,
     "reload_on_change": False,
     "failover.hold": "20m",
+    "failover.stall_limit": "1h",
     "redis.connect_timeout": "1m",
     "redis.probe_timeout": "1m",
     "redis.command_timeout": "10m",
@@ -76,13 +77,6 @@ class Gate:
         """Returns when the worker thread has handled what happened before the call. It answers this path by itself."""
         for _ in range(2):
             assert self.status_of(self.http_port, "GET", "/favicon.ico")
-
-    def has_stalled(self):
-        return "the process stalled" in self.log()
-
-    def is_held_by_stall(self):
-        """After a stall of its own, Mastergate sends nothing until the master has answered. Only a starved machine causes one."""
-        return self.has_stalled() and self.status_of(self.admin_port, "GET", "/readyz") != 200
 
     def peak_memory(self):
         return int(self.process.status("VmHWM")) * 1024

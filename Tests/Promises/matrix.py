@@ -4,29 +4,27 @@ import contextlib
 import inspect
 import itertools
 import json
-import re
 from dataclasses import dataclass
 
-import known_issues
 import pytest
 import servers
 from clients import HTTP, PROTOCOLS, RESP2, RESP3, Error, HTTPClient, NoReply, RESPClient
 from gate import Gate
-from processes import PATIENCE, backed_up, wait_until
+from network import Network
+from processes import backed_up, wait_until
+from selection import has_own_servers
 from sides import ProxiedSide, Side
 from stages import Stage
 from topologies import TOPOLOGIES, Topology
 
 # A key this long stands out from Mastergate's own questions among the bytes that a frozen server has not read.
 PADDING = 4000
+# How the reason of a skip begins if the server explains it. CI fails on any other skip.
+SERVER_LACKS = "the server lacks "
 
 
 class Broken(Exception):
-    """The promise is not kept. A known issue excuses only this, never the failed `assert` of a set-up."""
-
-
-class Starved(Exception):
-    """Mastergate has stood still, or a fault was mistimed, so the cell proves nothing. It runs again, and fails if that happens each time."""
+    """The promise is not kept. A failed `assert` is a fault of the set-up."""
 
 
 def expect(condition, complaint):
@@ -48,16 +46,13 @@ def expect_as_direct(replies, direct):
         raise Broken(f"{len(wrong)} of {len(direct)} replies differ: {str(wrong[0][0])[:300]}, directly {str(wrong[0][1])[:100]}")
 
 
-def unless_answered(reply, own):
-    """For a reply that a frozen master was to lose. One that froze just before it read that connection answers a turn before it cuts the links."""
-    if reply == own:
-        raise Starved(f"the master's own reply has come: {reply}")
-    return reply
+def server_lacks(feature):
+    pytest.skip(SERVER_LACKS + feature)
 
 
 def needs_version(*version, feature):
     if servers.version() < version:
-        pytest.skip(f"{feature} needs Redis {'.'.join(map(str, version))}")
+        server_lacks(f"{feature}, which needs Redis {'.'.join(map(str, version))}")
 
 
 @dataclass(eq=False)
@@ -76,34 +71,28 @@ class Case:
 
     @property
     def group(self):
-        return f"{self.stage.cast}.{self.topology.name}"
-
-    @property
-    def issue(self):
-        return known_issues.find(self.function.__name__.removeprefix("test_"), self.topology.name, self.protocol, self.variant.values())
+        return "alone" if has_own_servers(self.function) else f"{self.stage.cast}.{self.topology.name}"
 
 
-def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, **variants):
-    """Makes a test of `function(cell, **variant)`. `where` gets the class of a layout, and says whether the promise applies to it."""
+def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, without=(), **variants):
+    """Makes a test of `function(cell, **variant)`.
+
+    `where` gets the class of a layout, and says whether the promise applies to it. `without` names topologies to which it does not.
+    """
 
     def decorate(function):
         assert inspect.isgeneratorfunction(function) == bool(stage.plot), "a promise yields if and only if its stage has a plot"
         parameters = []
         for topology, protocol, *values in itertools.product(TOPOLOGIES, protocols, *variants.values()):
-            if topology.takes(function) and where(topology.layout):
+            if topology.takes(function) and where(topology.layout) and topology.name not in without:
                 case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
-                marks = [pytest.mark.xdist_group(case.group)]
-                if case.issue:
-                    marks.append(pytest.mark.xfail(reason=case.issue.reason, raises=Broken, strict=True))
+                # Any worker may take a cell that starts its own servers.
+                marks = [] if has_own_servers(function) else [pytest.mark.xdist_group(case.group)]
                 parameters.append(pytest.param(case, id=case.name, marks=marks))
 
         @pytest.mark.parametrize("case", parameters)
         def test(case, theatre):
-            try:
-                theatre.judge(case)
-            except Broken as broken:
-                assert not case.issue or re.search(case.issue.symptom, str(broken)), f"this is not the known issue: {broken}"
-                raise
+            theatre.judge(case)
 
         return test
 
@@ -123,8 +112,7 @@ class Cell:
         self.name = f"cell{next(self.numbers)}"
         self.clients = []
         self.own_sides = []
-        # For the reply that a known issue withholds. With --runxfail, it is given the full time.
-        self.patience = 0.3 if case.issue and case.issue.hangs and not scene.run_xfail else PATIENCE
+        self.relays = None
 
     def key(self, name="key", shard=None):
         return f"{self.layout.client_prefix(shard or self.home)}{self.name}:{name}"
@@ -139,20 +127,20 @@ class Cell:
         # The kernel's table can miss a socket while others come and go.
         before = backed_up(port, PADDING) | backed_up(port, PADDING)
         yield
-        gate = self.last_gate
-        wait_until(lambda: backed_up(port, PADDING) - before or gate.is_held_by_stall(), "the command has reached the frozen master")
-        if gate.is_held_by_stall():
-            raise Starved("after a stall of its own, Mastergate sends nothing to a frozen master")
+        wait_until(lambda: backed_up(port, PADDING) - before, "the command has reached the frozen master")
+
+    def relayed_gate(self, settings=None):
+        """A Mastergate of its own, whose replies `lost_replies` can lose."""
+        self.relays = Network([server for shard in self.layout.shards for server in shard.servers])
+        return self.own_gate((settings or {}) | {"redis.address_map": self.relays.address_map()})
 
     @contextlib.contextmanager
-    def unless_starved(self):
-        """For promises that do not hold while Mastergate confirms its master after a stall of its own."""
-        try:
-            yield
-        except Broken as broken:
-            if self.last_gate.has_stalled():
-                raise Starved(f"Mastergate has stood still, and then: {broken}") from broken
-            raise
+    def lost_replies(self, until):
+        """The master runs what is sent in this block, but its replies are lost. Once `until` holds, its connections are cut."""
+        self.relays.run(self.relays.mute(self.home.master))
+        yield
+        wait_until(until, "the command has reached the master")
+        self.relays.run(self.relays.cut(self.home.master))
 
     def sides(self, settings=None, relayed=True, latency_seconds=0):
         """The direct side, and one with a Mastergate of its own."""
@@ -200,17 +188,18 @@ class Cell:
         for side in self.own_sides:
             self.scene.sides.remove(side)
             side.close()
+        if self.relays:
+            self.relays.close()
 
 
 class Scene:
     """The running servers of one topology."""
 
-    def __init__(self, workspace, program, case, cases, run_xfail):
+    def __init__(self, workspace, program, case, cases):
         self.workspace = workspace
         self.program = program
         self.topology = case.topology
         self.cases = list(cases)
-        self.run_xfail = run_xfail
         self.gates = {}
         self.sides = []
         self.outcomes = {}
@@ -244,7 +233,6 @@ class Scene:
             if self.outcomes[case]:
                 raise self.outcomes[case]
         finally:
-            # A crash is no known issue.
             for gate in self.gates.values():
                 gate.process.assert_alive()
 

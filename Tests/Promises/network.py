@@ -39,8 +39,10 @@ class Network:
 
     def __init__(self, servers):
         self.latency_seconds = 0
-        # By server: the latency of all connections from its next reply on.
-        self.latency_from_reply_of = {}
+        # By server: the latency of all connections from the next request to it on.
+        self.latency_from_request_to = {}
+        # The servers whose replies are lost.
+        self.muted = set()
         # For the replies on each connection; None for no limit.
         self.bytes_per_second = None
         # Connections are set up one after the other, and each takes this long.
@@ -87,6 +89,16 @@ class Network:
     def opened_for_clients(self):
         """Mastergate greets those with HELLO, and not the ones that watch a server."""
         return sum(b"HELLO" in each.requests[:100] for each in self.connections)
+
+    async def mute(self, server):
+        self.muted.add(server)
+
+    async def cut(self, server):
+        """Ends the connections to that server. New ones get its replies again."""
+        for connection in self.connections:
+            if connection.server is server:
+                connection.client.close()
+        self.muted.discard(server)
 
     def carry(self, action):
         self.has_moved = True
@@ -208,6 +220,8 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data):
         self.network.has_moved = True
+        if self.server in self.network.latency_from_request_to:
+            self.network.latency_seconds = self.network.latency_from_request_to.pop(self.server)
         self.requests += data
         if self.upstream and not self.upstream.is_closing():
             self.upstream.write(data)
@@ -233,8 +247,8 @@ class Replies(asyncio.Protocol):
 
     def data_received(self, data):
         network = self.connection.network
-        if self.connection.server in network.latency_from_reply_of:
-            network.latency_seconds = network.latency_from_reply_of.pop(self.connection.server)
+        if self.connection.server in network.muted:
+            return
         if network.bytes_per_second and data:
             self.transport.pause_reading()
             network.loop.call_later(len(data) / network.bytes_per_second, self.transport.resume_reading)

@@ -1,19 +1,81 @@
-"""The part of the matrix that `make test` runs: each promise on one topology, with all its protocols and variants."""
+"""Which cells a run takes. The rules draw nothing by chance: a tree always runs the same cells.
+
+quick   `make test`. Each promise on one topology, often enough to have each protocol and each value of a variant once.
+        A promise that starts servers of its own runs only its first variant, and none if it is `thorough`.
+wide    CI, after `quick`, and without its cells. Each promise once on each of its other topologies, with protocols and variants in turn.
+        A promise that starts servers of its own runs each other value of a variant once; only its first if it is `thorough`.
+once    CI, on each newer server. Each promise once, and the judge on each topology.
+all     `make release-check`. The product of promises, topologies, protocols and variants.
+"""
+
+from collections import defaultdict
+from fnmatch import fnmatchcase
 
 from topologies import TOPOLOGIES
 
 # Promises that agree on a topology share its servers and its failovers.
 PREFERRED = ["sentinels", "cluster", "routes", *(topology.name for topology in TOPOLOGIES)]
+# The files whose promises start servers of their own, the slowest first.
+OWN_SERVERS = ["test_rescue", "test_followers", "test_migration", "test_findings*", "test_observer", "test_cut_over"]
 
 
 def thorough(function):
-    """Leaves a promise out of the quick cells."""
+    """Marks a slow promise: `make test` leaves it out, and CI runs only its first variant."""
     function.is_thorough = True
     return function
 
 
-def quick_cases(cases):
-    chosen = {}
+def is_thorough(function):
+    return hasattr(function, "is_thorough")
+
+
+def place_among_own_servers(function):
+    return next((place for place, pattern in enumerate(OWN_SERVERS) if fnmatchcase(function.__module__, pattern)), None)
+
+
+def has_own_servers(function):
+    return place_among_own_servers(function) is not None
+
+
+def choices(case):
+    return {("protocol", case.protocol), *case.variant.items()}
+
+
+def cover(cases):
+    """Few of the cells of one promise and topology, among which is each protocol and each value of a variant. The first cell is the first."""
+    missing = set().union(*map(choices, cases))
+    chosen = []
+    while missing:
+        chosen.append(max(cases, key=lambda case: len(choices(case) & missing)))
+        missing -= choices(chosen[-1])
+    return chosen
+
+
+def in_turn(covers):
+    """One cell of each topology."""
+    return [cells[turn % len(cells)] for turn, cells in enumerate(covers)]
+
+
+def quick(function, covers):
+    if is_thorough(function):
+        return []
+    return covers[0][:1] if has_own_servers(function) else covers[0]
+
+
+def wide(function, covers):
+    first = covers[0][:1] if is_thorough(function) else covers[0]
+    return set(first + in_turn(covers)) - set(quick(function, covers))
+
+
+def once(function, covers):
+    return in_turn(covers) if function.__module__ == "test_judge" else covers[0][:1]
+
+
+RULES = {"quick": quick, "wide": wide, "once": once}
+
+
+def select(cases, rule):
+    promises = defaultdict(lambda: defaultdict(list))
     for case in sorted(cases, key=lambda case: PREFERRED.index(case.topology.name)):
-        chosen.setdefault(case.function, case.topology)
-    return {case for case in cases if case.topology is chosen[case.function] and not hasattr(case.function, "is_thorough")}
+        promises[case.function][case.topology.name].append(case)
+    return {case for function, topologies in promises.items() for case in RULES[rule](function, [cover(cells) for cells in topologies.values()])}

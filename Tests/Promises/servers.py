@@ -5,10 +5,13 @@ import os
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 from clients import CLOSED, RESPClient
 from processes import HOST, wait_until
 
+# The Makefile puts links to the server there if the machine has only redis-tools.
+LINKS = Path(__file__).resolve().parents[2] / ".build/redis"
 PASSWORD = "default-secret"
 # Redis does not replicate users, so every server is started with them.
 WRITER, READER, WATCHER = ("writer", "writer-secret"), ("reader", "reader-secret"), ("watcher", "watcher-secret")
@@ -22,8 +25,8 @@ RIGHTS[LISTENER] = "+@all resetchannels &*allowed*"
 @functools.cache
 def program():
     name = os.environ.get("REDIS_SERVER", "redis-server")
-    path = shutil.which(name)
-    assert path, f"there is no program {name}; set REDIS_SERVER"
+    path = shutil.which(name) or shutil.which(name, path=LINKS)
+    assert path, f"there is no program {name}; run make redis, or set REDIS_SERVER"
     return os.path.abspath(path)
 
 

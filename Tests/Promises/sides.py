@@ -68,16 +68,19 @@ class Side:
 
         wait_until(is_settled, "no more connections are opened")
 
+    def opened(self):
+        return self.network.opened
+
     def measure(self, operation):
         """Returns the result of the operation, and its cost."""
         network = self.network
         round_trips = network.round_trips
-        opened = network.opened
+        opened = self.opened()
         commands = network.mentions(self.name)
         with network.lock_step(self.processes):
             result = operation()
             round_trips = network.round_trips - round_trips
-        return result, Cost(round_trips, network.opened - opened, network.mentions(self.name) - commands)
+        return result, Cost(round_trips, self.opened() - opened, network.mentions(self.name) - commands)
 
     def close(self):
         for client in self.clients:
@@ -91,6 +94,10 @@ class ProxiedSide(Side):
     def use(self, gate):
         self.gate = gate
         self.processes.append(gate.process)
+
+    def opened(self):
+        """The watch connects at times of its own, whatever the clients do."""
+        return self.network.opened_for_clients
 
     def store(self, name, key, *rest):
         super().store(name, self.layout.stored_name(key), *rest)

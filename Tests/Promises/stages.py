@@ -19,7 +19,8 @@ class Moment(enum.Enum):
     KILLED = "the master's process has ended"
     DEAD = "the master is dead, and Mastergate has seen its connections end"
     REPLACED = "there is a new master, with a replica"
-    LINKS_LOST = "the master has run what it was sent, and has closed its connections without a reply"
+    CONNECTED = "the master is about to close its connections"
+    LINKS_LOST = "the master has closed its connections"
     BUSY = "the master runs a script that does not end"
     IDLE = "the script has ended"
     LIMITED = "the master takes no value of more than 1 MB"
@@ -46,23 +47,10 @@ def crash(scene):
     yield Moment.REPLACED
 
 
-def lose_replies(scene):
-    """The master finds the commands and then a CLIENT KILL in one turn of its loop, and it writes replies only at the end of a turn."""
+def lose_links(scene):
     master = scene.layout.home.master
-    killer = master.connect()
-    killer.must("PING")
-    # epoll reports connections in the order in which they became ready. These turns take the killer off that list.
-    master.direct.must("PING")
-    master.direct.must("PING")
-    master.process.freeze()
-    try:
-        yield Moment.FROZEN
-        killer.send("CLIENT", "KILL", "TYPE", "normal")
-    finally:
-        master.process.thaw()
-    assert killer.receive() > 0
-    killer.close()
-    master.forget_connection()
+    yield Moment.CONNECTED
+    assert master.direct.must("CLIENT", "KILL", "TYPE", "normal") > 0
     yield Moment.LINKS_LOST
 
 
@@ -99,7 +87,7 @@ class Stage:
 
 
 CALM = Stage("calm")
-LOST_REPLIES = Stage("calm", lose_replies)
+LOST_LINKS = Stage("calm", lose_links)
 ENDLESS_SCRIPT = Stage("calm", run_endless_script)
 # With a second replica, the new master has one too.
 CRASH = Stage("crash", crash, replicas=2)
@@ -141,4 +129,4 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
-STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_REPLIES, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

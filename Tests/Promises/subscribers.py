@@ -52,7 +52,7 @@ class Subscriber:
         self.poll()
         return text.encode() in self.received
 
-    def hears(self, publisher, channel, patience):
+    def hears(self, publisher, channel):
         """Publishes again and again, because what is published while a subscription moves may be lost."""
         text = f"news-{next(self.numbers)}-"
 
@@ -60,5 +60,5 @@ class Subscriber:
             publisher.call("PUBLISH", channel, text)
             return self.has_received(text) or self.has_ended
 
-        eventually(is_decided, patience)
+        eventually(is_decided)
         return text.encode() in self.received

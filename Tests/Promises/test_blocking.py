@@ -5,7 +5,7 @@ import time
 from clients import CLOSED, HTTP, RESP2, verdict
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
-from stages import CALM, CRASH, LOST_REPLIES, Moment
+from stages import CALM, CRASH, LOST_LINKS, Moment
 from topologies import OneServer
 
 # In seconds.
@@ -57,13 +57,13 @@ def test_blocked_read_waits_on(cell):
     expect_entry(cell, client)
 
 
-@promise(LOST_REPLIES)
+@promise(LOST_LINKS)
 def test_long_blocked_read_waits_on(cell):
     """failover.hold counts from the loss of the link, not from when the read began to block."""
     client = cell.connect(cell.gate({"failover.hold": f"{HOLD}s"}))
     block(cell, client, "XREAD", "BLOCK", 0, "STREAMS", cell.key(), "0-0")
     old_enough = time.monotonic() + HOLD + 0.2
-    yield Moment.FROZEN
+    yield Moment.CONNECTED
     time.sleep(max(0, old_enough - time.monotonic()))
     yield Moment.LINKS_LOST
     expect_entry(cell, client)

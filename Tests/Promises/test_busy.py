@@ -10,9 +10,7 @@ def expect_busy(cell, client, *command):
     yield Moment.BUSY
     client.send(*command)
     yield Moment.BUSY
-    client.patience = cell.patience
     reply = client.receive()
-    del client.patience
     expect(is_error(reply, "BUSY"), f"{command[0]}: {reply}")
     yield Moment.IDLE
 
@@ -70,7 +68,6 @@ def test_busy_closes_no_client_of_another_database(cell, command):
     client.select(3)
     client.must("GET", cell.key())
     yield Moment.BUSY
-    client.patience = cell.patience
     for request in ([command, *STATEFUL[command]], ["PING"]):
         reply = client.call(*request)
         expect(not isinstance(reply, NoReply), f"{request[0]}: {reply}")

@@ -3,10 +3,9 @@
 import collections
 import itertools
 
-import pytest
 import servers
 from clients import HTTP, NoReply, is_error, verdict
-from matrix import expect, promise
+from matrix import expect, promise, server_lacks
 from stages import CALM
 from topologies import Routed
 
@@ -96,18 +95,17 @@ def catalogue(server, age):
 
 @promise(CALM, age=["as_in_7_0", "other"])
 def test_command_reaches_the_server_of_its_keys(cell, age):
-    """The commands that Redis 7.0 does not have in this form have cells of their own, so that a known issue with them hides nothing else."""
+    """The commands that Redis 7.0 does not have in this form have cells of their own, so that a fault with them hides nothing else."""
     commands = [entry for entry in catalogue(cell.home.master.direct, age) if cell.protocol != HTTP or entry[0].name != "watch"]
     if age == "other" and isinstance(cell.layout, Routed) and servers.version() < (7, 0):
         # Redis 6 does not tell where their keys are, so routes refuse them.
         commands = [entry for entry in commands if "movablekeys" not in entry[0].flags]
     if not commands:
-        pytest.skip("this server has only the commands of Redis 7.0")
+        server_lacks("commands that are newer than Redis 7.0")
     gate = cell.own_gate() if age == "other" and cell.layout.has_shards else cell.gate()
     # No default can be right for two shards.
     for shard in cell.layout.shards[:2]:
         client = cell.connect(gate)
-        client.patience = cell.patience
         for server in shard.servers:
             server.direct.must("CONFIG", "RESETSTAT")
         for command, calls in commands:

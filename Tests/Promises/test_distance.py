@@ -2,15 +2,12 @@
 
 import contextlib
 
-import pytest
 import workloads
 from clients import HTTP, RESP2, RESP3
-from matrix import expect, expect_as_direct, promise
+from matrix import expect, expect_as_direct, promise, server_lacks
 from stages import FAR
 from topologies import Cluster, OneServer
 from workloads import SHORT_SCRIPT, all_at_once, replies_of
-
-ATTEMPTS = 4
 
 
 def expect_cost_as_direct(cell, workload):
@@ -18,17 +15,17 @@ def expect_cost_as_direct(cell, workload):
     wanted, limit = direct.measure(workload(direct))
     assert limit.round_trips and limit.commands, f"the network has missed something: {limit}"
     operation = workload(proxied)
+    # Links that are opened once are no cost of the workload. In lock step, it can need more of them than without.
     expect_as_direct(operation(), wanted)
-    # Links that are opened once are no cost of the workload.
-    for _ in range(ATTEMPTS):
-        proxied.settle()
-        replies, cost = proxied.measure(operation)
-        expect_as_direct(replies, wanted)
-        # The cache asks for the lifetime of each key that it fetches.
-        commands_max = limit.commands * (2 if "cache.keys" in proxied.gate.settings else 1)
-        if cost.round_trips <= 2 * limit.round_trips and cost.connections <= limit.connections and cost.commands <= commands_max:
-            return
-    expect(False, f"{cost}, directly {limit}")
+    proxied.settle()
+    expect_as_direct(proxied.measure(operation)[0], wanted)
+    proxied.settle()
+    replies, cost = proxied.measure(operation)
+    expect_as_direct(replies, wanted)
+    # The cache asks for the lifetime of each key that it fetches.
+    commands_max = limit.commands * (2 if "cache.keys" in proxied.gate.settings else 1)
+    is_cheap = cost.round_trips <= 2 * limit.round_trips and cost.connections <= limit.connections and cost.commands <= commands_max
+    expect(is_cheap, f"{cost}, directly {limit}")
 
 
 @promise(FAR, [RESP2, HTTP], workload=["reads_and_writes", "large_replies", "scans"])
@@ -50,19 +47,11 @@ def test_far_handshake_takes_one_connection(cell, workload):
 def test_far_short_script_shares_links(cell):
     with contextlib.closing(cell.home.master.connect()) as server:
         if "second line" not in server.call("EVAL", r"error('first line\r\n+second line')", 0).text:
-            pytest.skip("a script can forge replies on this server (CVE-2025-67733), so none may share a link")
-    # Mastergate times the calls, and two that a busy machine delays make the script a slow one.
-    for _ in range(ATTEMPTS):
-        if (opened := connections_for_short_script(cell, client_count=100)) <= 10:
-            return
-    expect(False, f"{opened} connections were opened for 100 clients")
-
-
-def connections_for_short_script(cell, client_count):
-    # The limit is below the distance.
-    direct, proxied = cell.sides({"scripts.shared_below": "50ms"}, latency_seconds=0.06)
+            server_lacks("the fix of CVE-2025-67733, without which no script may share a link")
+    # The limit is below the distance, and far above what a busy machine adds to a call.
+    direct, proxied = cell.sides({"scripts.shared_below": "250ms"}, latency_seconds=0.27)
     wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
-    clients = [proxied.open() for _ in range(client_count)]
+    clients = [proxied.open() for _ in range(100)]
     all_at_once(clients, lambda _: ["EXISTS", proxied.key()])
     call = ["EVAL", SHORT_SCRIPT, 1, proxied.key()]
     for _ in range(16):
@@ -70,7 +59,8 @@ def connections_for_short_script(cell, client_count):
     proxied.settle()
     before = proxied.network.opened
     expect_as_direct(all_at_once(clients, lambda _: call), [wanted] * len(clients))
-    return proxied.network.opened - before
+    opened = proxied.network.opened - before
+    expect(opened <= 10, f"{opened} connections were opened for 100 clients")
 
 
 @promise(FAR, [RESP2])
@@ -132,9 +122,10 @@ def test_far_pipeline_may_change_its_database(cell):
         commands = [command for number in range(20) for command in (["INCR", side.key()], ["SELECT", (number + 1) % 2])]
         operation = workloads.pipelined(side, commands)
         expect_as_direct(operation()[::2], [number // 2 + 1 for number in range(20)])
-        runs = [side.measure(operation) for _ in range(ATTEMPTS)]
-        expect_as_direct(runs[-1][0][::2], [10 * ATTEMPTS + number // 2 + 1 for number in range(20)])
-        costs.append(min(cost.round_trips for _, cost in runs))
+        side.settle()
+        replies, cost = side.measure(operation)
+        expect_as_direct(replies[::2], [10 + number // 2 + 1 for number in range(20)])
+        costs.append(cost.round_trips)
     expect(costs[1] <= costs[0] + 3, f"{costs[1]} round trips, directly {costs[0]}")
 
 

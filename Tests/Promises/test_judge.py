@@ -45,4 +45,7 @@ def test_sequences_end_as_on_a_plain_server(cell, pace):
         trial = Trial(court, pace == "pipelined", allowances_for(cell.scene.topology, pace))
         for sequence in sequences_for(cell.protocol, pace):
             trial.judge(greeting + sequence)
+            # Each silence takes the whole patience.
+            if any("silence" in kind for kind in trial.findings):
+                break
     expect(not trial.findings, "\n".join([f"{len(trial.findings)} kinds of difference", *trial.findings.values()]))

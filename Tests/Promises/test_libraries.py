@@ -26,6 +26,5 @@ def test_wrong_password_after_setinfo_is_answered(cell):
     client = named_client(cell, cell.own_gate())
     # Leaves a spare link behind.
     cell.connect(cell.own_gate()).must("BLPOP", cell.key(), 0.01)
-    client.patience = cell.patience
     reply = client.call("AUTH", WRITER[0], "wrong")
     expect(is_error(reply, "WRONGPASS"), f"AUTH: {reply}")

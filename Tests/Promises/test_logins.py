@@ -15,7 +15,6 @@ WATCHED = HTTP_LOGINS | {"redis.watch_user": WATCHER[0], "redis.watch_password":
 
 def log_in(cell, gate, login):
     client = cell.open(gate, login=login)
-    client.patience = cell.patience
     if cell.protocol == RESP3:
         reply = client.call("HELLO", 3, "AUTH", *login)
         expect(isinstance(reply, dict), f"HELLO: {reply}")
@@ -107,7 +106,6 @@ def test_stranger_gets_nothing(cell):
     expect_equal(member.call("SET", cell.key(), "value"), "OK", "SET")
     expect_equal(member.call("GET", cell.key()), "value", "GET")
     stranger = cell.open(gate)
-    stranger.patience = cell.patience
     for command in (["GET", cell.key()], ["SET", cell.key(), "overwritten"]):
         reply = stranger.call(*command)
         expect(is_error(reply), f"{command[0]}: {reply}")
@@ -126,7 +124,6 @@ def test_stranger_is_told_to_log_in(cell):
 @promise(LOCKED, RESP)
 def test_wrong_password_is_refused(cell):
     client = cell.open(cell.gate(WATCHED, ready=False))
-    client.patience = cell.patience
     reply = client.call(*(["HELLO", 3] if cell.protocol == RESP3 else []), "AUTH", WRITER[0], "wrong")
     expect(is_error(reply, "WRONGPASS"), f"AUTH: {reply}")
     reply = client.call("SET", cell.key(), "value")

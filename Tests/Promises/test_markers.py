@@ -179,19 +179,15 @@ def test_marker_goes_with_a_client_that_has_state(cell, last):
 
 @promise(MARKERS, [RESP2])
 def test_markers_go_at_shutdown(cell):
-    def is_clean(attempt):
-        empty(cell)
-        purpose = f"{cell.name}.{attempt}"
-        gate = cell.gate(CONFIRM, purpose)
-        await_replicas(cell, gate)
-        mark(cell, cell.connect(gate))
-        cell.scene.gates = {identity: other for identity, other in cell.scene.gates.items() if other is not gate}
-        gate.process.child.terminate()
-        gate.process.child.wait(PATIENCE)
-        return not markers(cell)
-
-    # Mastergate waits only briefly for the removal, which a busy machine can miss.
-    expect(any(is_clean(attempt) for attempt in range(5)), "the markers stay")
+    empty(cell)
+    gate = cell.own_gate(CONFIRM)
+    await_replicas(cell, gate)
+    mark(cell, cell.connect(gate))
+    cell.scene.gates = {identity: other for identity, other in cell.scene.gates.items() if other is not gate}
+    gate.process.child.terminate()
+    gate.process.child.wait(PATIENCE)
+    # A busy master may run the removal after Mastergate has stopped waiting for it.
+    expect(eventually(lambda: not markers(cell)), "the markers stay")
 
 
 @promise(CONFIRMED_CRASH, [RESP2])

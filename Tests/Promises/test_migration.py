@@ -10,7 +10,7 @@ import pytest
 import servers
 from clients import RESP2, is_error
 from groups import Group
-from matrix import expect, expect_equal, needs_version, promise
+from matrix import expect, expect_equal, needs_version, promise, server_lacks
 from migrations import STEPS, Move, output_of, quorum_of, restart
 from network import Network
 from processes import HOST, eventually, wait_until
@@ -144,7 +144,7 @@ def test_a_cutover_works_with_passwords_and_tls(cell):
         for name, server in [("old", move.source), ("new", move.target)]:
             port = move.workspace.port()
             if is_error(server.direct.call("CONFIG", "SET", "tls-cert-file", pem, "tls-key-file", key, "tls-ca-cert-file", pem, "tls-port", port)):
-                pytest.skip("the server has no TLS")
+                server_lacks("TLS")
             move.settings["pools"][name] |= {"servers": [f"{HOST}:{port}"], "tls": True, "tls_ca": pem, "tls_cert": pem, "tls_key": key}
         move.settings["pools"]["old"] |= {"password": servers.PASSWORD}
         move.settings["pools"]["new"] |= {"user": servers.WRITER[0], "password": servers.WRITER[1]}
@@ -183,9 +183,11 @@ def test_the_last_changes_move_even_if_tracking_is_silent_about_them(cell):
 
 @alone()
 def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
-    programs = [os.environ.get(name) for name in ("REDIS8_SERVER", "VALKEY_SERVER")]
-    if not all(programs):
-        pytest.skip("needs REDIS8_SERVER and VALKEY_SERVER")
+    if servers.version() < (8, 0) or "valkey" in servers.program():
+        server_lacks("the dumps of Redis 8")
+    if "VALKEY_SERVER" not in os.environ:
+        pytest.skip("VALKEY_SERVER names no target; make test-servers sets it")
+    programs = [servers.program(), os.environ["VALKEY_SERVER"]]
     with Move(cell) as move:
         with mock.patch("servers.program", side_effect=programs):
             move.arrange()
@@ -408,7 +410,7 @@ def test_a_module_type_is_refused_by_name(cell):
     with Move(cell) as move:
         move.arrange()
         if is_error(move.source.direct.call("VADD", "vectors", "VALUES", 2, 1, 1, "a")):
-            pytest.skip("the server has no module with a type")
+            server_lacks("a module with a type")
         move.expect_refusal(move.start("--cutover"), '"vectors" has the type vectorset')
 
 

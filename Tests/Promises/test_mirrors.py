@@ -23,7 +23,7 @@ def test_new_mirror_gets_the_scripts_of_before(cell, before):
     client = cell.connect(gate)
     wait_until(lambda: client.must("SET", cell.key("seen"), 1) and cell.stored(cell.key("seen"), mirror), "the mirror gets copies")
     client.must("EVALSHA", digest, 1, cell.key())
-    expect(eventually(lambda: cell.stored(cell.key(), mirror) == "1", cell.patience), "the script has not run at the mirror")
+    expect(eventually(lambda: cell.stored(cell.key(), mirror) == "1"), "the script has not run at the mirror")
 
 
 @promise(CALM, [RESP2], where=lambda layout: layout.has_mirror)

@@ -3,10 +3,9 @@
 import itertools
 import re
 
-import pytest
 import servers
 from clients import HTTP, RESP2, RESP3, is_error
-from matrix import expect, expect_equal, needs_version, promise
+from matrix import expect, expect_equal, needs_version, promise, server_lacks
 from processes import eventually, wait_until
 from slots import Move, empty_master, slot_of
 from stages import MOVING
@@ -102,7 +101,7 @@ def test_next_slot_of_a_resharding_is_read_at_its_master(cell):
 @on_a_cluster(policy=["prefer_replica", "replica"])
 def test_moved_key_is_not_read_at_a_replica_that_lacks_it(cell, policy):
     if "Valkey" in servers.banner():
-        pytest.skip("Valkey moves no slot to a master whose replica is behind")
+        server_lacks("a way to move a slot to a master whose replica is behind, as Valkey does")
     client, slot, other = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home), cell.layout.other
     replica = other.replicas[0]
     cell.home.master.direct.must("SET", slot.tag, "value")
@@ -237,7 +236,7 @@ def test_master_without_slots_belongs_to_the_cluster(cell):
             expect_equal(new.direct.must("DBSIZE"), 0, "its keys after FLUSHALL")
         finally:
             move.source.direct.must("CLUSTER", "SETSLOT", slot.number, "STABLE")
-    expect(eventually(lambda: isinstance(client.call("DBSIZE"), int), cell.patience), "DBSIZE fails once it has left")
+    expect(eventually(lambda: isinstance(client.call("DBSIZE"), int)), "DBSIZE fails once it has left")
 
 
 @on_a_cluster()

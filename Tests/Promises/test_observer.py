@@ -3,14 +3,13 @@
 import contextlib
 import os
 import re
-import select
 import subprocess
 import time
 
 import pytest
 from clients import RESP2, is_error
 from gate import Gate
-from matrix import PADDING, Broken, Starved, expect, expect_equal, needs_version, promise
+from matrix import PADDING, expect, expect_equal, needs_version, promise, server_lacks
 from processes import HOST, Workspace, backed_up, eventually, wait_until
 from servers import WRITER, Sentinel, Server
 from shards import Shard
@@ -19,6 +18,8 @@ from topologies import Cluster, Layout, OneServer, Routed
 
 LAYOUTS = {"fixed": OneServer, "watched": Layout, "sharded": Cluster, "routed": Routed}
 IMPATIENT = {"redis.probe_timeout": "200ms"}
+# How often a question may come beside its regular pace: at the start, and for a checkup.
+EXTRA_QUESTIONS = 3
 
 
 def alone(**variants):
@@ -36,11 +37,8 @@ class Rig:
     def __enter__(self):
         return self
 
-    def __exit__(self, kind, error, traceback):
+    def __exit__(self, *_):
         self.workspace.close()
-        # After a stall of its own, Mastergate asks more, and is not ready until the master has answered.
-        if isinstance(error, Broken) and self.gate and self.gate.has_stalled():
-            raise Starved(f"Mastergate has stood still, and then: {error}") from error
 
     def start(self, kind, replicas=1, **options):
         self.layout = LAYOUTS[kind](self.workspace, replicas, **options)
@@ -61,14 +59,8 @@ class Rig:
 
     def deliver_read(self, client):
         """Returns when a read of the key, which must be a long one, has reached the frozen master."""
-
-        def has_arrived():
-            return backed_up(self.layout.home.master.port, PADDING)
-
         client.send("GET", self.key)
-        eventually(lambda: has_arrived() or select.select([client.socket], [], [], 0)[0] or self.gate.is_held_by_stall())
-        if not has_arrived():
-            raise Starved("the master was slow or in doubt before the read was sent")
+        wait_until(lambda: backed_up(self.layout.home.master.port, PADDING), "the read has reached the frozen master")
 
     def expect_readiness(self, status, words):
         expect(eventually(lambda: words in self.gate.admin("GET", "/readyz")), f"/readyz says {self.gate.admin('GET', '/readyz')}")
@@ -82,22 +74,22 @@ def frozen(server):
     server.process.thaw()
 
 
-def rates(server, action=lambda: None):
-    """Commands per second."""
-    began = time.monotonic()
+def questions(server, action=lambda: None):
+    """How often the server runs each command during 75 actions."""
     server.direct.must("CONFIG", "RESETSTAT")
     for _ in range(75):
         action()
         time.sleep(0.02)
-    return {name: (count - 1) / (time.monotonic() - began) for name, count in server.calls().items()}
+    return server.calls()
 
 
-def expect_rates(server, are_low, action=lambda: None):
-    """On a busy machine, what is asked only once can fall into the first count."""
-    for _ in range(3):
-        if are_low(asked := rates(server, action)):
-            return
-    expect(False, f"commands a second: {asked}")
+def expect_few_questions(server, per_second, action=lambda: None):
+    """A slow machine only raises the bounds."""
+    began = time.monotonic()
+    asked = questions(server, action)
+    seconds = time.monotonic() - began
+    for name, pace in per_second.items():
+        expect(asked.get(name, 0) <= EXTRA_QUESTIONS + pace * seconds, f"the commands of {seconds:.1f} s: {asked}")
 
 
 def observers(server):
@@ -121,17 +113,53 @@ def test_stalled_master_stays_ready_and_keeps_its_one_observer(cell, kind):
     with Rig(cell) as rig:
         home = rig.start(kind)
         rig.key += "x" * PADDING
-        client = rig.serve(IMPATIENT | {"redis.read_policy": "prefer_master"})
+        # The read must be on its way before the master counts as slow.
+        client = rig.serve({"redis.probe_timeout": "2s", "redis.read_policy": "prefer_master"})
         before = observers(home.master)
         expect_equal(len(before), 1, "the watch's connections")
         wait_until(lambda: "is slow" not in rig.gate.admin("GET", "/readyz"), "the master is healthy")
         with frozen(home.master):
             rig.deliver_read(client)
             rig.expect_readiness(200, "is slow")
-            time.sleep(0.6)
+            time.sleep(2.2)
         expect_equal(client.receive(), "ours", "the reply")
         expect_equal(home.replicas[0].calls().get("get", 0), 0, "reads at the replica")
         expect_equal(observers(home.master), before, "the watch's connections")
+
+
+@alone()
+def test_write_after_a_stall_of_mastergate_waits_for_the_new_master(cell):
+    """The former master still takes writes, until the sentinel makes it a replica."""
+    with Rig(cell) as rig:
+        home = rig.start("watched")
+        client = rig.serve({"failover.stall_limit": None})
+        home.settle()
+        former = home.master
+        with frozen(rig.gate):
+            client.send("APPEND", rig.key, "!")
+            home.replace_master()
+            wait_until(lambda: home.sentinel.names(home.replicas[0]), "the sentinel names the new master")
+            # Longer than the default limit, however fast the failover was.
+            time.sleep(0.5)
+        expect_equal(client.receive(), 5, "the reply")
+        # The sentinel has disconnected the clients of the servers.
+        home.replicas[0].forget_connection()
+        expect_equal(home.replicas[0].direct.must("GET", rig.key), "ours!", "the value at the new master")
+        expect(former.info("replication")["role"] != "master" or "append" not in former.calls(), "the former master has got the write")
+        expect(eventually(lambda: "the process stalled" in rig.gate.log()), "the log does not say it")
+
+
+@alone()
+def test_stall_below_the_limit_holds_no_command(cell):
+    with Rig(cell) as rig:
+        home = rig.start("watched")
+        client = rig.serve({"failover.stall_limit": "10m"})
+        # Nobody could confirm the master.
+        home.sentinel.process.freeze()
+        with frozen(rig.gate):
+            time.sleep(0.5)
+        expect_equal(client.call("APPEND", rig.key, "!"), 5, "the reply")
+        expect("the process stalled" not in rig.gate.log(), "a stall is reported")
 
 
 @alone(kind=["fixed", "watched", "sharded"])
@@ -245,7 +273,7 @@ def test_busy_master_gets_few_questions(cell, kind):
     with Rig(cell) as rig:
         master = rig.start(kind).master
         client = rig.serve({"redis.read_policy": "prefer_replica"})
-        expect_rates(master, lambda asked: asked["info"] <= 10, lambda: client.must("SET", rig.key, 1))
+        expect_few_questions(master, {"info": 10}, lambda: client.must("SET", rig.key, 1))
 
 
 @alone()
@@ -253,7 +281,7 @@ def test_loss_report_can_be_turned_off(cell):
     with Rig(cell) as rig:
         master = rig.start("fixed").master
         client = rig.serve({"writes.report_losses": False})
-        expect_rates(master, lambda asked: asked.get("info", 0) < 1 and asked["role"] <= 5, lambda: client.must("SET", rig.key, 1))
+        expect_few_questions(master, {"info": 0.5, "role": 5}, lambda: client.must("SET", rig.key, 1))
 
 
 @alone()
@@ -262,7 +290,7 @@ def test_refused_questions_become_rare(cell):
         master = rig.start("fixed").master
         master.direct.must("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-@dangerous")
         rig.serve({"redis.user": "app", "redis.password": "secret", "redis.probe_interval": "10ms"})
-        rates(master)
+        questions(master)
         expect(int(master.info("stats")["total_error_replies"]) <= 6, f"the errors: {master.info('errorstats')}")
 
 
@@ -278,7 +306,7 @@ def test_lost_shard_is_polled_calmly_and_replaced_without_an_epoch(cell):
         rig.expect_readiness(200, "does not answer")
         client.send("SET", lost.prefix, 1)
         time.sleep(0.5)
-        expect_rates(home.master, lambda asked: asked["cluster|nodes"] <= 10)
+        expect_few_questions(home.master, {"cluster|nodes": 10})
         new = Server(rig.workspace, clustered=True)
         new.start()
         new.direct.must("CLUSTER", "ADDSLOTSRANGE", 16384 * 2 // 3, 16383)
@@ -377,7 +405,7 @@ def test_nodes_that_announce_host_names_are_reached_by_tls(cell, certified):
             node.configuration += ["tls-auth-clients no", "tls-cluster yes", "cluster-announce-hostname localhost"]
             node.start()
             if not eventually(lambda node=node: re.search("Ready to accept|FATAL", node.process.log.read_text()))[0].startswith("Ready"):
-                pytest.skip("the server is built without TLS")
+                server_lacks("TLS")
             node.direct.must("CLUSTER", "ADDSLOTSRANGE", 8192 * index, 8192 * index + 8191)
         seed, other = nodes
         nodes[other].direct.must("CLUSTER", "MEET", HOST, seed, nodes[seed].bus)

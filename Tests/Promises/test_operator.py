@@ -9,9 +9,9 @@ import subprocess
 import threading
 
 from clients import HTTP, RESP, RESP2, RESPClient, verdict
-from matrix import expect, expect_equal, promise, unless_answered
+from matrix import expect, expect_equal, promise
 from processes import HOST, eventually, wait_until
-from stages import CALM, CONFIRMED, CRASH, LOST_REPLIES, Moment
+from stages import CALM, CONFIRMED, CRASH, Moment
 from topologies import Cluster, OneServer, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
@@ -167,16 +167,14 @@ def test_each_server_is_listed_with_its_load(cell):
         expect(eventually(lambda: any(n["address"] == replica and n["lag_bytes"] is not None for n in report(gate, "nodes"))), "no lag is shown")
 
 
-@promise(LOST_REPLIES)
+@promise(CALM)
 def test_write_of_unknown_outcome_is_logged_with_its_client(cell):
-    gate, key = cell.own_gate(), cell.key()
+    gate, key = cell.relayed_gate(), cell.key()
     client = cell.connect(gate)
     client.must("SET", key, 1)
-    yield Moment.FROZEN
-    with cell.delivery():
-        client.send("MSET", key, "secret-value", cell.long_key(), 1)
-    yield Moment.LINKS_LOST
-    assert verdict(unless_answered(client.receive(), "OK")) == "UNKNOWN"
+    with cell.lost_replies(until=lambda: cell.stored(key) != "1"):
+        client.send("MSET", key, "secret-value", cell.key("other"), 1)
+    assert verdict(client.receive()) == "UNKNOWN"
     failed = [(e["command"], e["key"], e["outcome"], e["client"]) for e in report(gate, "incidents") if e["outcome"] != "slow"]
     expect_equal(failed, [("MSET", key, "UNKNOWN", address_of(client))], "the log")
     expect_equal(report(gate, "error_kinds"), [{"kind": "UNKNOWN", "count": 1}], "the kinds of error")

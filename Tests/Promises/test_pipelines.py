@@ -2,12 +2,12 @@
 
 from clients import RESP2
 from matrix import expect_equal, promise
-from stages import LOST_REPLIES, Moment
+from stages import CALM
 
 
-@promise(LOST_REPLIES, [RESP2], where=lambda layout: layout.has_databases)
+@promise(CALM, [RESP2], where=lambda layout: layout.has_databases)
 def test_lost_reads_keep_their_databases(cell):
-    client = cell.connect(cell.gate(purpose="databases"))
+    client = cell.connect(cell.relayed_gate())
     for database in (1, 2, 0):
         client.must("SELECT", database)
         client.must("SET", cell.key(), f"in {database}")
@@ -18,7 +18,7 @@ def test_lost_reads_keep_their_databases(cell):
     wanted = ["OK", "in 1", "OK", "in 2", "OK", "in 0"]
     for _ in range(2):
         expect_equal(client.pipeline(*commands)[1:], wanted, "the replies")
-    yield Moment.FROZEN
-    client.send_all(commands)
-    yield Moment.LINKS_LOST
+    scripts = cell.relays.mentions("return 1")
+    with cell.lost_replies(until=lambda: cell.relays.mentions("return 1") > scripts):
+        client.send_all(commands)
     expect_equal([client.receive() for _ in commands][1:], wanted, "the replies after the loss")

@@ -66,7 +66,6 @@ class Operator:
 def connect(cell, gate, protocol=None):
     client = cell.connect(gate, protocol)
     client.must("EXISTS", cell.key())
-    client.patience = cell.patience
     return client
 
 
@@ -79,7 +78,7 @@ def expect_written_once(cell, operator, client):
     expect_equal(client.receive(), 1, "RPUSH")
     expect_equal(client.call("RPUSH", cell.key(), "second"), 2, "the next RPUSH")
     copies = ["first", "second"] if new.shard is cell.layout.mirror else []
-    expect(eventually(lambda: old.elements(cell.key()) == copies, cell.patience), f"the former pool has {old.elements(cell.key())}")
+    expect(eventually(lambda: old.elements(cell.key()) == copies), f"the former pool has {old.elements(cell.key())}")
     expect_equal(new.elements(cell.key()), ["first", "second"], "the new pool")
 
 
@@ -127,7 +126,7 @@ def test_blocked_client_follows_a_reload(cell, change, command):
     new.shard.master.direct.must(*(["RPUSH", key, "job"] if command == "BLPOP" else ["XADD", key, "*", "field", "job"]))
     reply = client.receive()
     expect(isinstance(reply, list | dict) and "job" in str(reply), f"{command}: {reply}")
-    expect(eventually(lambda: not blocked_count(old.shard), cell.patience), "a link is still blocked at the former pool")
+    expect(eventually(lambda: not blocked_count(old.shard)), "a link is still blocked at the former pool")
 
 
 @promise(CALM, [RESP2], where=fleet)
@@ -176,7 +175,7 @@ def test_subscriber_follows_a_reload(cell, change):
     subscribers = [Subscriber(cell, operator.gate, "SUBSCRIBE", cell.key()), Subscriber(cell, operator.gate, "PSUBSCRIBE", cell.key("*"))]
     operator.reload()
     for subscriber in subscribers:
-        is_heard = subscriber.hears(operator.current.shard.master.direct, cell.key(), cell.patience)
+        is_heard = subscriber.hears(operator.current.shard.master.direct, cell.key())
         expect(is_heard, f"the subscriber is {'closed' if subscriber.has_ended else 'deaf'}")
 
 
@@ -198,7 +197,7 @@ class Idlers:
             expect_equal(self.producer.call("RPUSH", key, change), 1, f"{change}: RPUSH")
             expect_equal(worker.receive(), [key, change], f"{change}: BLPOP")
         for subscriber in self.subscribers:
-            expect(subscriber.hears(self.producer, self.cell.key(), self.cell.patience), f"{change}: no message over {subscriber.frontend}")
+            expect(subscriber.hears(self.producer, self.cell.key()), f"{change}: no message over {subscriber.frontend}")
 
 
 def start_writers(cell, gate, progress):

@@ -2,9 +2,8 @@
 
 import contextlib
 
-import pytest
 from clients import HTTP, RESP2
-from matrix import expect, expect_equal, needs_version, promise
+from matrix import expect, expect_equal, needs_version, promise, server_lacks
 from processes import eventually, wait_until
 from stages import LAGGING
 from subscribers import WEBSOCKET, Subscriber
@@ -158,9 +157,10 @@ def test_script_concerns_only_its_own_master(cell):
 def test_emptied_database_is_found_empty(cell, command):
     app = Application(cell, DECLARED)
     with app.lag():
-        if app.writer.call(*command.split()) != "OK":
-            pytest.skip(f"this topology refuses {command}")
-        app.expect_reply(None, "GET", app.key)
+        # Some topologies refuse the command. The key is still there then.
+        is_emptied = app.writer.call(*command.split()) == "OK"
+        expect(is_emptied or cell.layout.has_shards or not cell.layout.has_databases, f"{command} is refused")
+        app.expect_reply(None if is_emptied else cell.stored(app.key), "GET", app.key)
     app.expect_return_to_replica()
 
 
@@ -278,7 +278,7 @@ def test_any_reads_in_its_own_zone(cell, near):
     server = cell.home.master if near == "master" else cell.home.replicas[0]
     for each in cell.home.servers:
         if each.direct.call("CONFIG", "SET", "availability-zone", "here" if each is server else "there") != "OK":
-            pytest.skip("zones need Valkey")
+            server_lacks("zones, which need Valkey")
     gate = cell.own_gate(SETTINGS | {"redis.read_policy": "any", "redis.read_zone": "here"})
     clients = [cell.connect(gate) for _ in range(12)]
 

@@ -94,8 +94,7 @@ def test_replicas_keep_their_data_during_a_rescue_which_leaves_nothing_behind(ce
             sentinel.direct.must("SENTINEL", "SET", "mymaster", "rename-command", "SLAVEOF", "promotes-nobody")
         restart(group.master, sync_delay=3)
         time.sleep(6)
-        with cell.unless_starved():
-            expect_equal([replica.direct.call("GET", "count") for replica in group.replicas], ["2", "2"], "the replicas' values")
+        expect_equal([replica.direct.call("GET", "count") for replica in group.replicas], ["2", "2"], "the replicas' values")
         cell.scene.stop_gates(cell.name)
         expect(eventually(lambda: all(replica.follows(group.master) for replica in group.replicas)), "the replicas are still kept away")
         expect_equal(group.master.direct.call("INCR", "count"), 2, "a direct write")

@@ -26,7 +26,6 @@ def test_read_from_the_end_misses_no_entry(cell, stream):
     cell.home.master.direct.must("XADD", cell.layout.stored_name(cell.key()), "2-1", "field", "awaited")
     yield Moment.REPLACED
     gate.process.thaw()
-    client.patience = cell.patience
     reply = client.receive()
     expect("awaited" in str(reply) and "old" not in str(reply), f"XREAD: {reply}")
 
@@ -35,7 +34,7 @@ def test_read_from_the_end_misses_no_entry(cell, stream):
 def test_pattern_is_restored(cell):
     subscriber = Subscriber(cell, cell.gate(), "PSUBSCRIBE", cell.key("*"))
     yield Moment.REPLACED
-    expect(subscriber.hears(cell.home.master.direct, cell.key(), cell.patience), f"no message after {subscriber.received[-200:]}")
+    expect(subscriber.hears(cell.home.master.direct, cell.key()), f"no message after {subscriber.received[-200:]}")
 
 
 @promise(CALM, FRONTENDS)
@@ -63,7 +62,7 @@ def test_refused_resubscription_leaves_nobody_deaf(cell):
     change_user("resetchannels", "&__redis__:*")
     wait_until(lambda: is_told() or is_refused(), "the resubscription is refused")
     change_user("allchannels")
-    expect(is_told() or subscriber.hears(cell.home.master.direct, cell.key(), cell.patience) or is_told(), "the subscriber is deaf")
+    expect(is_told() or subscriber.hears(cell.home.master.direct, cell.key()) or is_told(), "the subscriber is deaf")
 
 
 @promise(CALM, FRONTENDS)
@@ -75,4 +74,4 @@ def test_pattern_is_restored_at_the_same_master(cell):
     subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "PSUBSCRIBE", cell.key("*"))
     killed = sum(server.direct.must("CLIENT", "KILL", "USER", cell.name, "TYPE", "pubsub") for server in servers)
     expect(killed > 0, "the subscriber has no link")
-    expect(subscriber.hears(cell.home.master.direct, cell.key(), cell.patience), "the subscriber is deaf")
+    expect(subscriber.hears(cell.home.master.direct, cell.key()), "the subscriber is deaf")

@@ -73,7 +73,6 @@ def scan(cell, gate, command, mode, resumed):
             gate.process.thaw()
 
     def receive(client):
-        client.patience = cell.patience
         reply = client.receive()
         expect(not isinstance(reply, NoReply), f"{command}: {reply}")
         return reply

@@ -3,9 +3,8 @@
 import hashlib
 import time
 
-import pytest
 from clients import RESP, RESP2, RESP3, is_error
-from matrix import expect, expect_equal, needs_version, promise
+from matrix import expect, expect_equal, needs_version, promise, server_lacks
 from stages import CALM, WITHOUT_HELLO
 from topologies import Cluster
 
@@ -17,7 +16,7 @@ AGE = "redis.call('SET', KEYS[1], 1) return redis.call('RESTORE', KEYS[1], 0, re
 def test_expired_field_is_not_read(cell):
     server, client = cell.home.master.direct, cell.connect()
     if is_error(server.call("HPTTL", cell.key(), "FIELDS", 1, "code")):
-        pytest.skip("this server's fields do not expire")
+        server_lacks("fields that expire")
     server.must("HSET", cell.key("kept"), "user", "ann")
     cell.home.settle()
     expected = {name: client.must(name, cell.key("kept"), *fields) for name, fields in READS.items()}

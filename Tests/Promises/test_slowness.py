@@ -58,8 +58,7 @@ def expect_writes_as_direct(cell, sides, writers):
     yield Condition.BEGUN
     direct, proxied = [in_background(next, run) for run in runs]
     yield Condition.OVER
-    with cell.unless_starved():
-        expect_as_direct(proxied.result(), direct.result())
+    expect_as_direct(proxied.result(), direct.result())
 
 
 @promise(STALLED, BOTH, writers=WRITERS)
@@ -96,8 +95,7 @@ def test_stalled_master_holds_up_no_new_client_of_another(cell):
     direct, proxied = cell.sides(DEFAULT_TIMERS | USERS, relayed=False)
     proxied.connect()
     yield Condition.LASTING
-    with cell.unless_starved():
-        yield from expect_newcomers_as_direct([direct, proxied], shard=cell.layout.bare, patience=REPLY_SECONDS)
+    yield from expect_newcomers_as_direct([direct, proxied], shard=cell.layout.bare, patience=REPLY_SECONDS)
 
 
 @promise(STALLED, [RESP2], where=lambda layout: layout is Cluster)
@@ -134,11 +132,10 @@ def test_slow_server_runs_each_read_once(cell):
     opened, closed = proxied.network.opened_for_clients, proxied.network.closed
     wanted, replies = [in_background(read, side) for side in sides]
     yield Condition.BEGUN
-    with cell.unless_starved():
-        expect_as_direct(replies.result(), wanted.result())
-        yield Condition.OVER
-        expect_equal(proxied.network.mentions("BITCOUNT"), direct.network.mentions("BITCOUNT"), "the reads at the servers")
-        expect_same_connections(proxied, opened, closed)
+    expect_as_direct(replies.result(), wanted.result())
+    yield Condition.OVER
+    expect_equal(proxied.network.mentions("BITCOUNT"), direct.network.mentions("BITCOUNT"), "the reads at the servers")
+    expect_same_connections(proxied, opened, closed)
 
 
 @promise(VERY_SLOW, BOTH)
@@ -146,8 +143,7 @@ def test_slow_master_serves_new_clients(cell):
     direct, proxied = cell.sides(DEFAULT_TIMERS | USERS)
     proxied.connect()
     yield Condition.LASTING
-    with cell.unless_starved():
-        yield from expect_newcomers_as_direct([direct, proxied])
+    yield from expect_newcomers_as_direct([direct, proxied])
 
 
 @promise(VERY_SLOW, [RESP2])
@@ -170,28 +166,23 @@ def test_slow_master_stays_ready_and_connected(cell):
     statuses = in_background(lambda: {readiness() for _ in range(30)})
     yield Condition.LASTING
     yield Condition.LASTING
-    with cell.unless_starved():
-        expect_as_direct(replies.result(), wanted.result())
-        expect_equal(statuses.result(), {200}, "/readyz")
-        expect_same_connections(proxied, opened, closed)
+    expect_as_direct(replies.result(), wanted.result())
+    expect_equal(statuses.result(), {200}, "/readyz")
+    expect_same_connections(proxied, opened, closed)
 
 
-def keeps_replica_when_all_become_slow(cell):
+@promise(FAR, [RESP2], where=lambda layout: layout is OneServer)
+def test_replica_that_is_the_first_to_be_slow_keeps_its_links(cell):
     _, proxied = cell.sides(DEFAULT_TIMERS | {"redis.read_policy": "prefer_replica"})
     gate = proxied.gate
     wait_until(lambda: f"replicas={cell.home.replicas[0].address}" in gate.log(), "the replica may answer reads")
     proxied.connect()
     proxied.settle()
     begun = len(gate.log())
-    proxied.network.latency_from_reply_of[cell.home.replicas[0]] = 1.5
+    # Whatever the master is asked after the replica is answered late too, however long the replica takes.
+    proxied.network.latency_from_request_to[cell.home.replicas[0]] = 1.5
     wait_until(lambda: gate.log()[begun:].count("a server is slow") >= 2, "both servers are slow")
-    return "a replica no longer gets reads" not in gate.log()[begun:]
-
-
-@promise(FAR, [RESP2], where=lambda layout: layout is OneServer)
-def test_replica_that_is_the_first_to_be_slow_keeps_its_links(cell):
-    # If a busy machine delays the replica, the master answers once more in time, and is a substitute indeed.
-    expect(any(keeps_replica_when_all_become_slow(cell) for _ in range(4)), "reads have moved to a master that is as slow")
+    expect("a replica no longer gets reads" not in gate.log()[begun:], "reads have moved to a master that is as slow")
 
 
 @promise(SLOW_TO_CONNECT, BOTH)
@@ -215,5 +206,4 @@ def test_slow_handshakes_fail_no_client(cell):
     opened = proxied.network.opened - before
     # Behind routes, a channel is heard in every pool. Some more are spare links.
     pools = len(cell.layout.shards) if isinstance(cell.layout, Routed) else 1
-    with cell.unless_starved():
-        expect(opened <= 1.1 * pools * direct.network.opened, f"{opened} connections were opened, directly {direct.network.opened}")
+    expect(opened <= 1.1 * pools * direct.network.opened, f"{opened} connections were opened, directly {direct.network.opened}")

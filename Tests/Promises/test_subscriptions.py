@@ -2,8 +2,8 @@
 
 import select
 
-from clients import CLOSED, HTTP, RESP, RESP2, RESP3, NoReply, is_error
-from matrix import Starved, expect, expect_equal, needs_version, promise
+from clients import HTTP, RESP, RESP2, RESP3, NoReply, is_error
+from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
 from slots import Move, slot_of
@@ -37,7 +37,6 @@ def test_subscription_is_restored(cell, command):
     yield Moment.REPLACED
     ping(subscriber)
     publisher.must("SPUBLISH" if sharded else "PUBLISH", channel, "news")
-    subscriber.patience = cell.patience
     message = subscriber.message()
     expect(isinstance(message, list) and message[-2:] == [channel, "news"], f"the message: {message}")
 
@@ -59,7 +58,7 @@ def test_event_stream_is_restored(cell):
             received.extend(data)
         return b"news" in received
 
-    expect(eventually(message_arrives, cell.patience), f"no message in {bytes(received)}")
+    expect(eventually(message_arrives), f"no message in {bytes(received)}")
 
 
 @promise(CALM, RESP, sender=["transaction", "script"])
@@ -70,7 +69,6 @@ def test_message_reaches_its_subscriber(cell, sender):
         assert isinstance(publisher.transaction(["SET", cell.key(), 1], ["PUBLISH", channel, "news"]), list)
     else:
         publisher.must("EVAL", "return redis.call('PUBLISH', ARGV[1], 'news')", 1, cell.key(), channel)
-    subscriber.patience = cell.patience
     expect_equal(subscriber.message(), ["message", channel, "news"], "the message")
     publisher.must("PUBLISH", channel, "next")
     expect_equal(subscriber.message(), ["message", channel, "next"], "the message after it")
@@ -168,11 +166,7 @@ def test_tracking_is_restored(cell):
     old, new = cell.key("old"), cell.key("new")
     client.must("GET", old)
     yield Moment.REPLACED
-    reply = client.call("PING")
-    if reply == CLOSED and redirection and cell.last_gate.has_stalled():
-        raise Starved("Mastergate has stood still, so the listener has come back too late")
-    expect_equal(reply, "PONG", "PING")
-    listener.patience = cell.patience
+    expect_equal(client.call("PING"), "PONG", "PING")
     # The new master does not know what the client has read before.
     cell.home.master.direct.must("SET", old, 1)
     expect_invalidation(listener, old, by_name=False)

@@ -103,7 +103,7 @@ def renew_under_load(cell, tokens):
     expect_equal(watcher.call("CLIENT", "GETNAME"), "watcher", "the name")
     direct.must("RPUSH", cell.key("jobs"), "job", "job")
     expect_equal([worker.receive() for worker in workers], [[cell.key("jobs"), "job"]] * 2, "BRPOP")
-    expect(listener.hears(writer, cell.key("events"), cell.patience), "the HTTP subscriber is deaf")
+    expect(listener.hears(writer, cell.key("events")), "the HTTP subscriber is deaf")
     expect("token-" not in tokens.gate.log(), "the log shows a token")
     if cell.layout.has_mirror:
         expect(eventually(lambda: cell.stored(cell.key(), cell.layout.mirror) == cell.stored(cell.key())), "the mirror lacks writes")

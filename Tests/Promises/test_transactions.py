@@ -6,9 +6,9 @@ Those that are sent to a frozen master have a Mastergate of their own: another c
 import select
 
 from clients import RESP, RESP2, is_error, verdict
-from matrix import expect, expect_equal, promise, unless_answered
+from matrix import expect, expect_equal, promise
 from processes import wait_until
-from stages import CALM, CRASH, JUDGED, LOST_REPLIES, Moment
+from stages import CALM, CRASH, JUDGED, Moment
 from topologies import Cluster
 
 
@@ -102,16 +102,13 @@ def test_transaction_on_its_way_is_not_run_again(cell):
     expect_equal(client.transaction(*increments(keys)), [2, 2], "the next transaction")
 
 
-@promise(LOST_REPLIES)
+@promise(CALM)
 def test_transaction_without_a_reply_runs_once(cell):
-    client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
+    client, keys = cell.connect(cell.relayed_gate()), [cell.key(), cell.key("other")]
     assert client.transaction(*increments(keys)) == [1, 1]
-    yield Moment.FROZEN
-    with cell.delivery():
+    with cell.lost_replies(until=lambda: cell.stored(keys[0]) != "1"):
         client.send_transaction(*increments(keys))
-    yield Moment.LINKS_LOST
-    assert cell.stored(keys[0]) != "1", "the transaction has not run"
-    reply = unless_answered(client.receive_transaction(), [2, 2])
+    reply = client.receive_transaction()
     expect(verdict(reply) == "UNKNOWN", f"EXEC: {reply}")
     expect_equal(client.transaction(*increments(keys)), [3, 3], "the next transaction")
 

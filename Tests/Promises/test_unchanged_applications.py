@@ -1,8 +1,7 @@
 """Applications that are written for one server run on a cluster: with split transactions, or with all their keys under one hash tag."""
 
-import pytest
 from clients import RESP, RESP2, RESP3, is_error
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, promise, server_lacks
 from servers import READER
 from stages import CALM
 from topologies import Cluster
@@ -165,7 +164,7 @@ def test_event_names_a_key_without_its_tag(cell, command, flag):
         "V": (f"__subkeyspaceevent@0__:hset|{key}", "1:f"),
     }[flag]
     if is_error(master.call("CONFIG", "SET", "notify-keyspace-events", f"h{flag}")):
-        pytest.skip("this server has no events about fields")
+        server_lacks("events about fields")
     try:
         gate = routed(cell, {"pool": "main", "hash_tag": "b"})
         subscriber = cell.connect(gate)

@@ -1,10 +1,9 @@
 """Nothing runs twice, and NOMASTER (503) and UNKNOWN (504) are true."""
 
-import pytest
 from clients import CLOSED, RESP2, RESP3, is_error, verdict
-from matrix import expect, expect_equal, promise, unless_answered
+from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
-from stages import CALM, CRASH, LOST_REPLIES, Moment
+from stages import CALM, CRASH, Moment
 
 COUNT = "return redis.call('INCR', KEYS[1])"
 WRITES = {"command": lambda key: ["INCR", key], "script": lambda key: ["EVAL", COUNT, 1, key]}
@@ -66,15 +65,13 @@ def test_write_on_its_way_is_unknown(cell):
     expect_equal(client.call("INCR", key), 2, "the next INCR")
 
 
-@promise(LOST_REPLIES, [RESP2])
+@promise(CALM, [RESP2])
 def test_client_on_its_way_is_closed_if_that_is_wanted(cell):
-    client, key = cell.connect(cell.own_gate({"failover.connections": "close"})), cell.long_key()
+    client, key = cell.connect(cell.relayed_gate({"failover.connections": "close"})), cell.key()
     client.must("INCR", key)
-    yield Moment.FROZEN
-    with cell.delivery():
+    with cell.lost_replies(until=lambda: cell.stored(key) != "1"):
         client.send("INCR", key)
-    yield Moment.LINKS_LOST
-    expect_equal(unless_answered(client.receive(), 2), CLOSED, "INCR")
+    expect_equal(client.receive(), CLOSED, "INCR")
 
 
 @promise(CRASH, request=["transaction", "script"])
@@ -94,26 +91,21 @@ def test_repeated_request_waits_for_the_new_master(cell, request):
     expect_equal(cell.stored(cell.key()), "21", "the counter")
 
 
-@promise(LOST_REPLIES, write=WRITES)
+@promise(CALM, write=WRITES)
 def test_write_without_a_reply_runs_once(cell, write):
-    # On a shared link, the write could be held back behind that of another client.
-    client, key = cell.connect(cell.own_gate()), cell.long_key()
+    client, key = cell.connect(cell.relayed_gate()), cell.key()
     client.must(*WRITES[write](key))
-    yield Moment.FROZEN
-    with cell.delivery():
+    with cell.lost_replies(until=lambda: cell.stored(key) != "1"):
         client.send(*WRITES[write](key))
-    yield Moment.LINKS_LOST
-    assert cell.stored(key) != "1", "the write has not run"
-    reply = unless_answered(client.receive(), 2)
+    reply = client.receive()
     expect(verdict(reply) == "UNKNOWN", f"the write: {reply}")
     expect_equal(client.call("INCR", key), 3, "the next INCR")
 
 
-@promise(CRASH)
+# In these there is no next master, or the read does not go to the master alone.
+@promise(CRASH, without=["single", "replica_reads", "cache"])
 def test_lone_read_is_not_tried_on_the_next_master(cell):
     """It may be what has crashed the last one."""
-    if cell.scene.topology.name in ("single", "replica_reads", "cache"):
-        pytest.skip("there is no next master, or the read does not go to the master alone")
     client, key = cell.connect(cell.own_gate()), cell.long_key()
     client.must("GET", key)
     yield Moment.FROZEN

@@ -1,14 +1,13 @@
 """Finds the differences that the list does not allow, and shortens their sequences."""
 
 import re
-import warnings
+
+from processes import PATIENCE
 
 from judge.comparison import first_difference
 
-# In seconds. Silence counts only after the long wait.
+# In seconds. It serves only to shorten a sequence that has failed.
 SHORT_WAIT = 0.25
-LONG_WAIT = 3
-REPEATS = 3
 
 
 class Trial:
@@ -26,32 +25,27 @@ class Trial:
         allowance = self.allowance(difference)
         return allowance is not None and allowance.same_state
 
-    def run(self, sequence, patience=SHORT_WAIT):
+    def run(self, sequence, patience):
         return first_difference(self.court, sequence, self.is_pipelined, patience, self.is_passed_over)
 
     def judge(self, sequence):
-        """After a difference, the two connections are in different states. So the sequence runs again without that step."""
-        while difference := self.run(sequence):
+        """After a difference, the two connections are in different states. So the rest is judged in a run without that step."""
+        while difference := self.run(sequence, PATIENCE):
             if not self.allowance(difference) and kind_of(difference) not in self.findings:
-                self.confirm(sequence, difference)
+                self.report(sequence, difference)
             if difference.index >= len(sequence):
                 return
             sequence = without(sequence, difference.index)
 
-    def confirm(self, sequence, first):
-        for _ in range(REPEATS):
-            difference = self.run(sequence, LONG_WAIT)
-            if difference and not self.allowance(difference):
-                sequence, difference = self.shorten(sequence, difference)
-                self.findings[kind_of(difference)] = f"{difference}\n    Sequence:   {'; '.join(sequence)}"
-                return
-        if "silence" not in first.actual:
-            warnings.warn(f"a difference has not come again: {first}\n    Sequence:   {first.history}", stacklevel=1)
+    def report(self, sequence, first):
+        """A difference counts even if it never comes again: that is what a race looks like."""
+        sequence, difference = self.shorten(sequence, first)
+        self.findings[kind_of(first)] = f"{difference}\n    Sequence:   {'; '.join(sequence)}"
 
     def shorten(self, sequence, difference):
         for index in reversed(range(len(sequence))):
             shorter = without(sequence, index)
-            found = self.run(shorter)
+            found = self.run(shorter, SHORT_WAIT)
             if found and kind_of(found) == kind_of(difference) and not self.allowance(found):
                 sequence = shorter
                 difference = found
