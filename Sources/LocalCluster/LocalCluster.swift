@@ -7,16 +7,6 @@ import RESP
 ///
 /// Everything that it starts is ended with it, even if this process is killed (``TemporaryFolder``).
 package final class LocalCluster {
-    /// The `redis-server` to start, here and in tests: the installed one, or the one named by the variable `REDIS_SERVER`, such
-    /// as a newer version or Valkey's.
-    package static let redisServer = getenv("REDIS_SERVER").map { String(cString: $0) } ?? "redis-server"
-
-    package static var hasRedisServer: Bool {
-        let folders = getenv("PATH").map { String(cString: $0) }?.split(separator: ":") ?? []
-        let paths: [String] = redisServer.utf8.contains(UInt8(ascii: "/")) ? [redisServer] : folders.map { "\($0)/\(redisServer)" }
-        return paths.contains(where: { (path: String) in access(path, X_OK) == 0 })
-    }
-
     package struct Options: Sendable {
         package var replicaCount = 2
         package var sentinelCount = 3
@@ -25,7 +15,7 @@ package final class LocalCluster {
         package var password = ""
         /// Password of the sentinels; empty for none.
         package var sentinelPassword = ""
-        /// With less than about 1100 ms, the sentinels' own reconnect interval causes false alarms.
+        /// Short, so that the demo's failover is quick. Below about 1100 ms, the sentinels' own reconnect interval causes false alarms.
         package var downAfterMilliseconds = 1200
         package var failoverTimeoutMilliseconds = 6000
         /// Loopback addresses of the sentinels, which then share one port. If empty, all are on 127.0.0.1 with different ports.
@@ -112,7 +102,7 @@ package final class LocalCluster {
         if !options.password.isEmpty { lines += ["requirepass \(options.password)", "masterauth \(options.password)"] }
         if index > 0 { lines.append("replicaof 127.0.0.1 \(servers[0].port)") }
         let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        servers.append(Node(name: name, port: port, arguments: [LocalCluster.redisServer, file]))
+        servers.append(Node(name: name, port: port, arguments: [try RedisProgram.path(in: folder), file]))
     }
 
     private func addSentinel(_ index: Int) throws {
@@ -132,7 +122,7 @@ package final class LocalCluster {
         if !options.password.isEmpty { lines.append("sentinel auth-pass \(master) \(options.password)") }
         if !options.sentinelPassword.isEmpty { lines.append("requirepass \(options.sentinelPassword)") }
         let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        sentinels.append(Node(name: name, host: host, port: port, arguments: ["redis-sentinel", file]))
+        sentinels.append(Node(name: name, host: host, port: port, arguments: [try RedisProgram.path(in: folder), file, "--sentinel"]))
     }
 
     /// Starts the servers and waits until all replicas are synchronised.

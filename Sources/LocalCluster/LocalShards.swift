@@ -52,7 +52,7 @@ package final class LocalShards {
         if let tls = options.tls { lines += tls.lines(port: port) + ["tls-cluster yes"] } else { lines.append("port \(port)") }
         if !options.password.isEmpty { lines += ["requirepass \(options.password)", "masterauth \(options.password)"] }
         let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        nodes.append(LocalCluster.Node(name: name, port: port, arguments: [LocalCluster.redisServer, file]))
+        nodes.append(LocalCluster.Node(name: name, port: port, arguments: [try RedisProgram.path(in: folder), file]))
         busPorts.append(busPort)
     }
 

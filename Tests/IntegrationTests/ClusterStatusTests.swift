@@ -74,7 +74,7 @@ extension RealServers {
             for host in hosts {
                 let process = try ChildProcess(
                     [
-                        LocalCluster.redisServer, "--port", "\(port)", "--bind", host, "--bind-source-addr", host, "--save", "", "--dir",
+                        RedisProgram.path(in: folder), "--port", "\(port)", "--bind", host, "--bind-source-addr", host, "--save", "", "--dir",
                         try folder.makeFolder(host), "--cluster-enabled", "yes", "--cluster-port", "\(busPort)", "--cluster-announce-ip", host,
                     ], output: .file("\(folder.path)/\(host).log"))
                 folder.entrust(process)

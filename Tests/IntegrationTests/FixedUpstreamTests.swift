@@ -137,7 +137,7 @@ extension RealServers {
             redis.process.kill9()
             let again = try ChildProcess(
                 [
-                    LocalCluster.redisServer, "--port", "\(redis.port)", "--bind", "127.0.0.1", "--save", "", "--dir", redis.folder.path,
+                    RedisProgram.path(in: redis.folder), "--port", "\(redis.port)", "--bind", "127.0.0.1", "--save", "", "--dir", redis.folder.path,
                     "--appendonly",
                     "yes", "--key-load-delay", "500", "--loading-process-events-interval-bytes", "1024",
                 ], output: .file("\(redis.folder.path)/redis2.log"))

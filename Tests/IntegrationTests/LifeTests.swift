@@ -146,7 +146,7 @@ extension RealServers {
         @Test("the demo without redis-server says how to get it") func theDemoWithoutRedisSaysHowToGetIt() throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let result = try Tool.run(["env", "-u", "REDIS_SERVER", "PATH=\(folder.path)", Program.path, "demo"], in: folder)
-            #expect(result.code == 1 && result.output.contains("apt install redis-server"), "\(result.output)")
+            #expect(result.code == 1 && result.output.contains("apt install redis-tools"), "\(result.output)")
         }
 
         @Test("the demo of a Redis Cluster loses a master, and the others do not notice") func theDemoOfAClusterLosesAMaster() throws {

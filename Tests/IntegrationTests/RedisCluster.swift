@@ -26,7 +26,7 @@ final class RedisCluster {
             let (port, busPort) = (try FreePort.next(), try FreePort.next())
             let process = try ChildProcess(
                 [
-                    LocalCluster.redisServer, "--port", "\(port)", "--cluster-port", "\(busPort)", "--bind", "127.0.0.1", "--save", "",
+                    RedisProgram.path(in: folder), "--port", "\(port)", "--cluster-port", "\(busPort)", "--bind", "127.0.0.1", "--save", "",
                     "--dir", try folder.makeFolder("node-\(number)"), "--cluster-enabled", "yes", "--cluster-node-timeout", "1000",
                     "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
                 ] + arguments, output: .file("\(folder.path)/node-\(number).log"))

@@ -16,7 +16,7 @@ final class RedisServer {
         // The default port of its bus may be taken, or beyond the last port.
         let cluster = isClusterNode ? ["--cluster-enabled", "yes", "--cluster-port", "\(try FreePort.next())"] : []
         process = try ChildProcess(
-            [LocalCluster.redisServer, "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--dir", folder.path] + cluster + arguments,
+            [RedisProgram.path(in: folder), "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--dir", folder.path] + cluster + arguments,
             output: .file("\(folder.path)/redis.log"))
         folder.entrust(process)
         let port = port
@@ -32,7 +32,7 @@ final class RedisServer {
     func restart() throws -> ChildProcess {
         process.kill9()
         let again = try ChildProcess(
-            [LocalCluster.redisServer, "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--dir", folder.path],
+            [RedisProgram.path(in: folder), "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--dir", folder.path],
             output: .file("\(folder.path)/redis2.log"))
         folder.entrust(again)
         let port = port

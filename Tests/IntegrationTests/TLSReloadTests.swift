@@ -97,7 +97,7 @@ extension RealServers {
             let certificates = try Certificates(in: folder)
             let port = try FreePort.next()
             let redis = try ChildProcess(
-                [LocalCluster.redisServer, "--bind", "127.0.0.1", "--save", "", "--dir", folder.path] + certificates.redis(port: port),
+                [RedisProgram.path(in: folder), "--bind", "127.0.0.1", "--save", "", "--dir", folder.path] + certificates.redis(port: port),
                 output: .file("\(folder.path)/redis.log"))
             folder.entrust(redis)
             defer { redis.kill9() }

@@ -9,7 +9,7 @@ struct DemoCommand: ParsableCommand {
         abstract: "Start a master, two replicas, three sentinels and Mastergate on loopback, to try it out.",
         discussion: """
             With --cluster it is a Redis Cluster of 3 masters and 3 replicas instead, which clients see as one server. \
-            Needs redis-server and redis-sentinel in PATH. Everything lives in a temporary folder and ends with the demo, \
+            Needs redis-server in PATH, or Debian's package redis-tools. Everything lives in a temporary folder and ends with the demo, \
             also when it is killed.
             """)
 
@@ -28,9 +28,9 @@ struct DemoCommand: ParsableCommand {
     var writesConfirm = Confirmation.none
 
     func run() throws {
-        guard LocalCluster.hasRedisServer else {
+        guard RedisProgram.isInstalled else {
             StandardStreams.writeError(
-                "demo: \(LocalCluster.redisServer) is not found. Install it (apt install redis-server), or name it in the variable REDIS_SERVER.\n")
+                "demo: \(RedisProgram.name) is not found. Install it (apt install redis-tools), or name it in the variable REDIS_SERVER.\n")
             throw ExitCode(1)
         }
         TerminationSignals.block()
