@@ -1,8 +1,10 @@
 # make demo         a whole Redis with sentinels behind Mastergate on this machine, to try it out
-# make test         every unit test, and every promise on one topology; needs only a Swift toolchain and apt (ONLY='Promises Unseen' for some)
+# make test         every unit test, and each promise on one topology; needs only a Swift toolchain and apt
+#                   (ONLY=Sentinel builds and runs only that module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make test-integration   the tests in Swift that run the whole program with real servers
-# make test-matrix  every promise on every topology (CELLS=rest for those that make test leaves out)
-# make test-servers the promise matrix on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey' for some)
+# make test-matrix  every promise on every topology, by every protocol (CELLS=wide: once on each topology that make test leaves out)
+# make test-servers the same on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey', CELLS=once)
+# make isolation    half a minute of vandals among clients of the debug build
 # make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
 # make build        the optimised program, .build/release/mastergate
 # make install      the program, its manual page and completions below PREFIX (/usr/local) and DESTDIR; make uninstall removes them
@@ -27,24 +29,33 @@
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
 # make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what; hit-counter too (root)
 # make pods-tls     the same scripts with TLS on every leg, and a certificate that is renewed (root)
-# make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba)
+# make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba, containerd, podman)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
 # make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
 # make job-queues   workers of rq, celery, huey, dramatiq, BullMQ, Channels (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed; then applications on a cluster, and a migration
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks
-#                   to the gateway as the JavaScript SDK of Upstash does (root, or sudo: installs it)
+#                   to the gateway as the JavaScript SDK of Upstash does (needs chromium)
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
-# make release-check   the long checks that CI leaves out: conformance, fuzz, sanitize, job-queues, browser and kubernetes
+# make release-check   the long checks that CI leaves out: the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
+#                   browser and kubernetes
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program benchmarks isolation
+
+# apt and the build folder each take one user at a time.
+.NOTPARALLEL:
 
 LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
-PROGRAMS  = python3 pkg-config redis-server redis-sentinel redis-cli curl openssl pgrep unshare pytest-3
-PACKAGES  = python3 libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev pkg-config redis-server redis-sentinel redis-tools curl openssl procps util-linux \
-    python3-pytest python3-pytest-xdist python3-yaml python3-venv
+LIBRARY_PACKAGES = pkg-config libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev
+
+# Debian's redis-server and redis-sentinel start and enable services. They only add links to a program of redis-tools, which acts by the
+# name that it is called by. So a machine without them gets such links here.
+REDIS_LINKS = $(CURDIR)/.build/redis
+ifeq ($(shell command -v redis-server >/dev/null && command -v redis-sentinel),)
+export PATH := $(PATH):$(REDIS_LINKS)
+endif
 
 # Swift's own libraries become part of the program: calls into them take no jump table, and it runs without the toolchain.
 # Optimising across modules at link time saves 2 to 14 % of the CPU time. `make build LTO=` builds faster without it.
@@ -55,21 +66,30 @@ PACKED = $(shell grep -qs GLIBC_ABI_DT_RELR "$$(clang -print-file-name=libc.so.6
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
     && swift build -c release --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
 
-# $(call provide,PROGRAMS,PACKAGES) installs the packages by apt if one of the programs is missing.
-provide = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true || { \
+# $(call has,PROGRAMS) succeeds if all of them are there.
+has = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true
+# $(call install,PACKAGES) is only for packages that bring no service.
+install = { \
+    echo "installing $(strip $(1))"; \
     root=; [ "$$(id -u)" = 0 ] || root=sudo; \
-    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $(2); \
+    $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $(1); \
 }
+# $(call provide,PROGRAMS,PACKAGES) installs the packages if one of the programs is missing.
+provide = $(call has,$(1)) || $(call install,$(2))
+# $(call require,PROGRAMS,PACKAGES) leaves that to the user, for packages that bring services.
+require = $(call has,$(1)) || { echo "make $@ needs packages that can start services. To install them: apt-get install $(2)" >&2; exit 1; }
 
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
 
 # Not optimised, which would take most of the time.
-demo: dependencies
+debug-program: libraries
 	swift build --product mastergate
+
+demo: redis debug-program
 	@.build/debug/mastergate demo $(DEMO)
 
-build: dependencies
+build: libraries
 	$(RELEASE) --product mastergate
 	@touch .build/release/mastergate
 
@@ -104,7 +124,7 @@ deb:
 	cd .build/debian/mastergate && SOURCE='$(CURDIR)' dpkg-buildpackage --build=binary --no-sign
 	@ls .build/debian/*.deb
 
-check-deb: deb dist
+check-deb: dependencies deb dist
 	python3 Tests/Tools/check-deb.py
 
 image:
@@ -117,40 +137,52 @@ image:
 	echo 'no container engine answers: start docker, or install podman (apt-get install podman)' >&2; \
 	exit 1
 
-test: dependencies
-	swift build --build-tests
-	python3 Tests/Tools/run-tests.py $(ONLY)
+UNIT_MODULES = $(filter-out Integration,$(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)))
+# The words of ONLY, if each names a module with unit tests. Package.swift then declares only their tests.
+MODULES = $(if $(filter-out $(UNIT_MODULES),$(ONLY:Tests=)),,$(ONLY:Tests=))
+
+# $(call build-tests,MODULES) builds the tests of those modules, or all.
+build-tests = began=$$(date +%s) \
+    && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) swift build --build-tests \
+    && echo "the build took $$(($$(date +%s) - began)) s"
+
+test: $(if $(MODULES),libraries python,dependencies)
+	@$(call build-tests,$(MODULES))
+	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY))
 
 test-integration: dependencies
-	swift build --build-tests
+	@$(call build-tests)
 	python3 Tests/Tools/run-tests.py --integration $(ONLY)
 
-test-matrix: dependencies
-	swift build --product mastergate
-	pytest-3 Tests/Promises -q -n 4 --cells=$(or $(CELLS),all)
+test-matrix: dependencies debug-program
+	pytest-3 Tests/Promises -q -n auto --cells=$(or $(CELLS),all)
 
-test-servers: dependencies
-	swift build --product mastergate
-	python3 Tests/Tools/test-servers.py $(SERVERS)
+test-servers: dependencies debug-program
+	python3 Tests/Tools/test-servers.py --cells=$(or $(CELLS),all) $(SERVERS)
+
+# The debug build checks every link that it lends again.
+isolation: dependencies debug-program
+	python3 Tests/Tools/isolation.py --seconds 30 --program .build/debug/mastergate
 
 SWIFT_FILES = Package.swift Sources Tests
 
-format: dependencies
+format: python
 	swift format format --in-place --recursive --parallel $(SWIFT_FILES)
 	Tests/Tools/lint-python.sh --fix
 
-lint: dependencies
+lint: python
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 	Tests/Tools/lint-python.sh
 
-# Fails when a hot path allocates.
-allocations: build
+benchmarks: build
 	$(RELEASE) --product benchmarks
+
+# Fails when a hot path allocates.
+allocations: benchmarks
 	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)')
 
 # The same, after the rest has been measured too; FILTER chooses among the hot paths alone.
-bench: build
-	$(RELEASE) --product benchmarks
+bench: dependencies benchmarks
 	@status=0; \
 	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)') || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
@@ -160,7 +192,7 @@ bench: build
 round-trips: dependencies $(BUILT)
 	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
 
-migration-rate: build
+migration-rate: dependencies build
 	@python3 -B Tests/Tools/migration-rate.py
 
 sanitize: dependencies
@@ -169,7 +201,7 @@ sanitize: dependencies
 fuzz: dependencies
 	python3 Tests/Fuzz/fuzz.py --seconds $(or $(SECONDS),60) $(FUZZ)
 
-soak: build
+soak: dependencies build
 	python3 Tests/Tools/soak.py $(SOAK)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
@@ -182,52 +214,53 @@ write-histories: dependencies $(BUILT)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
 
-http-clients: build
+http-clients: dependencies build
 	python3 Tests/Tools/http-clients.py
 	python3 Tests/Tools/front-ends.py
 
-check-deploy: build
+check-deploy: dependencies build
 	python3 Tests/Tools/check-deploy.py
 
-pods: build hit-counter
+pods: dependencies build hit-counter
 	python3 Tests/Tools/pods.py
 
-kubernetes: build
-	@$(call provide,containerd runc conntrack podman buildah debootstrap nft ip,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark)
+kubernetes: dependencies build
+	@$(call require,containerd runc conntrack podman buildah debootstrap nft ip,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark)
 	python3 Tests/Tools/kubernetes.py $(KUBERNETES)
 
-pods-tls: build
+pods-tls: dependencies build
 	python3 Tests/Tools/pods-tls.py
 
-hit-counter: build
+hit-counter: dependencies build
 	python3 Tests/Tools/hit-counter.py
 
-sentinel-clients: build
+sentinel-clients: dependencies build
 	python3 Tests/Tools/sentinel-clients.py
 
-job-queues: build
+job-queues: dependencies build
 	python3 Tests/Tools/job-queues.py
 	python3 Tests/Tools/cluster-applications.py
 
 containers:
 	python3 Tests/Tools/containers.py
 
-status-page: build
+status-page: dependencies build
 	python3 Tests/Tools/status-page.py
 
-browser: build
-	@$(call provide,chromium,chromium)
+browser: dependencies build
+	@$(call require,chromium,chromium)
 	python3 Tests/Tools/browser.py
 	python3 Tests/Tools/browser-upstash.py
 
-guides: build
+guides: dependencies build
 	python3 Tests/Tools/guides.py $(GUIDES)
 
-conformance: build
+conformance: dependencies build
 	python3 Tests/Tools/conformance.py $(CONFORMANCE)
 
-# One after the other, also with -j: they share the build folder, and some depend on timing.
 release-check:
+	$(MAKE) test-matrix CELLS=all
+	$(MAKE) test-servers CELLS=all
 	$(MAKE) conformance
 	$(MAKE) fuzz
 	$(MAKE) sanitize
@@ -235,20 +268,23 @@ release-check:
 	$(MAKE) browser
 	$(MAKE) kubernetes
 
-# Installs by apt what is not there; says nothing when all is.
-dependencies:
-	@missing=; \
-	for program in $(PROGRAMS); do command -v $$program >/dev/null 2>&1 || missing="$$missing $$program"; done; \
-	if [ -z "$$missing" ]; then \
-	    for library in $(LIBRARIES); do pkg-config --exists $$library || missing="$$missing $$library"; done; \
-	    /usr/bin/python3 -c 'import ensurepip, xdist, yaml' 2>/dev/null || missing="$$missing python3-modules"; \
-	fi; \
-	if [ -n "$$missing" ]; then \
-	    echo "installing what is missing:$$missing"; \
-	    root=; [ "$$(id -u)" = 0 ] || root=sudo; \
-	    $$root apt-get update -q && \
-	    $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $(PACKAGES); \
-	fi
+# These four install by apt what is not there, and say nothing when all is.
+libraries:
+	@pkg-config --exists $(LIBRARIES) 2>/dev/null || $(call install,$(LIBRARY_PACKAGES))
+
+python:
+	@/usr/bin/python3 -c 'import ensurepip' 2>/dev/null || $(call install,python3 python3-venv)
+
+redis:
+	@$(call provide,redis-cli curl,redis-tools curl)
+	@$(call has,redis-server redis-sentinel) || { \
+	    $(call provide,redis-check-rdb,redis-tools) && mkdir -p '$(REDIS_LINKS)' \
+	    && for name in redis-server redis-sentinel; do ln -sf "$$(command -v redis-check-rdb)" '$(REDIS_LINKS)'/$$name; done; \
+	}
+
+dependencies: libraries python redis
+	@$(call has,openssl pgrep pytest-3) && /usr/bin/python3 -c 'import xdist, yaml' 2>/dev/null \
+	    || $(call install,openssl procps python3-pytest python3-pytest-xdist python3-yaml)
 
 clean:
 	rm -rf .build

@@ -30,6 +30,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Install the newest Redis and Valkey
-        run: python3 Tests/Tools/conda_servers.py redis valkey
       - run: .ci/run

@@ -238,7 +238,7 @@ def main():
     options = parser.parse_args()
     missing = [name for name in ('chromium', 'redis-server') if not shutil.which(name)]
     if missing:
-        sys.exit('browser: apt-get install chromium redis-server (not here: %s)' % ', '.join(missing))
+        sys.exit('browser: apt-get install chromium, then make browser (not here: %s)' % ', '.join(missing))
     with tempfile.TemporaryDirectory(prefix='mastergate-browser', ignore_cleanup_errors=True) as folder:
         run(options.program, folder)
     print('%d failures' % len(FAILURES) if FAILURES else 'no page does what it may not')

@@ -308,7 +308,7 @@ def main():
         sys.exit('root is needed')
     missing = [name for name in ('mmdebstrap', 'lintian', 'redis-server', 'ip', 'pgrep') if not shutil.which(name)]
     if missing:
-        sys.exit('not installed: %s; on Debian: apt-get install mmdebstrap lintian redis-server iproute2 procps' % ', '.join(missing))
+        sys.exit('not installed: %s; on Debian: apt-get install mmdebstrap lintian iproute2, then make check-deb' % ', '.join(missing))
     package, = glob.glob(os.path.join(ROOT, '.build', 'debian', 'mastergate_*.deb'))
     if len(sys.argv) == 1:
         changes, = glob.glob(os.path.join(ROOT, '.build', 'debian', '*.changes'))

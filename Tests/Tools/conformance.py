@@ -63,7 +63,7 @@ def run(words, **options):
 
 
 def install_missing():
-    programs = {'tclsh': 'tcl', 'ps': 'procps', 'redis-server': 'redis-server', 'redis-cli': 'redis-tools'}
+    programs = {'tclsh': 'tcl', 'ps': 'procps', 'redis-cli': 'redis-tools'}
     packages = [package for program, package in programs.items() if not shutil.which(program)]
     if not packages:
         return

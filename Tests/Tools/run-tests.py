@@ -10,6 +10,8 @@
 Tests with servers mostly wait, so several processes of them run at once. Tests that only compute run in processes of their own at
 the lowest priority: they take the time that is left, and delay no test that depends on a clock. Jobs that keep every core busy, or
 need one for themselves, run before the others with servers, one at a time.
+
+With STRICT_SKIPS=1, a job fails if it skips a test for another reason than the kind or version of the server.
 """
 
 import argparse
@@ -35,6 +37,8 @@ TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
+# Words in the reasons of the skips that CI accepts. The second kind repeats a test that has run, with other seeds.
+EXPLAINED_SKIPS = ("the server lacks ", "new seeds are drawn by make soak")
 
 
 class Kind(Enum):
@@ -108,7 +112,7 @@ def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
 def python_jobs(build: Path) -> list[Job]:
     program = [f"--program={build / 'mastergate'}"]
     return [
-        Job("Promises", ["pytest-3", "Tests/Promises", "-n", "4", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
+        Job("Promises", ["pytest-3", "Tests/Promises", "-n", "auto", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
         Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
         Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
         Job("HistoryChecker", ["pytest-3", "Tests/Tools/histories"], "--junitxml", Kind.COMPUTING),
@@ -122,8 +126,6 @@ def read_report(path: Path, result: Result) -> None:
             result.counts["failed"] += 1
         elif skipped is None:
             result.counts["passed"] += 1
-        elif skipped.get("type") == "pytest.xfail":
-            result.counts["known issues"] += 1
         else:
             result.counts["skipped"] += 1
             result.skipped.append(skipped.get("message") or skipped.text or f"{case.get('name')}: no reason given")
@@ -150,6 +152,9 @@ def run(job: Job) -> Result:
         result.failure = f"status {process.returncode}"
     if not result.failure and reported != (job.test_count or max(1, reported)):
         result.failure = f"{reported} tests were reported, not {job.test_count or 'one or more'}"
+    unexplained = {reason for reason in result.skipped if not any(words in reason for words in EXPLAINED_SKIPS)}
+    if not result.failure and unexplained and os.environ.get("STRICT_SKIPS"):
+        result.failure = f"no version of the server explains these skips: {'; '.join(sorted(unexplained))}"
     if result.failure and not result.counts["failed"]:
         result.counts["failed"] = 1
     return result
@@ -226,7 +231,7 @@ def main() -> int:
     failed = [result.job.name for result in results if result.failure]
     if failed:
         print("failed:", ", ".join(failed))
-    print(f"{len(results)} jobs in {time.monotonic() - start:.0f} s; known issues: {totals['known issues']}")
+    print(f"{len(results)} jobs in {time.monotonic() - start:.0f} s")
     print(f"{totals['passed']} passed, {totals['failed']} failed, {totals['skipped']} skipped")
     return 1 if failed else 0
 

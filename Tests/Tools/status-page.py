@@ -118,7 +118,7 @@ def main():
     options = parser.parse_args()
     missing = [name for name in ('chromium', 'promtool', 'redis-server', 'redis-sentinel') if not shutil.which(name)]
     if missing:
-        sys.exit('status-page: apt-get install chromium prometheus redis-server redis-sentinel (not here: %s)' % ', '.join(missing))
+        sys.exit('status-page: apt-get install chromium prometheus, then make status-page (not here: %s)' % ', '.join(missing))
     os.makedirs(options.out, exist_ok=True)
     folder = tempfile.mkdtemp(prefix='mastergate-status-page-')
     try:
