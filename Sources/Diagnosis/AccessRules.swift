@@ -31,7 +31,8 @@ struct AccessRules {
             if access.commands?.contains(command) == false {
                 list.add(
                     .promotionRefused, .warning, at: server, "\(server) has \(name) disabled, so the sentinels cannot change its role",
-                    cure: "restart that server without the rename-command for \(name); an ACL can keep clients from it")
+                    cure: "restart that server without the rename-command for \(name); an ACL can keep clients from it"
+                        + Caution.beforeRestart(of: server, in: pool))
             } else if access.unknownCommands.contains(command) {
                 list.add(
                     .notChecked, .unchecked, "a failover needs \(name), which is renamed; whether the sentinels know the new name is not checked",

@@ -1,7 +1,7 @@
 import Observability
 
 /// The ids of all findings. Alerts and scripts match them, so they never change.
-package enum FindingKind: String {
+package enum FindingKind: String, CaseIterable, Sendable {
     case notServing = "not-serving"
     case documentRefused = "document-refused"
     case noMaster = "no-master"

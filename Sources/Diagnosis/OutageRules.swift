@@ -51,11 +51,16 @@ struct OutageRules {
         let silent: [String] = servers.filter { !$0.state.isServing }.map(\.address)
         guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
         let names = silent.isEmpty ? "the master" : silent.joined(separator: ", ")
-        let start = "start \(names), or " + (pool.topology.master == nil ? "correct the address or the TLS settings" : "restore the network")
-        guard pool.settings.source == .sentinels else { return start }
+        let reach = pool.topology.master == nil ? "correct the address or the TLS settings of \(names)" : "restore the network to \(names)"
+        guard pool.settings.source == .sentinels else {
+            let promotion = pool.cluster == nil ? "REPLICAOF NO ONE" : "CLUSTER FAILOVER TAKEOVER"
+            return "\(reach); if a master is dead, run `\(promotion)` at one of its replicas; \(Caution.unlessAlone)"
+        }
         let obstacles: [FindingKind] = [.noQuorum, .sentinelsDisarmed, .noReplica]
-        if let obstacle = obstacles.first(where: list.has) { return "\(start); no failover will come because of [\(obstacle.rawValue)]" }
-        return "if the master is dead, wait for the failover or start \(names); \(TroubleCause.announcedAddressCure)"
+        if let obstacle = obstacles.first(where: list.has) {
+            return "no failover will come because of [\(obstacle.rawValue)]: cure that, or \(reach); \(Caution.unlessAlone)"
+        }
+        return "if \(names) is dead, wait for the failover; \(TroubleCause.announcedAddressCure); \(Caution.deadMaster)"
     }
 
     private var cureOfAnsweringServers: String {

@@ -31,7 +31,8 @@ struct RightsRules {
         list.add(
             .commandMissing, severity(without: needed, at: server), at: server.address,
             "\(server.address) does not know \(names), needed for \(Self.listed(needed.map(\.purpose)))",
-            cure: "restart that server without a rename-command for \(names), on Redis 7 or later")
+            cure: "restart that server without a rename-command for \(names), on Redis 7 or later"
+                + Caution.beforeRestart(of: server.address, in: pool))
     }
 
     private func severity(without rights: [RedisRight], at server: ServerEvidence) -> Finding.Severity {

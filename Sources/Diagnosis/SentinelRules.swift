@@ -20,9 +20,11 @@ struct SentinelRules {
         checkAgreement()
         checkSuccessors()
         if reports.contains(where: { $0.lostPeerCount > 0 }) {
+            // A reset also forgets the replicas, and only a master that answers names them again.
+            let reset = pool.outage == nil ? "; only if the peers are gone for good, run `SENTINEL RESET \(name)` at each sentinel, 30 s apart" : ""
             list.add(
                 .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
-                cure: "start those peers, or run `SENTINEL RESET \(name)` at each sentinel, 30 s apart; \(Self.peerLoginCure)")
+                cure: "start those peers; \(Self.peerLoginCure)\(reset)")
         }
         if !reports.isEmpty, reports.allSatisfy({ $0.peers.count < 2 }) {
             list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
@@ -53,7 +55,8 @@ struct SentinelRules {
         guard !reports.flatMap(\.replicas).contains(where: { $0.isAnswering && $0.mayBePromoted }) else { return }
         list.add(
             .noReplica, .warning, at: "\(master)", "the sentinels reach no replica of \(master) that may be promoted",
-            cure: "start a replica with a replica-priority above 0; if one runs, give it the sentinels' auth-user and auth-pass")
+            cure: "give a replica that has the data a replica-priority above 0, the sentinels' auth-user and auth-pass, and a network to them; "
+                + "do not start an empty replica now: the sentinels could promote it")
     }
 
     private func checkQuorum() {
@@ -65,10 +68,10 @@ struct SentinelRules {
             list.add(.noQuorum, .warning, obstacle, cure: "start the missing sentinels; \(Self.peerLoginCure)")
         } else {
             guard let first = reports.first, reports.allSatisfy({ $0.quorum > $0.peers.count + 1 }) else { return }
-            let count = first.peers.count + 1
+            // More sentinels may run than know each other. With a lower quorum, each part would promote a replica by itself.
             list.add(
-                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(count)",
-                cure: "start more sentinels, or lower the quorum: run `SENTINEL SET \(name) quorum \(count / 2 + 1)` at each sentinel")
+                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.peers.count + 1)",
+                cure: "start more sentinels; \(Self.peerLoginCure), and that no two have the same `sentinel myid`, as copies of one file do")
         }
     }
 

@@ -32,7 +32,8 @@ struct ServiceRules {
         list.add(
             .shortHold, pool.holdMilliseconds == 0 ? .notice : .warning,
             "a failover takes about \(seconds) s, which is longer than failover.hold, so commands will be refused meanwhile",
-            cure: "set `failover.hold: \(seconds + Self.holdMarginSeconds)s`, or lower \(timer)")
+            cure: "set `failover.hold: \(seconds + Self.holdMarginSeconds)s`, or lower \(timer), "
+                + "at the price that shorter stalls cause a failover, which can lose writes")
     }
 
     private func checkAvailability() {
@@ -77,10 +78,12 @@ struct ServiceRules {
         let lacksMajority = 2 * cluster.shards.count(where: \.isAnswering) <= cluster.shards.count
         let takeover = "run `CLUSTER FAILOVER TAKEOVER` at one replica of each"
         if lacksMajority {
-            return "without a majority of masters, all commands fail and no failover comes: start the missing masters, or \(takeover)"
+            return "without a majority of masters, all commands fail and no failover comes: restore the network to the missing masters, "
+                + "or, if they are dead, \(takeover); \(Caution.unlessAlone)"
         }
-        guard !cluster.unownedSlots.isEmpty else { return "wait for the failover; without a replica, start the missing master" }
-        return "start the missing masters, or, if most are gone, \(takeover); only slots that never had data need `redis-cli --cluster fix`"
+        guard !cluster.unownedSlots.isEmpty else { return "wait for the failover; \(Caution.unlessAlone)" }
+        return "restore the network to the missing masters, or, if most are dead, \(takeover); \(Caution.unlessAlone); "
+            + "only slots that never had data need `redis-cli --cluster fix`"
     }
 
     private func check(_ writes: WriteFacts) {

@@ -86,7 +86,7 @@ struct SuccessionRules {
         if let problem = replica.state.problem {
             list.add(
                 .replicaDown, .notice, at: address, "the replica \(address) \(problem)",
-                cure: replica.trouble ?? "start it, or see its log; \(TroubleCause.announcedAddressCure)")
+                cure: replica.trouble ?? "start it as a replica, or see its log; \(TroubleCause.announcedAddressCure)")
         } else if replica.vitals?.isReplica == false, !pool.failsOver {
             list.add(
                 .replicaDown, .warning, at: address, "\(address) is a second master beside \(master), with data of its own",

@@ -48,7 +48,7 @@ package struct SentinelReport: Sendable, Equatable {
         let needed = max(quorum, known / 2 + 1)
         guard lostPeerCount > 0, known - lostPeerCount < needed else { return nil }
         return "the sentinels have no quorum or majority for a failover: \(known - lostPeerCount) of the \(known) that they know answer, "
-            + "and \(needed) are needed; start the others, or have them forgotten by SENTINEL RESET"
+            + "and \(needed) are needed; start the others"
     }
 }
 

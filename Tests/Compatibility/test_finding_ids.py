@@ -1,4 +1,4 @@
-"""Every finding has a row in the manual, and a test that provokes it."""
+"""Every finding has a row in the manual. Tests/DiagnosisTests provokes each one."""
 
 import re
 
@@ -11,10 +11,6 @@ def matches(pattern: str, *files: str) -> set[str]:
 
 def ids() -> set[str]:
     return matches(r'^    case (?:\w+ = ")?([\w-]+)', "Sources/Diagnosis/FindingKind.swift")
-
-
-def test_every_finding_has_a_test():
-    assert matches(r'\.sees\("([a-z-]+)"', "Tests/Promises/test_findings*.py", "Tests/KubernetesAPI/test_api.py") == ids()
 
 
 def test_every_finding_is_in_the_manual():

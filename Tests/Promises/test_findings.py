@@ -1,4 +1,4 @@
-"""Each finding appears when a real set-up is broken, and goes with its cure."""
+"""Each source of evidence reaches the findings from real servers. Tests/DiagnosisTests has the rules, one by one."""
 
 import json
 import re
@@ -11,9 +11,7 @@ from matrix import expect, expect_equal, needs_version
 from migrations import restart
 from processes import HOST, eventually, wait_until
 from selection import thorough
-from servers import PASSWORD, WATCHER, WRITER, Sentinel, Server
-
-KINDS = ["sentinels", "cluster"]
+from servers import PASSWORD, WATCHER, WRITER
 
 
 @alone()
@@ -26,10 +24,10 @@ def test_sound_set_up_has_no_warning_and_stays_unchanged(cell):
         expect_equal(group.master.info("persistence")["rdb_changes_since_last_save"], "0", "the writes")
 
 
-@alone(kind=KINDS)
-def test_misconfigured_servers(cell, kind):
+@alone()
+def test_misconfigured_servers(cell):
     with Clinic(cell) as clinic:
-        home = clinic.admit(kind, password=PASSWORD)
+        home = clinic.admit("sentinels", password=PASSWORD)
         home.master.direct.must("CONFIG", "SET", "min-replicas-to-write", 2)
         clinic.cure(clinic.sees("min-replicas", "critical", home.master), home.master)
         clinic.cure(clinic.sees("no-persistence", "notice", home.master), home.master)
@@ -40,17 +38,14 @@ def test_misconfigured_servers(cell, kind):
         expect_equal(clinic.doctor().returncode, 2, "the exit status")
         home.master.direct.must("CONFIG", "SET", "maxmemory", "1gb")
         clinic.sees_no("maxmemory")
-        setting, barring, curing = ("replica-priority", 0, 100) if kind == "sentinels" else ("cluster-replica-no-failover", "yes", "no")
-        home.replicas[0].direct.must("CONFIG", "SET", setting, barring)
-        expect(f"SET {setting} {curing}" in clinic.sees("no-replica", "warning", home.master)["cure"], "the cure is another one")
-        home.replicas[0].direct.must("CONFIG", "SET", setting, curing)
-        clinic.sees_no("no-replica", home.master)
+        home.replicas[0].direct.must("CONFIG", "SET", "replica-priority", 0)
+        clinic.cure(clinic.sees("no-replica", "warning", home.master), home.replicas[0])
 
 
-@alone(kind=KINDS)
-def test_logins_and_rights(cell, kind):
+@alone()
+def test_logins_and_rights(cell):
     with Clinic(cell) as clinic:
-        home = clinic.admit(kind)
+        home = clinic.admit("cluster")
         clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1], "redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]}
         home.master.direct.must("ACL", "SETUSER", WRITER[0], "resetpass")
         clinic.sees("password-refused", "critical", home.master)
@@ -65,30 +60,6 @@ def test_logins_and_rights(cell, kind):
         clinic.sees("not-checked", "unchecked")
         clinic.cure(clinic.sees("rights-missing", "warning", home.master), home.master)
         clinic.sees_no("not-checked")
-
-
-@alone()
-def test_replica_in_place_of_the_master_and_forgotten_password(cell):
-    with Clinic(cell) as clinic:
-        home = clinic.admit("sentinels", password=PASSWORD)
-        clinic.settings = {"upstream": [home.replicas[0].address]}
-        expect("redis.password" in clinic.sees("not-checked", "unchecked")["cure"], "the cure is another one")
-        clinic.settings["redis.password"] = PASSWORD
-        clinic.sees("no-master", "critical", home.replicas[0])
-        clinic.settings["upstream"].append(home.master.address)
-        clinic.sees_no("no-master")
-
-
-@alone()
-def test_failed_save(cell):
-    with Clinic(cell) as clinic:
-        master = clinic.admit("server").master
-        (master.folder / "dump.rdb").mkdir()
-        master.direct.pipeline(["CONFIG", "SET", "save", "3600 1"], ["BGSAVE"])
-        wait_until(lambda: is_error(master.direct.call("PING"), "MISCONF"), "the save has failed")
-        finding = clinic.sees("save-failed", "critical")
-        (master.folder / "dump.rdb").rmdir()
-        clinic.cure(finding, master)
 
 
 @alone()
@@ -108,7 +79,7 @@ def test_slow_paused_dead_and_loading_master(cell):
         clinic.sees_no("paused")
         master.direct.pipeline(["DEBUG", "POPULATE", 1000, "key", 2000], ["SAVE"])
         master.kill()
-        clinic.sees("no-master", "critical", cure="start ")
+        clinic.sees("no-master", "critical", cure="do not start a dead master")
         master.start()
         clinic.sees("loading", "critical")
         master.direct.must("CONFIG", "SET", "key-load-delay", 0)
@@ -134,9 +105,10 @@ def test_misconfigured_sentinel(cell):
     with Clinic(cell) as clinic:
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
-        finding = clinic.sees("no-quorum", "warning", cure="lower the quorum")
+        clinic.sees("no-quorum", "warning", cure="start more sentinels")
         expect_equal(clinic.doctor().returncode, 1, "the exit status")
-        clinic.cure(finding, sentinel)
+        sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
+        clinic.sees_no("no-quorum")
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "auth-pass", "")
         restart(sentinel)
         clinic.cure(clinic.sees("sentinel-blind", "warning", about="the master"), sentinel)
@@ -163,10 +135,10 @@ def test_frozen_and_dead_sentinel(cell):
         clinic.cure(clinic.sees("dead-sentinels", "warning"), *others)
 
 
-@alone(kind=KINDS)
-def test_replica_out_of_reach_or_dead(cell, kind):
+@alone()
+def test_replica_out_of_reach_or_dead(cell):
     with Clinic(cell) as clinic:
-        home = clinic.admit(kind)
+        home = clinic.admit("sentinels")
         replica = home.replicas[0]
         clinic.settings["redis.address_map"] = [f"{replica.address}={HOST}:{clinic.workspace.port()}"]
         clinic.sees("address-unreachable", "warning", replica)
@@ -181,16 +153,21 @@ def test_replica_out_of_reach_or_dead(cell, kind):
         clinic.sees_no("writes-unprotected", home.master)
 
 
-@alone()
-def test_failover_to_a_server_without_the_user_needs_force(cell):
+@alone(way=["program", "console"])
+def test_failover_to_a_server_without_the_user_needs_force(cell, way):
     with Clinic(cell) as clinic:
         replica = clinic.admit("sentinels").replicas[0]
         clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1], "redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]}
         replica.direct.must("ACL", "DELUSER", WRITER[0])
-        failover = ["failover", "--admin", f"{HOST}:{clinic.serve().admin_port}"]
+        gate = clinic.serve()
+        failover = ["failover", "--admin", f"{HOST}:{gate.admin_port}"]
         clinic.sees("user-missing", "warning")
         expect("--force" in clinic.run(*failover).stderr, "the failover is not refused")
-        expect(eventually(lambda: clinic.run(*failover, "--force").returncode == 0), "the forced failover fails")
+        expect(replica.address in str(gate.command("FAILOVER")), "the console's failover is not refused")
+        if way == "console":
+            expect(eventually(lambda: not is_error(gate.command("FAILOVER", "mymaster", "force"))), "the forced failover fails")
+        else:
+            expect(eventually(lambda: clinic.run(*failover, "--force").returncode == 0), "the forced failover fails")
 
 
 @alone()
@@ -211,34 +188,6 @@ def test_stuck_mirror(cell):
 
 
 @alone()
-def test_console_forces_a_failover(cell):
-    with Clinic(cell) as clinic:
-        clinic.admit("sentinels").replicas[0].direct.must("CONFIG", "SET", "min-replicas-to-write", 2)
-        gate = clinic.serve()
-        clinic.sees("min-replicas", "warning")
-        expect("min-replicas-to-write" in str(gate.command("FAILOVER")), "the failover is not refused")
-        expect(eventually(lambda: not is_error(gate.command("FAILOVER", "mymaster", "force"))), "the forced failover fails")
-
-
-@alone(kind=KINDS)
-def test_limits_that_a_failover_would_exceed(cell, kind):
-    with Clinic(cell) as clinic:
-        home = clinic.admit(kind)
-        for server in home.servers:
-            server.direct.must("CONFIG", "SET", "min-replicas-to-write", 1)
-            clinic.cure(clinic.sees("few-replicas", "warning", server), server)
-        clinic.settings["writes.confirm"] = "replicas"
-        clinic.configure(clinic.sees("few-replicas", "warning", home.master))
-        clinic.settings["failover.hold"] = "2s"
-        clinic.configure(clinic.sees("short-hold", "warning"))
-        # The default hold grows with the timers, up to a limit under sentinels.
-        clinic.settings["failover.hold"] = None
-        if kind == "sentinels":
-            home.sentinel.direct.must("SENTINEL", "SET", "mymaster", "down-after-milliseconds", 60000)
-        clinic.sees_no("short-hold")
-
-
-@alone()
 def test_renamed_command(cell):
     with Clinic(cell) as clinic:
         master = clinic.admit("server", renamed=[("PEXPIREAT", "")]).master
@@ -249,37 +198,6 @@ def test_renamed_command(cell):
         master.start()
         clinic.sees_no("no-master")
         clinic.sees_no("command-missing")
-
-
-@alone()
-@thorough
-def test_small_set_up_grows_to_the_full_guarantee(cell):
-    needs_version(7, 0, feature="the full guarantee")
-    with Clinic(cell) as clinic:
-        home = clinic.admit("sentinels")
-        clinic.settings |= {"writes.confirm": "replicas", "failover.empty_master": "serve"}
-        clinic.configure(clinic.sees("confirmation-limited", "notice", about="restarts empty"), about="restarts empty")
-        clinic.sees("confirmation-limited", "notice", cure="add a second replica")
-        home.replicas.append(Server(clinic.workspace, configuration=[f"replicaof {HOST} {home.master.port}"]))
-        home.replicas[-1].start()
-        home.settle()
-        clinic.cure(clinic.sees("confirmation-limited", "notice", about="diskless"), *home.servers, about="diskless")
-        clinic.sees("few-voters", "notice", cure="run three sentinels")
-        for _ in range(2):
-            Sentinel(clinic.workspace, "mymaster", home.master, home.replicas).start()
-        clinic.sees_no("few-voters")
-        clinic.sees_no("confirmation-limited")
-
-
-@alone()
-@thorough
-def test_sentinel_with_another_master(cell):
-    with Clinic(cell) as clinic, Group(cell) as group:
-        stray = Sentinel(clinic.workspace, "mymaster", clinic.admit("server").master, [])
-        stray.start()
-        clinic.settings = {"sentinel.addresses": [sentinel.address for sentinel in [*group.sentinels, stray]]}
-        clinic.cure(clinic.sees("sentinel-disagrees", "warning", stray), stray)
-        expect(stray.names(group.master), "the sentinel names another master")
 
 
 @alone()
@@ -300,18 +218,6 @@ def test_migration_that_is_cut_short(cell):
         clinic.sees_no("move-stuck")
 
 
-@alone(kind=["server", *KINDS])
-@thorough
-def test_no_master_for_a_wrong_password(cell, kind):
-    with Clinic(cell) as clinic:
-        master = clinic.admit(kind, password=PASSWORD).master
-        clinic.settings["redis.password"] = "wrong-secret"
-        clinic.sees("password-refused", "critical", master)
-        expect("[password-refused]" in clinic.last[0]["cure"], f"the first finding: {clinic.last[0]}")
-        clinic.settings["redis.password"] = PASSWORD
-        clinic.sees_no("no-master")
-
-
 @alone()
 @thorough
 def test_no_master_for_lack_of_the_right_sentinel(cell):
@@ -329,7 +235,7 @@ def test_no_master_for_lack_of_the_right_sentinel(cell):
         clinic.sees_no("no-master")
 
 
-@alone(kind=KINDS)
+@alone(kind=["sentinels", "cluster"])
 @thorough
 def test_demo_has_no_warning(cell, kind):
     with Clinic(cell) as clinic:

@@ -1,7 +1,5 @@
 """Set-ups that work today, and would fail in or after a failover."""
 
-import subprocess
-
 from clinic import Clinic, alone
 from matrix import expect, expect_equal, needs_version
 from migrations import restart
@@ -34,30 +32,30 @@ def test_sentinel_without_its_user_and_rights(cell):
         expect_equal(clinic.find("sentinel-blind", None, "the master"), [], "the findings before the sentinel's next INFO")
 
 
-@alone(command=["CONFIG", "SLAVEOF"])
-def test_disabled_command_of_the_sentinels(cell, command):
+@alone()
+def test_disabled_command_of_the_sentinels(cell):
     needs_version(7, 0, feature="COMMAND LIST")
     with Clinic(cell) as clinic:
         replica = clinic.admit("sentinels").replicas[0]
 
         def rename(name):
             replica.kill()
-            replica.configuration.append(f'rename-command {command} "{name}"')
+            replica.configuration.append(f'rename-command SLAVEOF "{name}"')
             replica.start()
             replica.configuration.pop()
 
         rename("")
-        clinic.sees("promotion-refused", "warning", replica, about=command)
+        clinic.sees("promotion-refused", "warning", replica, about="SLAVEOF")
         rename("OTHER")
-        clinic.sees("not-checked", "unchecked", about=f"{command}, which is renamed")
+        clinic.sees("not-checked", "unchecked", about="SLAVEOF, which is renamed")
         clinic.sees_no("promotion-refused")
 
 
-@alone(kind=["sentinels", "cluster"])
-def test_replica_that_differs_from_its_master(cell, kind):
+@alone()
+def test_replica_that_differs_from_its_master(cell):
     needs_version(7, 0, feature="ACL DRYRUN")
     with Clinic(cell) as clinic:
-        home = clinic.admit(kind)
+        home = clinic.admit("sentinels")
         replica = home.replicas[0]
         clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1]}
         replica.direct.must("ACL", "SETUSER", WRITER[0], "resetkeys")
@@ -70,48 +68,6 @@ def test_replica_that_differs_from_its_master(cell, kind):
         clinic.sees("maxmemory", "warning", replica)
         replica.direct.must("CONFIG", "SET", "maxmemory", "1gb")
         clinic.sees_no("maxmemory")
-
-
-@alone()
-def test_second_master_becomes_a_replica_with_tls(cell):
-    needs_version(7, 0, feature="several settings in one CONFIG SET")
-    with Clinic(cell) as clinic:
-        master, other = clinic.admit("server").master, clinic.servers("server").home.master
-        clinic.settings = {"upstream": [master.address, other.address]}
-        clinic.sees("replica-down", "warning", about="second master")
-        pem, key = (str(clinic.workspace.folder / name) for name in ("server.pem", "server.key"))
-        request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=redis", "-keyout", key, "-out", pem]
-        subprocess.run(request, check=True, capture_output=True)
-        ports = {server: clinic.workspace.port() for server in (master, other)}
-        for server, port in ports.items():
-            server.direct.must("CONFIG", "SET", "tls-cert-file", pem, "tls-key-file", key, "tls-ca-cert-file", pem, "tls-port", port)
-        other.direct.pipeline(["CONFIG", "SET", "tls-replication", "yes"], ["REPLICAOF", HOST, ports[master]])
-        clinic.cure(clinic.sees("tls-replication", "warning", master), master)
-        clinic.sees_no("replica-down")
-
-
-@alone()
-def test_settings_that_do_not_fit_the_server(cell):
-    with Clinic(cell) as clinic:
-        node = clinic.admit("cluster", password=PASSWORD).master
-        clinic.settings = {"upstream": node.address, "client.password": "client-secret"}
-        clinic.sees("password-refused", "critical", node, cure="redis.password")
-        clinic.settings["redis.password"] = PASSWORD
-        clinic.sees("slots-unserved", "warning", node, cure="--cluster")
-        clinic.settings["cluster"] = clinic.settings.pop("upstream")
-        clinic.sees_no("slots-unserved")
-        clinic.sees_no("password-refused")
-
-
-@alone()
-@thorough
-def test_full_server_is_not_taken_for_dead(cell):
-    with Clinic(cell) as clinic:
-        master = clinic.admit("server").master
-        master.direct.must("CONFIG", "SET", "maxclients", 1)
-        clinic.sees("no-master", "critical", cure="raise its maxclients")
-        master.direct.must("CONFIG", "SET", "maxclients", 100)
-        clinic.sees_no("no-master")
 
 
 @alone()

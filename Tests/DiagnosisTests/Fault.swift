@@ -1,0 +1,226 @@
+import Observability
+import Sentinel
+import Testing
+
+@testable import Diagnosis
+
+/// One way to break a sound set-up, and the finding that must follow.
+struct Fault: Sendable, CustomTestStringConvertible {
+    let kind: FindingKind
+    let severity: Finding.Severity
+    /// A part of the problem or of the cure.
+    let words: String
+    private let setUp: Scene.Kind
+    private let settings: String
+    private let holdMilliseconds: Int
+    private let change: @Sendable (inout Scene) -> Void
+
+    init(
+        _ kind: FindingKind, _ severity: Finding.Severity, _ words: String, in setUp: Scene.Kind = .sentinels, settings: String = "",
+        holdMilliseconds: Int = 40_000, _ change: @escaping @Sendable (inout Scene) -> Void = { _ in }
+    ) {
+        self.kind = kind
+        self.severity = severity
+        self.words = words
+        self.setUp = setUp
+        self.settings = settings
+        self.holdMilliseconds = holdMilliseconds
+        self.change = change
+    }
+
+    var testDescription: String { "\(kind.rawValue): \(words)" }
+
+    func findings() throws -> [Finding] {
+        var scene = try Scene(setUp, settings: settings, holdMilliseconds: holdMilliseconds)
+        change(&scene)
+        return scene.findings
+    }
+
+    static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofSuccession + ofRights
+
+    private static let confirming = "writes.confirm: replicas"
+    private static var refusedLogin: ServerEvidence.RefusedLogin { .init(settings: "redis.password", hasWorked: false) }
+
+    private static func right(_ example: String, isOptional: Bool = false) -> RedisRight {
+        RedisRight(example, for: "writes.confirm", isOptional: isOptional)
+    }
+
+    private static let ofService: [Fault] = [
+        Fault(.notServing, .critical, "Kubernetes API") { $0.processOutage = "the documents are unknown" },
+        Fault(.documentRefused, .warning, "service account") { $0.refusedDocuments = ["secrets are forbidden"] },
+        Fault(.loading, .critical, "the master is loading") { $0.pool.topology.masterState = .loading },
+        Fault(.loading, .critical, "second:6379 is loading", in: .cluster) { $0.pool.cluster?.shards[1].state = "loading" },
+        Fault(.slowMaster, .warning, "SCRIPT KILL") { $0.pool.topology.masterState = .slow },
+        Fault(.saveFailed, .critical, "BGSAVE") { $0.pool.topology.masterState = .refusingWrites },
+        Fault(.paused, .warning, "mastergate resume") { $0.pool.topology.isPaused = true },
+        Fault(.mirrorStuck, .warning, "copies of commands are dropped") { $0.pool.dropsCopies = true },
+        Fault(.moveStuck, .warning, "restore the target pool") { $0.pool.moveProblem = "the target does not answer" },
+        Fault(.moveStuck, .critical, "--cutover or --abort") {
+            $0.pool.moveProblem = "the target does not answer"
+            $0.pool.outage = $0.pool.moveProblem
+        },
+        Fault(.shortHold, .warning, "`failover.hold: 15s`", holdMilliseconds: 2000),
+        Fault(.shortHold, .warning, "lower cluster-node-timeout, at the price", in: .cluster, holdMilliseconds: 20_000),
+        Fault(.shortHold, .notice, "takes about 7 s", holdMilliseconds: 0),
+        Fault(.slotsUnserved, .critical, "wait for the failover", in: .cluster) { $0.pool.cluster?.shards[1].isAnswering = false },
+        Fault(.slotsUnserved, .critical, "without a majority of masters", in: .cluster) {
+            $0.pool.cluster?.shards[1].isAnswering = false
+            $0.pool.cluster?.shards[2].isAnswering = false
+        },
+        Fault(.slotsUnserved, .critical, "--cluster fix", in: .cluster) { $0.pool.cluster?.unownedSlots = [7...7] },
+        Fault(.fewVoters, .warning, "fewer than three masters", in: .cluster) { $0.pool.cluster?.shards.removeLast() },
+        Fault(.writesUnprotected, .critical, "no replica of master:6379 is in sync", settings: confirming) {
+            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [], concerns: [])]
+        },
+        Fault(.writesUnprotected, .warning, "start a replica", settings: confirming + "\nwrites.without_replica: accept") {
+            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [], concerns: [])]
+        },
+        Fault(.confirmationLimited, .notice, "its cure", settings: confirming) {
+            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", cure: "its cure")])]
+        },
+    ]
+
+    private static let ofOutages: [Fault] = [
+        Fault(.noMaster, .critical, "wait for the failover") { $0.killMaster() },
+        Fault(.noMaster, .critical, "REPLICAOF NO ONE", in: .fixed) { $0.killMaster() },
+        Fault(.noMaster, .critical, "CLUSTER FAILOVER TAKEOVER", in: .cluster) { $0.killMaster() },
+        Fault(.noMaster, .warning, "does not answer", in: .fixed) {
+            $0.killMaster()
+            $0.pool.isOnlyMirror = true
+        },
+        Fault(.noMaster, .critical, "no failover will come because of [no-quorum]") {
+            $0.killMaster()
+            $0.changeReports { $0.quorum = 4 }
+        },
+        Fault(.noMaster, .critical, "no failover will come because of [no-replica]") {
+            $0.killMaster()
+            $0.changeReports { $0.replicas = [] }
+        },
+        Fault(.noMaster, .critical, "see [sentinel-down]") {
+            $0.killMaster()
+            $0.pool.topology.hasQuorum = false
+            $0.reports = [nil, nil, nil]
+        },
+        Fault(.noMaster, .critical, "see [password-refused]") {
+            $0.pool.outage = "no master found yet"
+            $0.master.refusedLogins = [refusedLogin]
+        },
+        Fault(.noMaster, .critical, "raise its maxclients", in: .fixed) {
+            $0.killMaster()
+            $0.master.trouble = "raise its maxclients"
+        },
+        Fault(.noMaster, .critical, "to sentinel.addresses", in: .fixed) {
+            $0.pool.outage = "no master found yet"
+            $0.master.vitals?.isSentinel = true
+        },
+        Fault(.noMaster, .critical, "is a replica", in: .fixed) {
+            $0.replicas = []
+            $0.master.vitals?.isReplica = true
+        },
+        Fault(.unknownMaster, .critical, "`sentinel.master_names: shop`") {
+            $0.pool.outage = "no master found yet"
+            $0.pool.otherMasterNames = ["shop"]
+        },
+        Fault(.passwordRefused, .critical, "master:6379 refuses redis.password") { $0.master.refusedLogins = [refusedLogin] },
+        Fault(.passwordRefused, .warning, "a restart forgets") { $0.master.refusedLogins = [.init(settings: "redis.password", hasWorked: true)] },
+        Fault(.passwordRefused, .critical, "set redis.password", in: .fixed) {
+            $0.master.demandsPassword = true
+            $0.pool.checksClientPasswords = true
+        },
+    ]
+
+    private static let ofServers: [Fault] = [
+        Fault(.maxmemory, .critical, "has reached maxmemory") { $0.master.vitals?.memoryBytesMax = 999 },
+        Fault(.maxmemory, .warning, "is close to maxmemory") { $0.master.vitals?.memoryBytesMax = 1040 },
+        Fault(.maxmemory, .warning, "the replica replica1:6379 is above") { $0.replicas[0].vitals?.memoryBytesMax = 999 },
+        Fault(.saveFailed, .warning, "replica1:6379 has failed to save") { $0.replicas[0].vitals?.hasFailedToSave = true },
+        Fault(.minReplicas, .critical, "`CONFIG SET min-replicas-to-write 2`") {
+            $0.master.vitals?.goodReplicaCount = 2
+            $0.master.configuration["min-replicas-to-write"] = "3"
+        },
+        Fault(.noPersistence, .notice, "appendonly yes") { $0.master.configuration["save"] = "" },
+        Fault(.slotsUnserved, .warning, "(--cluster)", in: .fixed) { $0.master.vitals?.isClusterNode = true },
+        Fault(.notChecked, .unchecked, "refuses CONFIG GET") { $0.master.configuration = [:] },
+        Fault(.notChecked, .unchecked, "refuses ACL DRYRUN") { $0.master.hidesRights = true },
+        Fault(.notChecked, .unchecked, "Redis wants a password") {
+            $0.master.vitals = nil
+            $0.master.demandsPassword = true
+        },
+    ]
+
+    private static let ofSentinels: [Fault] = [
+        Fault(.noQuorum, .warning, "no majority of sentinels answers") { $0.pool.topology.hasQuorum = false },
+        Fault(.noQuorum, .warning, "1 of the 3") { $0.pool.topology.failoverObstacle = "1 of the 3 that they know answer" },
+        Fault(.noQuorum, .warning, "the quorum is 4, but the sentinels number only 3") { $0.changeReports { $0.quorum = 4 } },
+        Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = SentinelReport.disarmed },
+        Fault(.sentinelDown, .warning, "s3:26379 does not answer") { $0.reports[2] = nil },
+        Fault(.deadSentinels, .warning, "gone for good, run `SENTINEL RESET mymaster`") { $0.reports[0]?.lostPeerCount = 1 },
+        Fault(.sentinelTilt, .warning, "TILT mode") { $0.isInTilt = true },
+        Fault(.notChecked, .unchecked, "TILT mode is not checked") { $0.isInTilt = nil },
+        Fault(.sentinelBlind, .warning, "auth-pass PASSWORD") { $0.reports[0]?.unansweredMilliseconds = [.init(host: "master", port: 6379): 2000] },
+        Fault(.sentinelBlind, .warning, "the replica replica1:6379") {
+            $0.reports[0]?.unansweredMilliseconds = [.init(host: "replica1", port: 6379): 2000]
+        },
+        Fault(.sentinelDisagrees, .warning, "`SENTINEL MONITOR mymaster master 6379 2`") {
+            var stray = Topology.SentinelState(
+                id: SentinelID("s3"), endpoint: .init(host: "s3", port: 26379), isAnswering: true, isSubscribed: true, claim: nil, lastEvent: nil)
+            stray.isContradicting = true
+            $0.pool.topology.sentinels = [stray]
+        },
+        Fault(.fewVoters, .notice, "run three sentinels") { $0.changeReports { $0.peers.removeLast() } },
+        Fault(.noReplica, .warning, "do not start an empty replica") {
+            $0.killMaster()
+            $0.changeReports { $0.replicas = [] }
+        },
+    ]
+
+    private static let ofSuccession: [Fault] = [
+        Fault(.noReplica, .warning, "has no replica left") { $0.replicas = [] },
+        Fault(.noReplica, .warning, "replica-priority 100") { $0.changeReplicas { $0.vitals?.hasPriority = false } },
+        Fault(.noReplica, .warning, "cluster-replica-no-failover no", in: .cluster) { $0.changeReplicas { $0.isEligible = false } },
+        Fault(.replicaDown, .notice, "start it as a replica") { $0.replicas[0].state = .unreachable },
+        Fault(.replicaDown, .notice, "is not connected to its master") { $0.replicas[0].vitals?.isLinkedToMaster = false },
+        Fault(.replicaDown, .warning, "is a second master", in: .fixed) {
+            $0.replicas[0].vitals?.isLinkedToMaster = false
+            $0.replicas[0].vitals?.isReplica = false
+        },
+        Fault(.addressUnreachable, .warning, "redis.address_map") {
+            $0.replicas[0].state = .unreachable
+            $0.replicas[0].hasEverAnswered = false
+        },
+        Fault(.userMissing, .warning, "replica1:6379 refuses redis.password") { $0.replicas[0].refusedLogins = [refusedLogin] },
+        Fault(.masterauth, .warning, "has no masterauth") { $0.master.configuration["masterauth"] = "" },
+        Fault(.masterauth, .warning, "has a wrong masterauth") { $0.master.configuration["masterauth"] = "another hash" },
+        Fault(.tlsReplication, .warning, "master:6379 would replicate without TLS") {
+            $0.changeReplicas { $0.configuration["tls-replication"] = "yes" }
+        },
+        Fault(.fewReplicas, .warning, "`CONFIG SET min-replicas-to-write 1`") {
+            $0.replicas[0].vitals?.goodReplicaCount = 0
+            $0.replicas[0].configuration["min-replicas-to-write"] = "2"
+        },
+        Fault(.minReplicas, .warning, "whenever replica1:6379 takes over,") {
+            $0.replicas[0].vitals?.goodReplicaCount = 0
+            $0.replicas[0].configuration["min-replicas-to-write"] = "3"
+        },
+        Fault(.fewReplicas, .warning, "`writes.without_replica: accept`", settings: confirming) { $0.replicas.removeLast() },
+    ]
+
+    private static let ofRights: [Fault] = [
+        Fault(.rightsMissing, .warning, "`ACL SETUSER watch +wait`") { $0.master.missingRights = ["watch": [right("wait 0 1")]] },
+        Fault(.rightsMissing, .notice, "+eval") { $0.master.missingRights = ["watch": [right("eval x 0", isOptional: true)]] },
+        Fault(.rightsMissing, .critical, "+role", settings: confirming) { $0.master.missingRights = ["watch": [right("role")]] },
+        Fault(.commandMissing, .warning, "rename-command for PEXPIREAT") { $0.master.unknownCommands = [right("pexpireat x 1")] },
+        Fault(.promotionRefused, .warning, "replica1:6379 has SLAVEOF disabled") {
+            $0.replicas[0].access?.commands = ["info", "multi", "config", "client", "exec"]
+        },
+        Fault(.promotionRefused, .warning, "`ACL SETUSER sentinel +slaveof`") {
+            $0.replicas[0].access?.rightsMissingForSentinels = ["sentinel": [right("slaveof no one")]]
+        },
+        Fault(.notChecked, .unchecked, "CONFIG, which is renamed") { $0.replicas[0].access?.unknownCommands = ["config"] },
+        Fault(.userMissing, .warning, "`ACL SETUSER default ~*`") { $0.replicas[0].access?.clientRules = ["+@all"] },
+        Fault(.masterauth, .warning, "lacks the masteruser copier") {
+            $0.changeServers { $0.configuration["masteruser"] = "copier" }
+            $0.replicas[0].access?.rightsMissingForReplicas = AccessEvidence.replicaRights
+        },
+    ]
+}

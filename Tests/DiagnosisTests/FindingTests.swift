@@ -1,0 +1,90 @@
+import Observability
+import Testing
+
+@testable import Diagnosis
+@testable import Sentinel
+
+@Suite("Findings") struct FindingTests {
+    @Test("a sound set-up has no finding", arguments: Scene.Kind.allCases, ["", "writes.confirm: replicas"])
+    func soundSetUp(kind: Scene.Kind, settings: String) throws {
+        #expect(try Scene(kind, settings: settings).findings == [])
+    }
+
+    @Test("each fault raises its finding", arguments: Fault.all) func raised(fault: Fault) throws {
+        let findings = try fault.findings()
+        let isRaised = findings.contains {
+            $0.id == fault.kind.rawValue && $0.severity == fault.severity && "\($0.problem)\n\($0.cure)".contains(fault.words)
+        }
+        #expect(isRaised, "\(findings)")
+    }
+
+    @Test("every kind of finding has a fault that raises it") func everyKind() {
+        #expect(Set(FindingKind.allCases).subtracting(Fault.all.map(\.kind)) == [])
+    }
+
+    @Test("what only resembles a fault raises no finding") func nearMisses() throws {
+        var scene = try Scene(.sentinels, holdMilliseconds: 7000)
+        // A server that evicts stays at its limit.
+        scene.master.vitals?.evictionPolicy = "allkeys-lru"
+        scene.master.vitals?.memoryBytesMax = 999
+        scene.master.vitals?.hasAppendOnlyFile = true
+        scene.master.vitals?.goodReplicaCount = 2
+        scene.master.configuration["save"] = ""
+        scene.replicas[1].vitals?.hasPriority = false
+        // The sentinel may still be connecting again.
+        scene.reports[0]?.unansweredMilliseconds = [.init(host: "master", port: 6379): 1500]
+        scene.changeReports { $0.quorum = 3 }
+        #expect(scene.findings == [])
+    }
+
+    @Test("an outage leads the list, and its causes follow") func order() throws {
+        var scene = try Scene(.sentinels)
+        scene.killMaster()
+        scene.pool.topology.hasQuorum = false
+        scene.reports = [nil]
+        #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "sentinel-down"])
+    }
+}
+
+@Suite("Cures that would lose data") struct HarmfulCureTests {
+    @Test("no cure advises to start a dead master, and each outage warns against it") func deadMaster() throws {
+        let findings = try Fault.all.flatMap { try $0.findings() }
+        let advice = ["start master:6379", "start second:6379", "start the master", "start the missing master"]
+        #expect(findings.filter { finding in advice.contains { finding.cure.contains($0) } } == [])
+
+        var outages = findings.filter { $0.id == "slots-unserved" && $0.severity == .critical }
+        outages += findings.filter { $0.cure.contains("no failover will come") }
+        for kind in Scene.Kind.allCases {
+            var scene = try Scene(kind)
+            scene.killMaster()
+            outages.append(scene.findings[0])
+        }
+        #expect(outages.filter { !$0.cure.contains("do not start a dead master") } == [])
+    }
+
+    @Test("a cure that restarts a master lets a replica take over first") func restart() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeServers {
+            $0.unknownCommands = [RedisRight("wait 0 1", for: "writes.confirm", isOptional: false)]
+            $0.access?.commands = ["info", "multi", "slaveof", "client", "exec"]
+        }
+        let cautious = scene.findings.filter { $0.cure.contains("first let a replica take over") }
+        #expect(cautious.map { "\($0.id) \($0.server)" } == ["command-missing master:6379", "promotion-refused master:6379"])
+    }
+
+    @Test("sentinels that do not know each other are not told to lower their quorum") func quorum() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeReports { $0.peers = [] }
+        let cure = try #require(scene.findings.first { $0.id == "no-quorum" }).cure
+        #expect(cure.contains("sentinel myid") && !cure.contains("quorum"))
+    }
+
+    @Test("while the master is dead, the sentinels are not told to forget its replicas") func reset() throws {
+        var scene = try Scene(.sentinels)
+        scene.killMaster()
+        scene.changeReports { $0.lostPeerCount = 2 }
+        scene.pool.topology.failoverObstacle = scene.reports[0]?.failoverObstacle
+        #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "dead-sentinels"])
+        #expect(scene.findings.filter { "\($0.problem) \($0.cure)".contains("RESET") } == [])
+    }
+}

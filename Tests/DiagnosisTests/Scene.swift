@@ -1,0 +1,126 @@
+import Diagnosis
+import Observability
+import Settings
+
+@testable import Sentinel
+
+/// The evidence of a sound set-up, for a test to break.
+struct Scene {
+    enum Kind: CaseIterable {
+        case sentinels, cluster, fixed
+
+        var yaml: String {
+            switch self {
+            case .sentinels: "sentinel.addresses: [s1:26379, s2:26379, s3:26379]"
+            case .cluster: "cluster: [master:6379]"
+            case .fixed: "upstream: [master:6379, replica1:6379, replica2:6379]"
+            }
+        }
+    }
+
+    private static let sentinelHosts = ["s1", "s2", "s3"]
+
+    /// Its groups and sentinels are filled in from the other properties.
+    var pool: PoolEvidence
+    var master = Scene.server("master:6379")
+    var replicas = [Scene.replica("replica1:6379"), Scene.replica("replica2:6379")]
+    /// One for each sentinel; nil for a sentinel that does not answer.
+    var reports: [SentinelReport?] = []
+    var isInTilt: Bool? = false
+    var processOutage: String?
+    var refusedDocuments: [String] = []
+
+    init(_ kind: Kind, settings more: String = "", holdMilliseconds: Int = 40_000) throws {
+        let settings = try Settings.load(SettingsInput(file: "m.yaml") { _ in Array("\(kind.yaml)\n\(more)\n".utf8) }).settings
+        var topology = Topology(masterName: "mymaster")
+        topology.master = MasterClaim(.init(host: "master", port: 6379), epoch: 0)
+        topology.masterState = .healthy
+        topology.hasQuorum = true
+        topology.majority = 2
+        topology.downAfterMilliseconds = kind == .sentinels ? 5000 : nil
+        pool = PoolEvidence(settings.pools[0], topology, holdMilliseconds: holdMilliseconds)
+        if kind == .sentinels { reports = Self.sentinelHosts.map(Self.report) }
+        guard kind == .cluster else { return }
+        pool.cluster = Self.cluster()
+        changeServers { $0.vitals?.isClusterNode = true }
+    }
+
+    var findings: [Finding] {
+        var evidence = pool
+        evidence.groups = [PoolEvidence.Group(master: master, replicas: replicas)]
+        evidence.sentinels = zip(Self.sentinelHosts, reports).map {
+            PoolEvidence.Witness(address: "\($0):26379", report: $1, isInTilt: isInTilt, trouble: nil)
+        }
+        return Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments)
+    }
+
+    /// In a cluster, no master is left.
+    mutating func killMaster() {
+        master.state = .unreachable
+        pool.topology.masterState = .unreachable
+        pool.outage = "the master does not answer"
+    }
+
+    mutating func changeReports(_ change: (inout SentinelReport) -> Void) {
+        for index in reports.indices {
+            guard var report = reports[index] else { continue }
+            change(&report)
+            reports[index] = report
+        }
+    }
+
+    mutating func changeReplicas(_ change: (inout ServerEvidence) -> Void) {
+        for index in replicas.indices { change(&replicas[index]) }
+    }
+
+    mutating func changeServers(_ change: (inout ServerEvidence) -> Void) {
+        change(&master)
+        changeReplicas(change)
+    }
+
+    private static func server(_ address: String) -> ServerEvidence {
+        var vitals = ServerEvidence.Vitals()
+        vitals.majorVersion = 7
+        vitals.memoryBytes = 1000
+        vitals.evictionPolicy = "noeviction"
+        var access = AccessEvidence()
+        access.rightsMissingForSentinels = ["default": []]
+        access.clientRules = ["~*", "+@all"]
+        var server = ServerEvidence(address: address)
+        server.state = .healthy
+        server.hasEverAnswered = true
+        server.vitals = vitals
+        server.access = access
+        server.configuration = ["save": "3600 1", "requirepass": "hash", "masterauth": "hash", "masteruser": "", "tls-replication": "no"]
+        return server
+    }
+
+    private static func replica(_ address: String) -> ServerEvidence {
+        var replica = server(address)
+        replica.isReportedOnline = true
+        replica.vitals?.isReplica = true
+        replica.vitals?.isLinkedToMaster = true
+        return replica
+    }
+
+    private static func report(of host: String) -> SentinelReport {
+        var report = SentinelReport()
+        report.monitored = .init(host: "master", port: 6379)
+        report.quorum = 2
+        report.peers = sentinelHosts.filter { $0 != host }.map { SentinelPeer(endpoint: .init(host: $0, port: 26379), runID: $0) }
+        report.replicas = ["replica1", "replica2"].map {
+            ReplicaState(endpoint: .init(host: $0, port: 6379), flags: ["slave"], isLinkUp: true, offset: 0)
+        }
+        return report
+    }
+
+    private static func cluster() -> ClusterState {
+        var cluster = ClusterState(shards: [
+            ClusterState.Shard(address: "master:6379", slots: [0...5460], isAnswering: true),
+            ClusterState.Shard(address: "second:6379", slots: [5461...10921], isAnswering: true),
+            ClusterState.Shard(address: "third:6379", slots: [10922...16383], isAnswering: true),
+        ])
+        cluster.nodeTimeoutMilliseconds = 15_000
+        return cluster
+    }
+}
