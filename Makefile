@@ -2,8 +2,8 @@
 # make test         every unit test, and each promise on one topology; needs only a Swift toolchain and apt
 #                   (ONLY=Sentinel builds and runs only that module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make test-integration   the tests in Swift that run the whole program with real servers
-# make test-matrix  every promise on every topology, by every protocol (CELLS=wide: once on each topology that make test leaves out)
-# make test-servers the same on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey', CELLS=once)
+# make test-matrix  every promise on every topology, by every protocol (CELLS=wide: the part that CI adds to make test)
+# make test-servers the same on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey', CELLS=newer)
 # make isolation    half a minute of vandals among clients of the debug build
 # make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
 # make build        the optimised program, .build/release/mastergate

@@ -41,8 +41,8 @@ def pytest_configure(config):
 
 
 def pytest_xdist_auto_num_workers():
-    """Cells wait most of their time. Each worker claims one of the 25 blocks of ports."""
-    return min(4 * len(os.sched_getaffinity(0)), 16)
+    """Cells wait about half of their time. More workers would only starve each other, and each claims one of the 25 blocks of ports."""
+    return min(2 * len(os.sched_getaffinity(0)) + 1, 12)
 
 
 def pytest_unconfigure():

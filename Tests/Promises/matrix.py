@@ -136,8 +136,12 @@ class Cell:
 
     @contextlib.contextmanager
     def lost_replies(self, until):
-        """The master runs what is sent in this block, but its replies are lost. Once `until` holds, its connections are cut."""
-        self.relays.run(self.relays.mute(self.home.master))
+        """The master runs what is sent in this block, but the replies about this cell's keys are lost.
+
+        Once `until` holds, its connections are cut.
+        """
+        # A link that is opened for the command must get the replies to its greeting.
+        self.relays.muting_text = f"{self.name}:".encode()
         yield
         wait_until(until, "the command has reached the master")
         self.relays.run(self.relays.cut(self.home.master))

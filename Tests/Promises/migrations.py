@@ -125,7 +125,8 @@ class Writer(threading.Thread):
                     self.acknowledged.append(number)
                 else:
                     self.failures[number] = reply
-                if isinstance(reply, NoReply) or self.ended.wait(0.01):
+                # A faster pace would leave a run of the debug build no CPU to catch up with eleven writers.
+                if isinstance(reply, NoReply) or self.ended.wait(0.05):
                     return
 
     def await_progress(self) -> None:

@@ -41,8 +41,8 @@ class Network:
         self.latency_seconds = 0
         # By server: the latency of all connections from the next request to it on.
         self.latency_from_request_to = {}
-        # The servers whose replies are lost.
-        self.muted = set()
+        # A connection that carries these bytes loses all further replies.
+        self.muting_text = None
         # For the replies on each connection; None for no limit.
         self.bytes_per_second = None
         # Connections are set up one after the other, and each takes this long.
@@ -90,15 +90,12 @@ class Network:
         """Mastergate greets those with HELLO, and not the ones that watch a server."""
         return sum(b"HELLO" in each.requests[:100] for each in self.connections)
 
-    async def mute(self, server):
-        self.muted.add(server)
-
     async def cut(self, server):
-        """Ends the connections to that server. New ones get its replies again."""
+        """Ends the connections to that server and the muted ones, and mutes no more."""
         for connection in self.connections:
-            if connection.server is server:
+            if connection.server is server or connection.is_muted:
                 connection.client.close()
-        self.muted.discard(server)
+        self.muting_text = None
 
     def carry(self, action):
         self.has_moved = True
@@ -195,6 +192,7 @@ class Connection(asyncio.Protocol):
         self.upstream = None
         self.requests = bytearray()
         self.replies = collections.deque()
+        self.is_muted = False
 
     def connection_made(self, transport):
         network = self.network
@@ -222,6 +220,8 @@ class Connection(asyncio.Protocol):
         self.network.has_moved = True
         if self.server in self.network.latency_from_request_to:
             self.network.latency_seconds = self.network.latency_from_request_to.pop(self.server)
+        if self.network.muting_text and self.network.muting_text in data:
+            self.is_muted = True
         self.requests += data
         if self.upstream and not self.upstream.is_closing():
             self.upstream.write(data)
@@ -247,7 +247,7 @@ class Replies(asyncio.Protocol):
 
     def data_received(self, data):
         network = self.connection.network
-        if self.connection.server in network.muted:
+        if self.connection.is_muted:
             return
         if network.bytes_per_second and data:
             self.transport.pause_reading()

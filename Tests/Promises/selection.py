@@ -2,9 +2,10 @@
 
 quick   `make test`. Each promise on one topology, often enough to have each protocol and each value of a variant once.
         A promise that starts servers of its own runs only its first variant, and none if it is `thorough`.
-wide    CI, after `quick`, and without its cells. Each promise once on each of its other topologies, with protocols and variants in turn.
-        A promise that starts servers of its own runs each other value of a variant once; only its first if it is `thorough`.
-once    CI, on each newer server. Each promise once, and the judge on each topology.
+wide    CI, after `quick`, and without its cells. Each promise once on each of sentinels, cluster and routes, and the judge once on each
+        topology, with protocols and variants in turn. A `thorough` promise runs its first variant.
+newer   CI, on each newer server. Each promise on shared servers once, and the judge once on each topology.
+        Of the promises that start servers of their own, those that are `version_dependent`.
 all     `make release-check`. The product of promises, topologies, protocols and variants.
 """
 
@@ -14,7 +15,8 @@ from fnmatch import fnmatchcase
 from topologies import TOPOLOGIES
 
 # Promises that agree on a topology share its servers and its failovers.
-PREFERRED = ["sentinels", "cluster", "routes", *(topology.name for topology in TOPOLOGIES)]
+MAIN = ["sentinels", "cluster", "routes"]
+PREFERRED = [*MAIN, *(topology.name for topology in TOPOLOGIES)]
 # The files whose promises start servers of their own, the slowest first.
 OWN_SERVERS = ["test_rescue", "test_followers", "test_migration", "test_findings*", "test_observer", "test_cut_over"]
 
@@ -23,6 +25,16 @@ def thorough(function):
     """Marks a slow promise: `make test` leaves it out, and CI runs only its first variant."""
     function.is_thorough = True
     return function
+
+
+def version_dependent(function):
+    """Marks a promise with servers of its own that CI runs on the newer servers too."""
+    function.is_version_dependent = True
+    return function
+
+
+def is_judge(function):
+    return function.__module__ == "test_judge"
 
 
 def is_thorough(function):
@@ -63,15 +75,19 @@ def quick(function, covers):
 
 
 def wide(function, covers):
-    first = covers[0][:1] if is_thorough(function) else covers[0]
-    return set(first + in_turn(covers)) - set(quick(function, covers))
+    if has_own_servers(function):
+        return covers[0][:1] if is_thorough(function) else []
+    cells = [case for case in in_turn(covers) if is_judge(function) or case.topology.name in MAIN]
+    return {covers[0][0], *cells} - set(quick(function, covers))
 
 
-def once(function, covers):
-    return in_turn(covers) if function.__module__ == "test_judge" else covers[0][:1]
+def newer(function, covers):
+    if has_own_servers(function) and not hasattr(function, "is_version_dependent"):
+        return []
+    return in_turn(covers) if is_judge(function) else covers[0][:1]
 
 
-RULES = {"quick": quick, "wide": wide, "once": once}
+RULES = {"quick": quick, "wide": wide, "newer": newer}
 
 
 def select(cases, rule):

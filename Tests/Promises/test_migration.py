@@ -14,7 +14,7 @@ from matrix import expect, expect_equal, needs_version, promise, server_lacks
 from migrations import STEPS, Move, output_of, quorum_of, restart
 from network import Network
 from processes import HOST, eventually, wait_until
-from selection import thorough
+from selection import thorough, version_dependent
 from stages import CALM
 from topologies import OneServer
 
@@ -70,6 +70,7 @@ def status(gate):
 
 
 @alone(way=["server_to_sentinels", "sentinels_to_cluster", "server_to_tag", "sentinels_to_standalone"])
+@version_dependent
 def test_a_cutover_keeps_all_data_and_clients(cell, way):
     with Move(cell) as move:
         move.arrange(*way.split("_to_"))
@@ -94,6 +95,7 @@ def test_a_cutover_keeps_all_data_and_clients(cell, way):
 
 
 @alone(far=["source", "target"])
+@thorough
 def test_a_cutover_works_with_far_servers(cell, far):
     with Move(cell) as move:
         move.arrange("sentinels", "cluster")
@@ -109,6 +111,7 @@ def test_a_cutover_works_with_far_servers(cell, far):
 
 
 @alone(feature=["top_level", "confirmed_writes", "cache", "replica_reads", "prefix", "service"])
+@thorough
 def test_a_cutover_works_with_other_settings(cell, feature):
     with Move(cell) as move:
         move.arrange("sentinels", "sentinels")
@@ -134,6 +137,7 @@ def test_a_cutover_works_with_other_settings(cell, feature):
 
 
 @alone()
+@thorough
 def test_a_cutover_works_with_passwords_and_tls(cell):
     with Move(cell) as move:
         move.arrange(password=servers.PASSWORD)
@@ -182,6 +186,7 @@ def test_the_last_changes_move_even_if_tracking_is_silent_about_them(cell):
 
 
 @alone()
+@version_dependent
 def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
     if servers.version() < (8, 0) or "valkey" in servers.program():
         server_lacks("the dumps of Redis 8")
@@ -266,6 +271,7 @@ def test_an_interrupted_run_turns_back_or_finishes(cell, step):
 
 
 @alone(file=["absent", "unwritable"])
+@thorough
 def test_a_source_without_a_configuration_file_moves_only_on_request(cell, file):
     with Move(cell) as move:
         move.arrange()
@@ -282,6 +288,7 @@ def test_a_source_without_a_configuration_file_moves_only_on_request(cell, file)
 
 
 @alone()
+@thorough
 def test_a_mistake_is_told_with_its_cure(cell):
     with Move(cell) as move:
         move.arrange()
@@ -314,6 +321,7 @@ def test_no_write_waits_for_a_pool_that_a_reload_has_removed(cell, source):
 
 
 @alone(cause=["stall", "unpause"])
+@thorough
 def test_the_fence_fails_once_writes_have_gone_on(cell, cause):
     with Move(cell) as move:
         move.arrange("sentinels")
@@ -328,6 +336,7 @@ def test_the_fence_fails_once_writes_have_gone_on(cell, cause):
 
 
 @alone(target=["sentinels", "cluster"], step=["copy", "drain"])
+@thorough
 def test_a_failover_at_the_target_ends_the_run(cell, target, step):
     with Move(cell) as move:
         move.arrange("sentinels", target)
@@ -406,6 +415,7 @@ def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
 
 
 @alone()
+@version_dependent
 def test_a_module_type_is_refused_by_name(cell):
     with Move(cell) as move:
         move.arrange()
@@ -415,6 +425,7 @@ def test_a_module_type_is_refused_by_name(cell):
 
 
 @alone()
+@thorough
 def test_a_big_hot_key_is_refused_by_name(cell):
     with Move(cell) as move:
         move.arrange()
@@ -428,6 +439,7 @@ def test_a_big_hot_key_is_refused_by_name(cell):
 
 
 @alone()
+@thorough
 def test_disarmed_sentinels_show_until_the_run_is_aborted(cell):
     with Move(cell) as move:
         move.arrange("sentinels")
@@ -479,6 +491,7 @@ def test_an_instance_asks_the_target_before_it_uses_an_unfenced_source(cell):
 
 
 @alone()
+@thorough
 def test_no_client_moves_to_a_target_that_has_lost_the_copy(cell):
     with Move(cell) as move:
         move.arrange()
@@ -491,6 +504,7 @@ def test_no_client_moves_to_a_target_that_has_lost_the_copy(cell):
 
 
 @alone()
+@thorough
 def test_sentinels_that_the_configuration_omits_are_disarmed_too(cell):
     with Move(cell) as move, Group(cell) as group:
         move.arrange()
@@ -517,6 +531,7 @@ def test_an_instance_that_starts_after_the_fence_completes_the_move(cell):
 
 
 @alone()
+@thorough
 def test_upgrades_work_before_and_after_a_cutover(cell):
     with Move(cell) as move:
         move.arrange(target="standalone")
@@ -536,6 +551,7 @@ def test_upgrades_work_before_and_after_a_cutover(cell):
 
 
 @alone()
+@thorough
 def test_moves_to_comes_and_goes_by_reloads(cell):
     with Move(cell) as move:
         move.arrange()

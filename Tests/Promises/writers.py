@@ -59,5 +59,5 @@ class Writer(threading.Thread):
                 return
             self.acknowledged |= dict.fromkeys(tokens, range(earliest, self.progress.latest + 1))
             self.served_in = earliest
-            if self.stopping.wait(0.001):
+            if self.stopping.wait(0.005):
                 return
