@@ -60,12 +60,12 @@ package final class MastergateProcess {
     }
 
     /// Returns a Redis client connected to the proxy.
-    package func resp(timeoutMilliseconds: Int = 10_000) throws -> RESPClient {
+    package func resp(timeoutMilliseconds: Int = 30_000) throws -> RESPClient {
         try RESPClient(port: respPort, timeoutMilliseconds: timeoutMilliseconds)
     }
 
     /// Returns an HTTP client connected to the gateway.
-    package func http(timeoutMilliseconds: Int = 10_000) throws -> HTTPClient {
+    package func http(timeoutMilliseconds: Int = 30_000) throws -> HTTPClient {
         try HTTPClient(port: httpPort, timeoutMilliseconds: timeoutMilliseconds)
     }
 

@@ -1,3 +1,4 @@
+import EventLoop
 import Foundation
 import LocalCluster
 import RESP
@@ -64,7 +65,7 @@ extension RealServers {
                 let answer = try HTTPClient(port: proxy.adminPort).request(method, path)
                 #expect(answer.fields["cross-origin-resource-policy"] == "same-origin", "\(method) \(path)")
             }
-            let events = try CorpusConnection(port: proxy.adminPort, timeoutMilliseconds: 5000)
+            let events = try CorpusConnection(port: proxy.adminPort, timeoutMilliseconds: 30_000)
             events.send(Array("GET /events HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".utf8))
             let fields = try events.response(headOnly: true)
             #expect("\(fields)".lowercased().contains("cross-origin-resource-policy"))
@@ -134,14 +135,14 @@ extension RealServers {
             let redis = try RedisServer()
             let proxy = try redis.mastergate()
             let client = try HTTPClient(port: proxy.adminPort)
-            try client.send("GET /livez HTTP/1.1\r\n")
-            var seconds = 0
+            let start = MonotonicClock.nowMilliseconds()
+            try client.send("GET /livez HTTP/1.1\r\nX: ")
             // Writing fails soon after the proxy has closed the connection.
-            while seconds < 30, (try? client.send("X-\(seconds): 1\r\n")) != nil {
-                usleep(500_000)
-                seconds += 1
+            try Patience.wait("the connection to end") {
+                usleep(200_000)
+                return (try? client.send("x")) == nil
             }
-            #expect(seconds >= 18 && seconds < 26, "half seconds")
+            #expect(MonotonicClock.nowMilliseconds() - start >= 5000)
         }
 
         @Test("a changed log level holds until the next reload") func aChangedLogLevelHoldsUntilTheNextReload() throws {

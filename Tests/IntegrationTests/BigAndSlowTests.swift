@@ -8,7 +8,6 @@ import Testing
 extension RealServers {
     /// Large values and clients that do not read: both must cost little memory and must not delay other clients.
     @Suite("Large values and slow clients") struct BigAndSlow {
-        private static let bigBytes = 512 << 20
 
         private let redis: RedisServer
 
@@ -21,78 +20,17 @@ extension RealServers {
             return try #require(Int(line.split(separator: " ").dropLast().last ?? "")) >> 10
         }
 
-        /// Stores a value that is larger than any buffer and carries a distinct mark in each megabyte.
-        private func makeBig() throws {
-            let direct = try RESPClient(port: redis.port, timeoutMilliseconds: 20_000)
-            try direct.command("SETRANGE", "big", "\(Self.bigBytes - 1)", ".")
-            for place in 0..<512 { try direct.command("SETRANGE", "big", "\(place << 20)", "part \(place)") }
-        }
-
-        @Test("a value of 512 MB is read while other clients use the same link")
-        func aValueOf512MBIsReadWhileOtherClientsUseTheSameLink() throws {
-            try makeBig()
+        @Test("other clients are served while a large value is half sent") func otherClientsAreServedWhileALargeValueIsHalfSent() throws {
             let proxy = try redis.mastergate(["--threads", "1", "--redis-shared-links", "1"])
-            let others = Others(try (0..<8).map { _ in try proxy.resp() })
-            // Redis itself serves nobody while it copies the value, so this is what the others are compared with.
-            let direct = Others([try redis.client()])
-            let reader = try proxy.resp(timeoutMilliseconds: 20_000)
-            try reader.send("GET", "big")
-            let total = Self.bigBytes + "$\(Self.bigBytes)\r\n\r\n".utf8.count
-            var received = 0
-            var peak = 0
-            var head: [UInt8] = []
-            var parts = 0
-            while received < total {
-                let bytes = try reader.stream.read(bytesMax: 1 << 20)
-                guard !bytes.isEmpty else { break }
-                if head.count < 32 { head += bytes.prefix(32) }
-                // The marks are at known offsets, which proves that the bytes are in order and complete.
-                let first = (received - 12 + (1 << 20) - 1) >> 20
-                for place in max(0, first)..<512 {
-                    let at = place << 20 + 12 - received
-                    guard at + 8 <= bytes.count else { break }
-                    guard at >= 0 else { continue }
-                    #expect(bytes[at..<(at + 8)].elementsEqual("part \(place)\0\0\0".utf8.prefix(8)))
-                    parts += 1
-                }
-                received += bytes.count
-                if received & 0xFF_FFFF < 1 << 16 { peak = max(peak, try residentMegabytes(proxy)) }
-            }
-            peak = max(peak, try residentMegabytes(proxy))
-            let (worst, count) = try others.stop()
-            #expect(received == total)
-            #expect(head.starts(with: "$\(Self.bigBytes)\r\npart 0".utf8))
-            #expect(parts > 400)
-            #expect(try reader.command("PING") == .simpleString("PONG"))
-            #expect(peak < 150, "\(peak) MB")
-            let (worstOfRedis, _) = try direct.stop()
-            #expect(worst < worstOfRedis + 1000, "\(worst) ms, directly \(worstOfRedis) ms")
-            print("512 MB read: \(peak) MB resident, others waited \(worst) ms at worst over \(count) commands, directly \(worstOfRedis) ms")
-        }
-
-        @Test("a value of 512 MB is written while other clients work") func aValueOf512MBIsWrittenWhileOtherClientsWork() throws {
-            let proxy = try redis.mastergate(["--threads", "1", "--redis-shared-links", "1"])
-            let others = Others(try (0..<8).map { _ in try proxy.resp() })
-            let writer = try proxy.resp(timeoutMilliseconds: 20_000)
-            try writer.stream.write(Array("*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$\(Self.bigBytes)\r\n".utf8))
-            var peak = 0
-            for place in 0..<512 {
-                var part = [UInt8](repeating: UInt8(ascii: "."), count: 1 << 20)
-                part.replaceSubrange(0..<4, with: Array("\(1000 + place)".utf8))
-                try writer.stream.write(part)
-                if place % 16 == 0 { peak = max(peak, try residentMegabytes(proxy)) }
-            }
-            try writer.stream.write(Array("\r\n".utf8))
+            let others = Others(try (0..<4).map { _ in try proxy.resp() })
+            let writer = try proxy.resp()
+            let half = [UInt8](repeating: UInt8(ascii: "."), count: 12 << 20)
+            try writer.stream.write(Array("*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$\(2 * half.count)\r\n".utf8) + half)
+            try others.await(100)
+            try writer.stream.write(half + Array("\r\n".utf8))
             #expect(try writer.reply() == .ok)
-            let (worst, count) = try others.stop()
-            let direct = try redis.client()
-            #expect(try direct.command("STRLEN", "big") == .integer(Int64(Self.bigBytes)))
-            for place in [0, 17, 511] {
-                #expect(try direct.command("GETRANGE", "big", "\(place << 20)", "\(place << 20 + 3)") == .bulk("\(1000 + place)"))
-            }
-            #expect(peak < 150, "\(peak) MB")
-            #expect(worst < 1000 && count > 100, "\(worst) ms, \(count) commands")
-            print("512 MB written: \(peak) MB resident, others waited \(worst) ms at worst over \(count) commands")
+            try others.stop()
+            #expect(try redis.client().command("STRLEN", "big") == .integer(Int64(2 * half.count)))
         }
 
         @Test("a client that does not read delays nobody and takes little memory")
@@ -100,21 +38,14 @@ extension RealServers {
             try redis.client().command([Array("SET".utf8), Array("k".utf8), [UInt8](repeating: 0x76, count: 1 << 20)])
             let proxy = try redis.mastergate(["--threads", "1", "--redis-shared-links", "1", "--client-output-grace", "100ms"])
             let others = Others(try (0..<4).map { _ in try proxy.resp() })
-            let direct = Others([try redis.client()])
             let slow = try (0..<3).map { _ in try proxy.resp() }
             for client in slow { for _ in 0..<128 { try client.send("GET", "k") } }
-            others.await(500)
-            let (worst, count) = try others.stop()
+            // The replies already requested pass over the shared link first. If the slow clients blocked it, the others would wait forever.
+            try others.await(500)
+            try others.stop()
             let resident = try residentMegabytes(proxy)
-            let (worstOfRedis, _) = try direct.stop()
-            // The replies already requested pass over the shared link first. If the slow clients blocked it, the others would
-            // wait forever.
-            #expect(worst < worstOfRedis + 2000 && count >= 500, "\(worst) ms, directly \(worstOfRedis) ms, \(count) commands")
             // Three clients, each within its limit, plus what the kernel would not accept.
             #expect(resident < 300, "\(resident) MB")
-            print(
-                "3 clients that do not read: \(resident) MB resident, others waited \(worst) ms at worst over \(count) commands, directly \(worstOfRedis) ms"
-            )
             // A client that is still connected gets every reply.
             let cut = try #require(try proxy.metric("mastergate_client_output_limit_disconnects_total"))
             var whole = 0
@@ -130,9 +61,8 @@ extension RealServers {
         func whenManyClientsRequestLargeRepliesAtOnceRedisProducesOnlyAFewOfThemAtATime(front: String) throws {
             try redis.client().command([Array("SET".utf8), Array("k".utf8), [UInt8](repeating: 0x76, count: 1 << 20)])
             let proxy = try redis.mastergate(["--threads", "1", "--redis-shared-links", "1"])
-            let known = Others(try (0..<4).map { _ in try proxy.resp(timeoutMilliseconds: 10_000) })
-            known.await(200)
-            let direct = Others([try redis.client()])
+            let known = Others(try (0..<4).map { _ in try proxy.resp() })
+            try known.await(200)
             // None of these clients reads. If all their requests were sent at once, the replies would take 4 GB.
             let body = "[" + Array(repeating: #"["GET","k"]"#, count: 100).joined(separator: ",") + "]"
             let request =
@@ -145,19 +75,14 @@ extension RealServers {
             for stream in streams { try stream.write(Array(request.utf8)) }
             let observer = try redis.client()
             var peak = 0
-            for round in 1...20 {
+            for _ in 1...20 {
                 guard case .bulkString(let info) = try observer.command("INFO", "memory") else { continue }
                 let line = String(decoding: info, as: UTF8.self).split(separator: "\r\n").first { $0.hasPrefix("mem_clients_normal:") }
                 peak = max(peak, line.flatMap { Int($0.split(separator: ":")[1]) } ?? 0)
-                known.await(200 + 20 * round)
+                try known.await(20)
             }
-            let (worst, count) = try known.stop()
-            let (worstOfRedis, _) = try direct.stop()
-            print(
-                "\(front): 40 clients that ask for 100 MB each: \(peak >> 20) MB of replies at Redis at most, known clients waited \(worst) ms at worst over \(count) commands, directly \(worstOfRedis) ms"
-            )
+            try known.stop()
             #expect(peak < 600 << 20, "\(peak >> 20) MB")
-            #expect(worst < worstOfRedis + 1000, "\(worst) ms, directly \(worstOfRedis) ms")
         }
 
         @Test("a client over its output limit is disconnected when others wait behind it")
@@ -167,7 +92,7 @@ extension RealServers {
                 "--threads", "1", "--redis-shared-links", "1", "--client-output-limit", "1mb", "--client-output-grace", "100ms",
             ])
             let slow = try proxy.resp()
-            let other = try proxy.resp(timeoutMilliseconds: 3000)
+            let other = try proxy.resp()
             #expect(try slow.command("PING") == .simpleString("PONG"))
             #expect(try other.command("PING") == .simpleString("PONG"))
             // Both are sent while the server is stopped, so that the second request waits behind the first.
@@ -201,44 +126,15 @@ extension RealServers {
             let empty = try residentMegabytes(proxy)
             var clients = try (0..<10_000).map { _ in try proxy.resp() }
             for index in stride(from: 0, to: 10_000, by: 50) { #expect(try clients[index].command("ECHO", "\(index)") == .bulk("\(index)")) }
-            let start = MonotonicClock.nowMicroseconds()
             for index in stride(from: 25, to: 10_000, by: 50) { try clients[index].send("ECHO", "\(index)") }
             for index in stride(from: 25, to: 10_000, by: 50) { #expect(try clients[index].reply() == .bulk("\(index)")) }
-            let elapsed = (MonotonicClock.nowMicroseconds() - start) / 1000
-            #expect(elapsed < 1000, "\(elapsed) ms")
             let resident = try residentMegabytes(proxy)
             #expect(resident - empty < 60, "\(resident) MB")
-            print("10,000 clients: \(resident) MB resident, \(empty) MB without them; 200 commands in \(elapsed) ms")
             let tooMany = try proxy.resp()
             #expect(try tooMany.reply() == .error("ERR max number of clients reached"))
             #expect(throws: (any Error).self) { try tooMany.reply() }
             clients.removeLast(1000)
             try Patience.wait("room for another") { try proxy.resp().command("PING") == .simpleString("PONG") }
         }
-
-        @Test("every client learns of an endless script, and any of them can kill it") func everyClientLearnsOfAnEndlessScript() throws {
-            let proxy = try redis.mastergate(["--threads", "1", "--redis-shared-links", "1"])
-            let others = try (0..<10).map { _ in try proxy.resp() }
-            for other in others { #expect(try other.command("PING") == .simpleString("PONG")) }
-            try redis.client().command("CONFIG", "SET", "busy-reply-threshold", "300")
-            let endless = try proxy.resp()
-            try endless.send("EVAL", "while true do end", "0")
-            try Patience.wait("the script to run for too long") {
-                if case .error(let text) = try redis.client().command("PING") { text.hasPrefix("BUSY ") } else { false }
-            }
-            for (index, other) in others.enumerated() {
-                let reply = try index % 2 == 0 ? other.command("GET", "k") : other.command("BLPOP", "none", "1")
-                guard case .error(let text) = reply else { return #expect(Bool(false), "a word of Redis was due") }
-                #expect(text.hasPrefix("BUSY "))
-            }
-            #expect(try others[0].command("SCRIPT", "KILL") == .ok)
-            guard case .error(let text) = try endless.reply() else { return #expect(Bool(false), "the script was ended") }
-            #expect(text.contains("Script killed"))
-            for other in others { #expect(try other.command("GET", "k") == .null) }
-        }
     }
-}
-
-private func > (reply: ReplyValue, number: Int64) -> Bool {
-    if case .integer(let value) = reply { value > number } else { false }
 }

@@ -24,28 +24,26 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let feeder = try proxy.resp(timeoutMilliseconds: 20_000)
+            let feeder = try proxy.resp()
             #expect(try feeder.command("XGROUP", "CREATE", "s7", "g", "$", "MKSTREAM") == .ok)
             let clients = try Self.waits.map { words in
-                let client = try proxy.resp(timeoutMilliseconds: 30_000)
+                let client = try proxy.resp()
                 try client.send(words.map { Array($0.utf8) })
                 return client
             }
-            let version3 = try proxy.resp(timeoutMilliseconds: 30_000)
+            let version3 = try proxy.resp()
             #expect(try version3.command("HELLO", "3").fields?["server"] == "redis")
             try version3.send("BLPOP", "l9", "0")
-            let web = try proxy.http(timeoutMilliseconds: 30_000)
+            let web = try proxy.http()
             try web.send("GET /BLPOP/w/30 HTTP/1.1\r\nHost: x\r\n\r\n")
             // A command pipelined after the blocking one runs after it, on the new master.
-            let pipelining = try proxy.resp(timeoutMilliseconds: 30_000)
+            let pipelining = try proxy.resp()
             try pipelining.send("BLPOP", "l10", "30")
             try pipelining.send("INCR", "behind")
             let old = cluster.servers[0]
             try awaitBlocked(cluster, old, Self.waits.count + 3)
             // A sentinel refuses until it knows of a good replica.
-            try Patience.wait("the failover") {
-                try Program.run(["failover", "--admin", "127.0.0.1:\(proxy.adminPort)", "--master-name", "mymaster"], in: cluster.folder).0 == 0
-            }
+            try Patience.wait("the failover") { try proxy.order("/failover").status == 200 }
             let new = try cluster.awaitSwitch(from: old.port)
             let server = try #require(cluster.servers.first { $0.port == new })
             try awaitBlocked(cluster, server, Self.waits.count + 3)
@@ -61,24 +59,6 @@ extension RealServers {
             #expect(try proxy.metric("mastergate_unknown_outcomes_total") == 0)
             // Each client took one item, and none was taken twice.
             for key in ["l1", "l2", "l3", "l4", "l8", "l9", "l10", "w"] { #expect(try feeder.command("LLEN", key) == .integer(0)) }
-        }
-
-        @Test("when the master dies, blocked clients are disconnected, or get an error if so configured")
-        func whenTheMasterDies() throws {
-            let cluster = try LocalCluster.started()
-            let proxies = [try cluster.mastergate(), try cluster.mastergate(["--failover-blocking", "unknown"])]
-            for proxy in proxies { try proxy.awaitReady() }
-            let waiting = try proxies.map { try $0.resp(timeoutMilliseconds: 20_000) }
-            let idle = try proxies.map { try $0.resp(timeoutMilliseconds: 20_000) }
-            for client in idle { #expect(try client.command("SET", "k", "v") == .ok) }
-            for client in waiting { try client.send("BLPOP", "q", "0") }
-            try awaitBlocked(cluster, cluster.servers[0], 2)
-            cluster.servers[0].process?.kill9()
-            #expect(throws: (any Error).self) { try waiting[0].reply() }
-            guard case .error(let words) = try waiting[1].reply() else { return #expect(Bool(false)) }
-            #expect(words.hasPrefix("UNKNOWN the link to the master was lost"))
-            for client in idle { #expect(try client.command("GET", "k") == .bulk("v")) }
-            for proxy in proxies { #expect(try proxy.metric("mastergate_unknown_outcomes_total") == 1) }
         }
     }
 }

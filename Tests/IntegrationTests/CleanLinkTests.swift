@@ -44,37 +44,48 @@ extension RealServers {
             }
         }
 
-        private static var commands: [[String]] {
-            var all = accepted
+        /// Tries each command in all `wayCount` ways. With a wrong number of arguments it cannot run, so it gets one way, in turn.
+        private static func forEachCommand(wayCount: Int, _ send: (_ command: [String], _ way: Int) throws -> Void) throws {
+            var runnable = accepted
+            var malformed: [[String]] = []
             CommandTable.standard.forEachRow { name, place in
                 guard !left.contains(name) else { return }
                 let words = name.split(separator: "|").map { $0.uppercased() }
-                let enough = max(0, abs(CommandTable.standard[place].arity) - words.count)
-                for count in Set([0, enough, enough + 9]) { all.append(words + Array(repeating: "1", count: count)) }
+                let arity = CommandTable.standard[place].arity
+                let enough = max(0, abs(arity) - words.count)
+                for count in Set([0, enough, enough + 9]).sorted() {
+                    let command = words + Array(repeating: "1", count: count)
+                    if count == enough || (count > enough && arity < 0) { runnable.append(command) } else { malformed.append(command) }
+                }
             }
-            return all
+            for command in runnable { for way in 0..<wayCount { try send(command, way) } }
+            for (turn, command) in malformed.enumerated() { try send(command, turn % wayCount) }
         }
 
         @Test("every RESP command leaves its link clean, also in front of a cluster", arguments: [false, true])
         func everyRESPCommandLeavesItsLinkClean(isCluster: Bool) throws {
             let target = try Target(isCluster: isCluster)
-            for command in Self.commands {
-                try say([command], target.proxy)
-                try say([["MULTI"], command, ["EXEC"]], target.proxy)
-                try say([["MULTI"], command, ["EXEC"]], target.proxy, oneByOne: true)
-                try say([["MULTI"], ["DISCARD", "x"], command, ["EXEC"], ["EVAL", "return 1", "0"]], target.proxy)
-                if isCluster { try say([["WATCH", "k"], command], target.proxy) }
+            try Self.forEachCommand(wayCount: isCluster ? 5 : 4) { command, way in
+                switch way {
+                case 0: try say([command], target.proxy)
+                case 1, 2: try say([["MULTI"], command, ["EXEC"]], target.proxy, oneByOne: way == 2)
+                case 3: try say([["MULTI"], ["DISCARD", "x"], command, ["EXEC"], ["EVAL", "return 1", "0"]], target.proxy)
+                default: try say([["WATCH", "k"], command], target.proxy)
+                }
             }
             try expectClean(target)
         }
 
         @Test("every command over HTTP and WebSockets leaves its link clean") func everyCommandOverHTTPAndWebSocketsLeavesItsLinkClean() throws {
             let target = try Target(isCluster: false)
-            for command in Self.commands {
+            try Self.forEachCommand(wayCount: 4) { command, way in
                 let words = command.map { "\"\($0 == "OFF\0" || $0 == "REPLY\0" ? String($0.dropLast()) + "\\u0000" : $0)\"" }.joined(separator: ",")
-                for batch in ["[[\(words)]]", "[[\"DISCARD\"],[\(words)],[\"GET\",\"k\"]]"] { try ask("/multi-exec", batch, target.proxy) }
-                try ask("/pipeline", "[[\(words)]]", target.proxy)
-                try sayOverWebSocket("[\(words)]", target.proxy)
+                switch way {
+                case 0: try ask("/multi-exec", "[[\(words)]]", target.proxy)
+                case 1: try ask("/multi-exec", "[[\"DISCARD\"],[\(words)],[\"GET\",\"k\"]]", target.proxy)
+                case 2: try ask("/pipeline", "[[\(words)]]", target.proxy)
+                default: try sayOverWebSocket("[\(words)]", target.proxy)
+                }
             }
             try expectClean(target)
         }

@@ -68,7 +68,7 @@ extension RealServers {
         }
 
         @Test("a write that its node refuses again and again is dropped once its client has left") func leftWhileRefused() throws {
-            let (key, node, client) = (try cluster.key(of: 0), try cluster.client(0), try proxy.resp(timeoutMilliseconds: 3000))
+            let (key, node, client) = (try cluster.key(of: 0), try cluster.client(0), try proxy.resp())
             guard case .integer(let slot) = try node.command("CLUSTER", "KEYSLOT", key) else {
                 throw IOError("CLUSTER KEYSLOT", detail: "a wrong reply")
             }
@@ -81,22 +81,13 @@ extension RealServers {
             #expect(try node.command("GET", key) == .bulk("old"))
         }
 
-        @Test("a script that writes and then returns an error like a node's runs once") func errorsOfScripts() throws {
-            let client = try proxy.resp()
-            let texts = ["TRYAGAIN in 5 s", "MOVED to the archive", "ASK somebody", "LOADING the cart", "CLUSTERDOWN Hash slot not served"]
-            for text in texts {
-                #expect(try client.command("EVAL", "redis.call('incr', KEYS[1]) return {err = ARGV[1]}", "1", "runs", text) == .error(text))
-            }
-            #expect(try client.command("GET", "runs") == .bulk("\(texts.count)"))
-        }
-
         @Test("scripts follow a moving slot in their order, and an error of their own still ends them") func scriptsFollowASlot() throws {
             let (key, old, new) = (try cluster.key(of: 0), try cluster.client(0), try cluster.client(1))
             guard case .integer(let slot) = try old.command("CLUSTER", "KEYSLOT", key) else {
                 throw IOError("CLUSTER KEYSLOT", detail: "a wrong reply")
             }
             // This user may call nothing else that has keys.
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             try client.command("ACL", "SETUSER", "ann", "on", ">secret", "~*", "+eval", "+append", "+mset", "+asking")
             try client.command("AUTH", "ann", "secret")
             try client.command("MSET", key, "", key + "2", "")

@@ -89,7 +89,7 @@ extension RealServers {
                 #expect(try direct.command("CLUSTER", "RESET", "HARD") == .ok)
                 #expect(try direct.command("CLUSTER", "ADDSLOTSRANGE", "0", "16383") == .ok)
                 // What was on its way to the former node has an unknown outcome.
-                try Patience.wait("service", seconds: 10) { try proxy.resp().command("SET", "k", "v") == .ok }
+                try Patience.wait("service") { try proxy.resp().command("SET", "k", "v") == .ok }
                 #expect(try direct.command("GET", "k") == .bulk("v"))
             }
             try Patience.wait("the new node to be known") { try proxy.admin("/readyz").status == 200 }
@@ -166,20 +166,20 @@ extension RealServers {
             let cluster = try RedisCluster(["--cluster-require-full-coverage", "no"])
             let proxy = try cluster.mastergate(["--failover-hold", "20s"])
             let key = try cluster.key(of: 0)
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", key, "1") == .ok)
             try Patience.wait("the replica to have it") { try cluster.client(3).command("DBSIZE") == .integer(1) }
             let others = try (1...2).map { try ListWriter(port: proxy.respPort, key: cluster.key(of: $0)) }
             for other in others { try other.await(50) }
             cluster.nodes[0].process.kill9()
-            #expect(try client.command("INCR", key) == .integer(2))
+            try client.send("INCR", key)
+            // The others go on while no replica has taken over yet.
+            for other in others { try other.await(50) }
+            #expect(try cluster.client(3).command("ROLE").elements?.first?.text == "slave")
+            try cluster.noticeDeaths()
+            #expect(try client.reply() == .integer(2))
             #expect(try cluster.client(3).command("GET", key) == .bulk("2"))
-            for other in others {
-                let result = try other.stop()
-                #expect(result.failure == nil)
-                // The promotion takes more than a second.
-                #expect(result.worst < 700)
-            }
+            try check(others, proxy)
         }
 
         @Test("while a lost part makes all masters refuse, commands are given up after the hold time") func lostPart() throws {
@@ -187,7 +187,8 @@ extension RealServers {
             let client = try cluster.mastergate(["--failover-hold", "300ms"]).resp()
             let key = try cluster.key(of: 1)
             #expect(try client.command("SET", key, "1") == .ok)
-            for node in [cluster.nodes[0], cluster.nodes[RedisCluster.masterCount]] { node.process.signal(SIGKILL) }
+            for node in [cluster.nodes[0], cluster.nodes[RedisCluster.masterCount]] { node.process.kill9() }
+            try cluster.noticeDeaths()
             let direct = try RESPClient(port: cluster.nodes[1].port)
             try Patience.wait("the cluster to be down") { try direct.command("CLUSTER", "INFO").text?.contains("cluster_state:fail") == true }
             guard case .error(let text) = try client.command("GET", key) else { return #expect(Bool(false)) }
@@ -201,7 +202,7 @@ extension RealServers {
             let key = writers[0].key
             guard case .integer(let slot) = try cluster.client(0).command("CLUSTER", "KEYSLOT", key) else { return }
             let tag = key.prefix { $0 != "}" } + "}"
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("MSET", "\(tag)a", "1", "\(tag)b", "2") == .ok)
             let (old, new) = (try cluster.client(0), try cluster.client(1))
             let (oldID, newID) = (try cluster.id(0), try cluster.id(1))
@@ -233,7 +234,7 @@ extension RealServers {
             let proxy = try cluster.mastergate(["--failover-hold", "20s"])
             let key = try cluster.key(of: 0)
             let (listener, blocked, client) = (
-                try proxy.resp(timeoutMilliseconds: 20_000), try proxy.resp(timeoutMilliseconds: 20_000), try proxy.resp(timeoutMilliseconds: 20_000)
+                try proxy.resp(), try proxy.resp(), try proxy.resp()
             )
             for channel in ["news", "other"] { #expect(try listener.command("SUBSCRIBE", channel).elements?.count == 3) }
             try blocked.send("BLPOP", key, "0")
@@ -250,6 +251,7 @@ extension RealServers {
                 try cluster.client(0).command("INFO", "replication").text?.contains("master_link_status:up") == true
             }
             cluster.nodes[3].process.kill9()
+            try cluster.noticeDeaths()
             try cluster.awaitMaster(0)
             try Patience.wait("the subscription to follow") { try client.command("PUBLISH", "other", "2") == .integer(1) }
             // While it moves, a message may arrive although nobody is counted as a subscriber.

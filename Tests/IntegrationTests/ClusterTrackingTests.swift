@@ -51,6 +51,7 @@ extension RealServers {
             _ = try client.command("HELLO", "3")
             #expect(try client.command("CLIENT", "TRACKING", "ON", "BCAST") == .ok)
             cluster.nodes[0].process.kill9()
+            try cluster.noticeDeaths()
             #expect(try client.reply() == Self.invalidation(.null))
             try cluster.awaitMaster(RedisCluster.masterCount)
             _ = try writer.command("SET", key, "1")

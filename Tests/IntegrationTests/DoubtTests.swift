@@ -21,7 +21,7 @@ extension RealServers {
             // The follower's blocking command is aborted and its link replaced.
             try Patience.wait("the follower to leave") { try !redis.isBlocked(direct) }
             #expect(try direct.command("REPLICAOF", "NO", "ONE") == .ok)
-            let client = try proxy.resp(timeoutMilliseconds: 5000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", "k", "v") == .ok)
             #expect(try proxy.http().get("/GET/k").text == #"{"GET":"v"}"#)
             #expect(try proxy.admin("/readyz").text == "ready\n")
@@ -30,8 +30,11 @@ extension RealServers {
         }
 
         @Test("doubt about one master does not keep another from being resumed") func doubtAboutOneMasterDoesNotKeepAnotherFromBeingResumed() throws {
-            let cluster = try LocalCluster.started { $0.replicaCount = 1 }
-            let second = try LocalCluster(folderPrefix: "mastergate-test")
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 1
+                $0.sentinelCount = 1
+            }
+            let second = try LocalCluster.prepared()
             try second.startServers()
             for sentinel in cluster.sentinels {
                 #expect(
@@ -42,7 +45,7 @@ extension RealServers {
             let proxy = try cluster.mastergate(["--master-name", "mymaster,other", "--threads", "1", "--listen", "other=127.0.0.1:\(otherPort)"])
             try proxy.awaitReady()
             // These scripts return a replica's error as fast as the server answers.
-            let liar = try proxy.resp(timeoutMilliseconds: 20_000)
+            let liar = try proxy.resp()
             let script = "return redis.error_reply(\"READONLY You can't write against a read only replica.\")"
             for round in 0..<15 {
                 for _ in 0..<3 { try liar.send("EVAL", script, "0") }
@@ -51,7 +54,7 @@ extension RealServers {
                 try liar.send("EVAL", script, "0")
                 #expect(try pause.request("PUT", "/resume?master=other").status == 200)
                 for _ in 0..<2 { try liar.send("EVAL", script, "0") }
-                let client = try RESPClient(port: otherPort, timeoutMilliseconds: 5000)
+                let client = try RESPClient(port: otherPort, timeoutMilliseconds: 30_000)
                 #expect(try client.command("PING") == .simpleString("PONG"), "round \(round)")
                 for _ in 0..<6 { _ = try liar.reply() }
             }
@@ -73,7 +76,10 @@ extension RealServers {
             let sentinels = groups.map(\.sentinelList).joined(separator: ",")
             let proxy = try MastergateProcess(
                 executable: Program.path,
-                ["--sentinel", sentinels, "--master-name", "one,two", "--sentinel-on-quorum-loss", "refuse", "--listen", "two=127.0.0.1:\(twoPort)"],
+                [
+                    "--sentinel", sentinels, "--master-name", "one,two", "--sentinel-on-quorum-loss", "refuse", "--failover-hold", "1s", "--listen",
+                    "two=127.0.0.1:\(twoPort)",
+                ],
                 in: groups[0].folder)
             try proxy.awaitReady()
             #expect(try proxy.resp().command("CONFIG", "GET", "port").elements?.last?.text == "\(groups[0].servers[0].port)")

@@ -8,7 +8,7 @@ extension RealServers {
     @Suite("Failovers") struct Failovers {
         @Test("a client that knows Sentinel alone is led to the proxy, before a failover and after it")
         func sentinelProtocol() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let port = try FreePort.next()
             let proxy = try cluster.mastergate(["--listen-sentinel", "127.0.0.1:\(port)"])
             try proxy.awaitReady()
@@ -32,11 +32,11 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", "k", "before") == .ok)
 
             let old = cluster.servers[0]
-            old.process?.kill9()
+            try cluster.killMaster()
             // Nothing is in flight and the client has no state on its connection, so it stays connected and the command waits.
             #expect(try client.command("SET", "k", "after") == .ok)
 
@@ -52,9 +52,9 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let clients = try (0..<20).map { _ in try proxy.resp(timeoutMilliseconds: 20_000) }
+            let clients = try (0..<20).map { _ in try proxy.resp() }
             for client in clients { #expect(try client.command("PING") == .simpleString("PONG")) }
-            let web = try proxy.http(timeoutMilliseconds: 20_000)
+            let web = try proxy.http()
             #expect(try web.get("/PING").status == 200)
 
             let old = cluster.servers[0]
@@ -76,10 +76,8 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             cluster.sentinels[0].process?.kill9()
             let proxy = try cluster.mastergate()
-            // Starting up is not part of the measured time; a sanitizer makes it slow.
-            try cluster.waitUntil("the process to have begun") { proxy.log.contains("notice starting") }
-            try proxy.awaitReady(seconds: 3)
-            cluster.servers[0].process?.kill9()
+            try proxy.awaitReady()
+            try cluster.killMaster()
             let new = try cluster.awaitSwitch(from: cluster.servers[0].port, ignoring: [cluster.sentinels[0]])
             #expect(try cluster.portBehind(proxy) == new)
             #expect(try proxy.firstMaster()["quorum"] as? Bool == true)
@@ -118,9 +116,9 @@ extension RealServers {
         @Test("a proxy that was suspended during the failover sends nothing to the old master")
         func aProxyThatWasSuspendedDuringTheFailoverSendsNothingToTheOldMaster() throws {
             let cluster = try LocalCluster.started()
-            let proxy = try cluster.mastergate()
+            let proxy = try cluster.mastergate(["--failover-stall-limit", "400ms"])
             try proxy.awaitReady()
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", "k", "before") == .ok)
             let old = cluster.servers[0]
 
@@ -129,6 +127,8 @@ extension RealServers {
             // The command waits in the socket while the master moves. The old one stays writable for seconds.
             try client.send("SET", "k", "while asleep")
             let new = try cluster.failOver()
+            // However quick the failover was, the stall must exceed the limit.
+            usleep(500_000)
             proxy.process.signal(SIGCONT)
             // The command runs on the new master. The old one sees it only as that one's replica.
             #expect(try client.reply() == .ok)
@@ -142,7 +142,10 @@ extension RealServers {
         @Test("without a master commands are refused and reported as not executed") func withoutAMasterCommandsAreRefusedAndReportedAsNotExecuted()
             throws
         {
-            let cluster = try LocalCluster.started { $0.replicaCount = 0 }
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 0
+                $0.sentinelCount = 1
+            }
             let proxy = try cluster.mastergate(["--failover-hold", "500ms"])
             try proxy.awaitReady()
             let client = try proxy.resp()

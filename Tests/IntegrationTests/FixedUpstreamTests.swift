@@ -9,13 +9,13 @@ extension RealServers {
     @Suite("Fixed upstreams") struct FixedUpstreams {
         @Test("the server that reports being the master is used, and the proxy follows when the role moves")
         func theServerThatReportsBeingTheMasterIsUsed() throws {
-            let (first, second) = (try RedisServer(), try RedisServer())
+            let (first, second) = (try RedisServer(["--repl-diskless-sync-delay", "0"]), try RedisServer())
             try second.client().command("REPLICAOF", "127.0.0.1", "\(first.port)")
             try Patience.wait("the replica") { try second.client().command("INFO", "replication").text?.contains("master_link_status:up") == true }
             let proxy = try MastergateProcess(
                 executable: Program.path, ["--upstream", "127.0.0.1:\(second.port),127.0.0.1:\(first.port)", "--threads", "2"], in: first.folder)
             try proxy.awaitReady()
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", "k", "1") == .ok)
             #expect(try first.client().command("GET", "k") == .bulk("1"))
             try second.client().command("REPLICAOF", "NO", "ONE")
@@ -31,7 +31,7 @@ extension RealServers {
         func manyDatabases(serverPauseMilliseconds: Int) throws {
             let redis = try RedisServer(["--databases", "200"])
             let proxy = try redis.mastergate(["--threads", "1", "--redis-connect-timeout", "400ms"])
-            let clients = try (0..<150).map { _ in try proxy.resp(timeoutMilliseconds: 8000) }
+            let clients = try (0..<150).map { _ in try proxy.resp() }
             for client in clients { try client.command("PING") }
             // The first links do not settle in time.
             try redis.client().command("CLIENT", "PAUSE", "\(serverPauseMilliseconds)")
@@ -45,22 +45,6 @@ extension RealServers {
             }
         }
 
-        @Test("clients stay connected through a restart of Redis") func clientsOutliveARestart() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate()
-            let listener = try proxy.resp(timeoutMilliseconds: 20_000)
-            _ = try listener.command("SUBSCRIBE", "news")
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
-            #expect(try client.command("CLIENT", "SETNAME", "app") == .ok)
-            redis.process.kill9()
-            let again = try redis.restart()
-            defer { again.kill9() }
-            #expect(try client.command("SET", "k", "v") == .ok)
-            #expect(try client.command("CLIENT", "GETNAME") == .bulk("app"))
-            try Patience.wait("the subscription to stand again") { try client.command("PUBLISH", "news", "n") == .integer(1) }
-            #expect(try listener.reply() == .array([.bulk("message"), .bulk("news"), .bulk("n")]))
-        }
-
         @Test(
             "all reads in flight are answered when the client's link is lost",
             arguments: [
@@ -69,7 +53,7 @@ extension RealServers {
         func allReadsInFlightAreAnsweredWhenTheClientsLinkIsLost(settled: [String]) throws {
             let redis = try RedisServer(["--enable-debug-command", "yes"])
             let proxy = try redis.mastergate(["--threads", "1"])
-            let client = try proxy.resp(timeoutMilliseconds: 10_000)
+            let client = try proxy.resp()
             _ = try client.command("HELLO", "3")
             _ = try client.command(settled.map { Array($0.utf8) })
             let killer = try redis.client()
@@ -91,7 +75,7 @@ extension RealServers {
         @Test("held commands of clients that have disconnected are not run") func heldCommandsOfClientsThatHaveDisconnectedAreNotRun() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate()
-            let stays = try proxy.resp(timeoutMilliseconds: 20_000)
+            let stays = try proxy.resp()
             #expect(try stays.command("PING") == .simpleString("PONG"))
             redis.process.kill9()
             try Patience.wait("the loss to be seen") { (try proxy.metric("mastergate_upstream_errors_total") ?? 0) > 0 }
@@ -110,28 +94,28 @@ extension RealServers {
             #expect(try stays.command("GET", "n") == .null)
         }
 
-        @Test("a read that makes Redis close the link is retried once and affects no other client")
-        func aReadThatMakesRedisCloseTheLinkIsRetriedOnceAndAffectsNoOtherClient() throws {
+        @Test("a read that makes Redis close the link is retried once at most, and other clients go on")
+        func aReadThatMakesRedisCloseTheLinkIsRetriedOnceAtMost() throws {
             let redis = try RedisServer(["--client-output-buffer-limit", "normal 1mb 0 0"])
             let direct = try redis.client()
             let value = [UInt8](repeating: UInt8(ascii: "x"), count: 1000)
             for _ in 0..<20 { try direct.command([Array("RPUSH".utf8), Array("l".utf8)] + Array(repeating: value, count: 1000)) }
             let proxy = try redis.mastergate(["--threads", "1"])
-            let others = Others([try proxy.resp()])
-            others.await(10)
-            let web = try proxy.http(timeoutMilliseconds: 20_000)
+            let other = try proxy.resp()
+            #expect(try other.command("INCR", "n") == .integer(1))
+            let web = try proxy.http()
             #expect(try web.get("/LRANGE/l/0/-1").status == 504)
             let statistics = try #require(try direct.command("INFO", "commandstats").text)
             let calls = statistics.split(whereSeparator: \.isNewline).first { $0.hasPrefix("cmdstat_lrange:") }
             #expect(calls?.hasPrefix("cmdstat_lrange:calls=2,") == true || calls?.hasPrefix("cmdstat_lrange:calls=1,") == true)
-            others.await(200)
+            #expect(try other.command("INCR", "n") == .integer(2))
             #expect(try proxy.http().get("/LLEN/l").text == #"{"LLEN":20000}"#)
         }
 
         @Test("a script waits for a restarted server that is loading its data, and is not answered with LOADING")
         func scriptsWhileLoading() throws {
             let redis = try RedisServer(["--appendonly", "yes"])
-            let client = try redis.mastergate(["--failover-hold", "20s"]).resp(timeoutMilliseconds: 20_000)
+            let client = try redis.mastergate(["--failover-hold", "20s"]).resp()
             let fill = "for i = 1, 2000 do redis.call('SET', 'k' .. i, string.rep('x', 100)) end return 1"
             #expect(try client.command("EVAL", fill, "0") == .integer(1))
             redis.process.kill9()

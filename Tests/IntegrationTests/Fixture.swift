@@ -6,7 +6,13 @@ import Testing
 
 /// The parent of all suites that start real servers. Within a process they run one after another: they block their thread, and share
 /// its environment and its alarm. `Tests/Tools/run-tests.py` runs several processes side by side.
-@Suite("Real servers", .serialized, .endedIfItHangs) struct RealServers {}
+@Suite("Real servers", .serialized, .endedIfItHangs, StallsIgnored()) struct RealServers {}
+
+/// After a stall of its own, Mastergate holds all commands. On a busy machine that would happen by chance, so every Mastergate that a
+/// test starts inherits a long limit. A test of stalls overrides the limit by a flag.
+struct StallsIgnored: SuiteTrait {
+    func prepare(for test: Test) { setenv("MASTERGATE_FAILOVER_STALL_LIMIT", "1h", 1) }
+}
 
 /// The program under test, built next to the tests.
 enum Program {
@@ -36,13 +42,24 @@ enum Tool {
 }
 
 extension LocalCluster {
+    /// Returns a cluster that does not run yet. Its sentinels overlook the stalls of a busy machine, until ``killMaster()``.
+    static func prepared(_ change: (inout Options) -> Void = { _ in }) throws -> LocalCluster {
+        var options = Options()
+        options.downAfterMilliseconds = 20_000
+        change(&options)
+        return try LocalCluster(options, folderPrefix: "mastergate-test")
+    }
+
     /// Starts a cluster and returns it.
     static func started(_ change: (inout Options) -> Void = { _ in }) throws -> LocalCluster {
-        var options = Options()
-        change(&options)
-        let cluster = try LocalCluster(options, folderPrefix: "mastergate-test")
+        let cluster = try prepared(change)
         try cluster.startServers()
         try cluster.startSentinels()
+        // A replica counts as online up to a second before its master sends it writes. A failover would lose those.
+        let master = try cluster.client(cluster.servers[0], timeoutMilliseconds: 30_000)
+        try master.command("SET", "replicated", "1")
+        try master.command("DEL", "replicated")
+        try master.command("WAIT", "\(cluster.options.replicaCount)", "0")
         return cluster
     }
 
@@ -50,7 +67,15 @@ extension LocalCluster {
     func mastergate(_ arguments: [String] = [], sentinels: String? = nil) throws -> MastergateProcess {
         try MastergateProcess(
             executable: Program.path,
-            ["--sentinel", sentinels ?? sentinelList, "--threads", "2", "--failover-hold", "10s"] + arguments, in: folder)
+            ["--sentinel", sentinels ?? sentinelList, "--threads", "2", "--failover-hold", "30s"] + arguments, in: folder)
+    }
+
+    /// Kills the first master, and lets the running sentinels miss it soon, so that they elect a leader and promote a replica.
+    func killMaster() throws {
+        servers[0].process?.kill9()
+        for sentinel in sentinels where sentinel.process?.isRunning == true {
+            try sentinelClient(sentinel).command("SENTINEL", "SET", options.masterName, "down-after-milliseconds", "1200")
+        }
     }
 
     /// Forces a failover, waits until every running sentinel names the new master, and returns its port.
@@ -77,8 +102,8 @@ extension LocalCluster {
     }
 
     /// Returns the port of the server that commands sent through `proxy` reach.
-    func portBehind(_ proxy: MastergateProcess, timeoutMilliseconds: Int = 12_000) throws -> UInt16? {
-        let client = try proxy.resp(timeoutMilliseconds: timeoutMilliseconds)
+    func portBehind(_ proxy: MastergateProcess) throws -> UInt16? {
+        let client = try proxy.resp()
         if !options.password.isEmpty { try client.command("AUTH", options.password) }
         return try client.command("CONFIG", "GET", "port").elements?.last?.text.flatMap(UInt16.init)
     }
@@ -90,6 +115,12 @@ extension MastergateProcess {
         let page = try admin("/status").body
         let object = try JSONSerialization.jsonObject(with: Data(page)) as? [String: Any]
         return try #require((object?["masters"] as? [[String: Any]])?.first)
+    }
+
+    /// Sends an operator's command to the admin port. The same through the program takes a debug build most of a second.
+    @discardableResult
+    func order(_ target: String) throws -> HTTPClient.Response {
+        try HTTPClient(port: adminPort, timeoutMilliseconds: 60_000).request("PUT", target)
     }
 
     var log: String { (try? String(contentsOfFile: logPath, encoding: .utf8)) ?? "" }
@@ -109,6 +140,20 @@ extension MastergateProcess {
         let samples = try admin("/metrics").text.split(separator: "\n").filter { $0.hasPrefix(prefix + " ") || $0.hasPrefix(prefix + "{") }
         // Without labels this is the sum over all of them.
         return samples.isEmpty ? nil : samples.reduce(0) { $0 + ($1.split(separator: " ").last.flatMap { Int($0) } ?? 0) }
+    }
+}
+
+extension ChildProcess {
+    /// Waits for the end of the process. The limit only guards against a hang.
+    func ends() -> Bool { wait(milliseconds: 30_000) }
+}
+
+extension [UInt8] {
+    /// Returns `count` bytes that repeat `period`. Made one by one, megabytes take a debug build seconds.
+    init(cycling period: ClosedRange<UInt8>, count: Int) {
+        self.init(period)
+        while self.count < count { self += self }
+        removeLast(self.count - count)
     }
 }
 

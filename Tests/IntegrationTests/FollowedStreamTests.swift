@@ -113,7 +113,7 @@ extension RealServers {
 
         @Test("a client that keeps reconnecting loses no entry and gets none twice through a failover")
         func throughAFailover() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate(["--threads", "1"])
             try proxy.awaitReady()
             let writer = try proxy.resp()

@@ -40,7 +40,7 @@ extension RealServers {
             #expect(try front.curl("/PING", ["--http1.1"] + how).output == "1.1 200")
             #expect(try front.curl("/PING", ["--http2", "--no-alpn"] + how).output == "1.1 200")
             let file = front.redis.folder.path + "/upload"
-            try Data((0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 &* 7919 >> 5) }).write(to: URL(fileURLWithPath: file))
+            try Data([UInt8](cycling: 0...250, count: 3_000_000)).write(to: URL(fileURLWithPath: file))
             #expect(try front.curl("/SET/big", ["--http2", "-T", file] + how).output == "2 200")
             let copy = front.redis.folder.path + "/download"
             #expect(try front.curl("/GET/big.bin", ["--http2", "-o", copy]).code == 0)
@@ -235,7 +235,7 @@ extension RealServers {
         }
 
         @Test("twenty event streams on one connection survive a failover") func twentyEventStreamsOnOneConnectionSurviveAFailover() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate(["--http-heartbeat", "1s"])
             try proxy.awaitReady()
             let client = try connect(proxy)

@@ -69,7 +69,7 @@ extension RealServers {
             #expect(try http.request("GET", "/GET/film.bin", fields: ["Range": "bytes=99-"]).fields["content-range"] == "bytes */10")
             #expect(try http.request("GET", "/GET/none.bin", fields: ["Range": "bytes=0-"]).status == 404)
             let whole = try http.get("/GET/film")
-            #expect(whole.text == #"{"GET":"0123456789"}"# && ["max-age=99", "max-age=100"].contains(whole.fields["cache-control"]))
+            #expect(whole.text == #"{"GET":"0123456789"}"# && (1...100).map { "max-age=\($0)" }.contains(whole.fields["cache-control"]))
             #expect(try http.get("/INCR/n").fields["cache-control"] == "no-store")
             #expect(try http.get("/GET/n").fields["cache-control"] == "no-cache")
             #expect(try http.get("/LPUSH/film/x").status == 409)

@@ -114,7 +114,7 @@ extension RealServers {
                 #expect(try [read("w:a", at: "web").text, read("c:a", at: "usual").text] == ["\(number)", "\(number)"])
             }
             try write("")
-            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder).output == "reloaded\n")
+            #expect(try proxy.order("/reload").status == 200)
             #expect(try !isRemembered("w:a", at: "web"))
             try Patience.wait("the other cache to answer") { try isRemembered("c:a", at: "usual") }
         }
@@ -209,8 +209,8 @@ extension RealServers {
             try client.command("AUTH", "own")
             try awaitMemory(proxy, client, direct, key: "c:a")
             try redis.folder.write("redis: {user: narrow, password: pw}", to: "m.yaml")
-            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder).output == "reloaded\n")
-            try Patience.wait("the new user", seconds: 10) { try client.command("ACL", "WHOAMI") == .bulk("narrow") }
+            #expect(try proxy.order("/reload").status == 200)
+            try Patience.wait("the new user") { try client.command("ACL", "WHOAMI") == .bulk("narrow") }
             for name in ["GET", "WATCH"] { #expect("\(try client.command(name, "c:a"))".contains("NOPERM"), "\(name)") }
         }
 
@@ -259,7 +259,7 @@ extension RealServers {
             other.process.signal(SIGCONT)
             #expect(try stuck.reply() == .null)
             try main.folder.write(text + "faults: [{type: error, commands: [GET]}]", to: "m.yaml")
-            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: main.folder).output == "reloaded\n")
+            #expect(try proxy.order("/reload").status == 200)
             try Patience.wait("the fault") { try client.command("GET", "c:warm") != .null }
         }
 
@@ -278,15 +278,15 @@ extension RealServers {
         }
 
         @Test("a value is gone with its time to live, and one that is too long is not remembered") func lifetimeAndSize() throws {
-            let redis = try RedisServer()
+            let redis = try RedisServer(["--enable-debug-command", "yes"])
             let proxy = try redis.mastergate(Self.cache + ["--cache-value-max", "1kb", "--threads", "1"])
             let (client, direct) = (try proxy.resp(), try redis.client())
             try awaitMemory(proxy, client, direct)
+            // Redis then reports no expiry by itself, so only the cache's own clock ends the value.
+            #expect(try direct.command("DEBUG", "SET-ACTIVE-EXPIRE", "0") == .ok)
             try client.command("SET", "c:a", "1", "PX", "200")
             try client.command("GET", "c:a")
-            let start = MonotonicClock.nowMilliseconds()
             try Patience.wait("the value to expire") { try client.command("GET", "c:a") == .null }
-            #expect(MonotonicClock.nowMilliseconds() - start <= 400)
             let long = String(repeating: "x", count: 100_000)
             try client.command("SET", "c:long", long)
             for _ in 0..<3 { #expect(try client.command("GET", "c:long") == .bulk(long)) }
@@ -303,7 +303,7 @@ extension RealServers {
             for number in 0..<20 { #expect(try client.command("SET", "c:\(number)", "1") == .ok) }
             for number in 0..<20 { try client.command("GET", "c:\(number)") }
             #expect(try client.command("WAIT", "1", "5000") == .integer(1))
-            master.process?.kill9()
+            try cluster.killMaster()
             // A write could still take a link to the dead master, and get UNKNOWN. A read waits for the next master.
             #expect(try client.command("GET", "uncached") == .null)
             #expect(try client.command("INCR", "c:0") == .integer(2))

@@ -6,9 +6,16 @@ import RESP
 import Testing
 
 extension RealServers {
-    /// Socket activation as systemd does it, with systemd's own tool.
-    @Suite("Inherited listeners", .enabled(if: access("/usr/bin/systemd-socket-activate", X_OK) == 0, "systemd-socket-activate is not installed"))
-    struct InheritedListeners {
+    @Suite("Inherited listeners") struct InheritedListeners {
+        /// Socket activation as systemd does it (sd_listen_fds(3)). The arguments are a port and a command.
+        private static let activator = """
+            import os, socket, sys
+            listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+            os.dup2(listener.fileno(), 3)
+            os.set_inheritable(3, True)
+            os.execve(sys.argv[2], sys.argv[2:], os.environ | {"LISTEN_FDS": "1", "LISTEN_PID": str(os.getpid())})
+            """
+
         @Test("an inherited socket is served and not bound again") func anInheritedSocketIsServedAndNotBoundAgain() throws {
             let redis = try RedisServer()
             let port = try FreePort.next()
@@ -16,12 +23,11 @@ extension RealServers {
             let log = "\(redis.folder.path)/activated.log"
             let process = try ChildProcess(
                 [
-                    "systemd-socket-activate", "-l", "127.0.0.1:\(port)", Program.path, "run", "--upstream", "127.0.0.1:\(redis.port)", "--listen",
+                    "python3", "-c", Self.activator, "\(port)", Program.path, "run", "--upstream", "127.0.0.1:\(redis.port)", "--listen",
                     "127.0.0.1:\(port)",
                     "--http", "off", "--admin", "127.0.0.1:\(admin)",
                 ], output: .file(log))
             redis.folder.entrust(process)
-            // The first connection starts the program.
             try Patience.wait("the socket to listen") {
                 (try? BlockingStream(SocketAddress(#require(IPAddress("127.0.0.1")), port: port), timeoutMilliseconds: 1000)) != nil
             }

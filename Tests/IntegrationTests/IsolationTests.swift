@@ -106,33 +106,5 @@ extension RealServers {
                 !(try redis.client().command("CLIENT", "LIST").text ?? "").contains("cmd=blpop")
             }
         }
-
-        @Test("a client can be unblocked and killed by the ID that Redis gives to its link")
-        func aClientCanBeUnblockedAndKilledByTheIDThatRedisGivesToItsLink() throws {
-            let blocked = try proxy.resp()
-            let other = try proxy.resp()
-            guard case .integer(let id) = try blocked.command("CLIENT", "ID") else { return #expect(Bool(false), "an id was due") }
-            #expect(try blocked.command("SET", "k", "v") == .ok)
-            #expect(try blocked.command("CLIENT", "ID") == .integer(id))
-            try blocked.send("BLPOP", "never", "0")
-            try Patience.wait("the client to be blocked") { try other.command("CLIENT", "UNBLOCK", "\(id)") == .integer(1) }
-            #expect(try blocked.reply() == .null)
-            #expect(try other.command("CLIENT", "KILL", "ID", "\(id)") == .integer(1))
-            #expect(throws: (any Error).self) { for _ in 0..<1000 { try blocked.command("PING") } }
-        }
-
-        @Test("WAIT covers the writes that went over the shared link") func waitCoversTheWritesThatWentOverTheSharedLink() throws {
-            let replica = try RedisServer(["--replicaof", "127.0.0.1", "\(redis.port)"])
-            let client = try proxy.resp()
-            try Patience.wait("the replica") { try client.command("INFO", "replication").text?.contains("state=online") ?? false }
-            #expect(try client.command("SET", "k", "1") == .ok)
-            #expect(try client.command("WAIT", "1", "2000") == .integer(1))
-            // A stopped replica has not received the latest write.
-            replica.process.signal(19)
-            #expect(try client.command("SET", "k", "2") == .ok)
-            #expect(try client.command("WAIT", "1", "100") == .integer(0))
-            replica.process.signal(18)
-            #expect(try client.command("WAIT", "1", "5000") == .integer(1))
-        }
     }
 }

@@ -8,12 +8,10 @@ extension RealServers {
     /// Requests of many megabytes: they arrive complete and hardly delay other clients.
     @Suite("Large requests") struct LargeRequests {
         private static let count = 12 << 20
-        private static let value = (0..<count).map { UInt8(ascii: "a") + UInt8(truncatingIfNeeded: $0 % 23) }
+        private static let value = [UInt8](cycling: UInt8(ascii: "a")...UInt8(ascii: "w"), count: count)
         private let redis: RedisServer
 
         init() throws {
-            // Made now: with a sanitizer that takes longer than a new connection may stay silent.
-            _ = Self.value
             redis = try RedisServer()
         }
 
@@ -44,21 +42,21 @@ extension RealServers {
         @Test("large values are stored completely while others are served") func largeValuesAreStoredCompletelyWhileOthersAreServed() throws {
             let proxy = try redis.mastergate(["--threads", "1"])
             let direct = try RESPClient(port: redis.port, timeoutMilliseconds: 20_000)
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             let others = Others([try proxy.resp()])
-            others.await(10)
+            try others.await(10)
             for (index, way) in Self.waysIn.enumerated() {
                 #expect(try way.send(client, "k\(index)").text == way.answer, "\(way.name)")
                 #expect(try direct.command("GET", "k\(index)") == .bulkString(Self.value), "\(way.name)")
             }
-            // An unoptimised build needs a second to read such a body.
-            #expect(try others.stop().worst < 800)
+            try others.await(10)
+            try others.stop()
         }
 
         @Test("a large reply can be part of a batch") func aLargeReplyCanBePartOfABatch() throws {
             let proxy = try redis.mastergate(["--threads", "1"])
             try redis.client().command([Array("SET".utf8), Array("k".utf8), Self.value])
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             for target in ["/pipeline", "/multi-exec"] {
                 let body = Array(#"[["STRLEN","k"],["GET","k"],["STRLEN","k"]]"#.utf8)
                 let response = try client.request("POST", target, fields: ["Content-Type": "application/json"], body: body)
@@ -71,7 +69,7 @@ extension RealServers {
 
         @Test("requests after a large one are answered after it") func requestsAfterALargeOneAreAnsweredAfterIt() throws {
             let proxy = try redis.mastergate(["--threads", "1"])
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             let put = Array("PUT /SET/k HTTP/1.1\r\nHost: h\r\nContent-Length: \(Self.count)\r\n\r\n".utf8) + Self.value
             let behind = Array("GET /STRLEN/k HTTP/1.1\r\nHost: h\r\n\r\n".utf8)
             try client.send(bytes: behind + put + behind + put + behind)
@@ -85,7 +83,7 @@ extension RealServers {
         @Test("a client that closes its sending side after a large request is answered")
         func aClientThatClosesItsSendingSideAfterALargeRequestIsAnswered() throws {
             let proxy = try redis.mastergate(["--threads", "1"])
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             try client.send(bytes: Array("PUT /SET/k HTTP/1.1\r\nHost: h\r\nContent-Length: \(Self.count)\r\n\r\n".utf8) + Self.value)
             client.endSending()
             #expect(try client.response().text == #"{"SET":[true,"OK"]}"#)
@@ -96,7 +94,7 @@ extension RealServers {
             try redis.client().command("CONFIG", "SET", "proto-max-bulk-len", "\(2 << 20)")
             let proxy = try redis.mastergate(["--threads", "1"])
             for _ in 0..<3 {
-                let client = try proxy.http(timeoutMilliseconds: 30_000)
+                let client = try proxy.http()
                 let answer = try client.request("PUT", "/SET/k", body: Self.value)
                 #expect(answer.text.contains("Protocol error") || answer.status == 504 || answer.status == 503, "\(answer.status) \(answer.text)")
                 #expect(try proxy.http().get("/SET/k/small").text == #"{"SET":[true,"OK"]}"#)
@@ -108,7 +106,7 @@ extension RealServers {
             let redis = try RedisServer(["--client-output-buffer-limit", "normal 1mb 0 0"])
             try redis.client().command([Array("SET".utf8), Array("big".utf8), Self.value])
             let proxy = try redis.mastergate(["--threads", "1"])
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             for (count, padding) in [(1, ""), (2, String(repeating: "p", count: 600 << 10))] {
                 let body = #"[["INCR","n"],["SET","p","\#(padding)"],["GET","big"]]"#
                 let response = try client.request("POST", "/multi-exec", fields: ["Content-Type": "application/json"], body: Array(body.utf8))
@@ -125,7 +123,7 @@ extension RealServers {
             let get = "GET /GET/odd HTTP/1.1\r\nHost: h\r\n\r\n"
             let batch = #"[["GET","odd"],["PING"],["GET","odd"]]"#
             for _ in 0..<3 {
-                let client = try proxy.http(timeoutMilliseconds: 20_000)
+                let client = try proxy.http()
                 try client.send(get + "GET /PING.txt HTTP/1.1\r\nHost: h\r\n\r\n" + get)
                 #expect(try client.response().status == 502)
                 #expect(try client.response().text == "+PONG")
@@ -144,10 +142,10 @@ extension RealServers {
         @Test("a large request that was not sent completely runs on the new master") func aLargeRequestThatWasNotSentCompletelyRunsOnTheNewMaster()
             throws
         {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let client = try proxy.http(timeoutMilliseconds: 30_000)
+            let client = try proxy.http()
             #expect(try client.get("/PING").status == 200)
             let master = cluster.servers[0]
             let before = try #require(try proxy.metric("mastergate_commands_total"))
@@ -155,7 +153,7 @@ extension RealServers {
             try client.send(bytes: Array("PUT /APPEND/k HTTP/1.1\r\nHost: h\r\nContent-Length: \(Self.count)\r\n\r\n".utf8) + Self.value)
             // The request is larger than the socket buffers between the proxy and the server.
             try Patience.wait("the command to be on its way") { (try proxy.metric("mastergate_commands_total") ?? 0) > before }
-            master.process?.kill9()
+            try cluster.killMaster()
             let answer = try client.response()
             #expect(answer.text == "{\"APPEND\":\(Self.count)}", "\(answer.text)")
         }

@@ -18,7 +18,7 @@ extension RealServers {
             #expect(try busy.reply() == .bulk("done"))
             #expect(try web.response().status == 200)
             #expect(throws: (any Error).self) { try idle.reply() }
-            #expect(proxy.process.wait(milliseconds: 3000))
+            #expect(proxy.process.ends())
             #expect(proxy.process.exitCode == 0)
             #expect(throws: (any Error).self) { try proxy.resp() }
         }
@@ -40,7 +40,7 @@ extension RealServers {
             #expect(throws: (any Error).self) { try web.response() }
             // A client without a request is disconnected after a second.
             #expect(throws: (any Error).self) { try waiting.response() }
-            #expect(proxy.process.wait(milliseconds: 3000))
+            #expect(proxy.process.ends())
             #expect(proxy.process.exitCode == 0)
         }
 
@@ -52,17 +52,17 @@ extension RealServers {
             let direct = try redis.client()
             try Patience.wait("the client to block") { try direct.command("INFO", "clients").text?.contains("blocked_clients:1") == true }
             proxy.process.signal(SIGTERM)
-            #expect(proxy.process.wait(milliseconds: 2000))
+            #expect(proxy.process.ends())
             #expect(proxy.process.exitCode == 0)
         }
 
         @Test("SIGINT ends the process at once") func sigintEndsTheProcessAtOnce() throws {
             let redis = try RedisServer()
-            let proxy = try redis.mastergate()
+            let proxy = try redis.mastergate(["--drain-timeout", "10m"])
             let client = try proxy.resp()
             try client.send("BLPOP", "queue", "0")
             proxy.process.signal(SIGINT)
-            #expect(proxy.process.wait(milliseconds: 1000))
+            #expect(proxy.process.ends())
             #expect(proxy.process.exitCode == 0)
         }
 
@@ -126,21 +126,16 @@ extension RealServers {
             #expect(try Program.run(["--help"], in: folder).output.contains("--sentinel"))
         }
 
-        @Test("the demo fails over by itself and leaves nothing behind") func theDemoFailsOverByItselfAndLeavesNothingBehind() throws {
+        @Test(
+            "the demo fails over by itself, loses writes unless they are confirmed, and leaves nothing behind",
+            arguments: [["--once"], ["--failover", "--writes-confirm", "replicas"]])
+        func theDemoFailsOverByItselfAndLeavesNothingBehind(flags: [String]) throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let place = try folder.makeFolder("demo")
-            let result = try Tool.run(["env", "TMPDIR=\(place)", Program.path, "demo", "--once"], in: folder, seconds: 90)
-            #expect(result.code == 0, "\(result.output)")
-            #expect(result.output.contains("+switch-master"))
-            #expect(result.output.contains("Outage: "))
+            let result = try Tool.run(["env", "TMPDIR=\(place)", Program.path, "demo"] + flags, in: folder, seconds: 90)
+            #expect(result.code == 0 && result.output.contains("+switch-master") && result.output.contains("Outage: "), "\(result.output)")
+            #expect(result.output.contains("Lost: 0 ") == flags.contains("replicas"), "\(result.output)")
             #expect(try FileManager.default.contentsOfDirectory(atPath: place).isEmpty)
-        }
-
-        @Test("the demo loses writes, and none if they are confirmed", arguments: ["none", "replicas"])
-        func theDemoLosesNoConfirmedWrite(confirmation: String) throws {
-            let folder = try TemporaryFolder(prefix: "mastergate-test")
-            let result = try Tool.run([Program.path, "demo", "--failover", "--writes-confirm", confirmation], in: folder, seconds: 90)
-            #expect(result.code == 0 && result.output.contains("Lost: 0 ") == (confirmation == "replicas"), "\(result.output)")
         }
 
         @Test("the demo without redis-server says how to get it") func theDemoWithoutRedisSaysHowToGetIt() throws {
@@ -156,7 +151,7 @@ extension RealServers {
             #expect(result.code == 0, "\(result.output)")
             #expect(result.output.contains(/Lost: \d+ of the acknowledged writes/), "\(result.output)")
             let waits = result.output.matches(of: /node-\d\t(\d+) ms/).compactMap { Int($0.output.1) }
-            #expect(waits.count == 3 && waits[1] > 1000 && waits[0] < 1000 && waits[2] < 1000, "\(result.output)")
+            #expect(waits.count == 3 && waits[1] > max(1000, waits[0], waits[2]), "\(result.output)")
             #expect(try FileManager.default.contentsOfDirectory(atPath: place).isEmpty)
         }
 
@@ -164,7 +159,12 @@ extension RealServers {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let place = try folder.makeFolder("demo")
             let output = "\(folder.path)/demo.log"
-            let demo = try ChildProcess(["env", "TMPDIR=\(place)", Program.path, "demo"], output: .file(output))
+            // The demo needs no more than Debian's redis-tools, and a shell that cleans up.
+            let programs = try folder.makeFolder("programs")
+            let linking = "for name in redis-check-rdb sh rm; do ln -s \"$(command -v $name)\" \(programs); done"
+            try #require(Tool.run(["sh", "-ec", linking], in: folder).code == 0)
+            let environment = ["env", "-u", "REDIS_SERVER", "PATH=\(programs)", "TMPDIR=\(place)"]
+            let demo = try ChildProcess(environment + [Program.path, "demo"], output: .file(output))
             folder.entrust(demo)
             try Patience.wait("the demo to stand", seconds: 60) {
                 try String(contentsOfFile: output, encoding: .utf8).contains("Ctrl-C ends everything")

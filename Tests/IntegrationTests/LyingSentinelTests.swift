@@ -36,7 +36,10 @@ extension RealServers {
         }
 
         @Test("thousands of host names cost few threads") func thousandsOfHostNamesCostFewThreads() throws {
-            let cluster = try LocalCluster.started { $0.replicaCount = 1 }
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 1
+                $0.sentinelCount = 1
+            }
             let names = (0..<2000).map { ["name", "x\($0)", "ip", "h\($0).invalid", "port", "26379", "runid", "\($0)", "flags", "sentinel"] }
             // This holds even if the liar is the only configured sentinel.
             let liar = try FalseServer.sentinel(master: cluster.servers[0].port, replicas: names, peers: names)

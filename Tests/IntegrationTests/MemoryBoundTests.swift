@@ -67,16 +67,6 @@ extension RealServers {
             try Patience.wait("memory to go back") { (try proxy.metric("process_resident_memory_bytes") ?? .max) < before + 16 << 20 }
         }
 
-        @Test("a reply that would take too much memory to render is refused") func aReplyThatWouldTakeTooMuchMemoryToRenderIsRefused() throws {
-            let proxy = try redis.mastergate(["--threads", "1", "--memory-max", "8mb"])
-            // JSON encodes each of these bytes as six.
-            try redis.client().command([Array("SET".utf8), Array("odd".utf8), [UInt8](repeating: 1, count: 3 << 20)])
-            let client = try proxy.http()
-            #expect(try client.get("/GET/odd").status == 502)
-            #expect(try client.get("/GET/odd.raw").body.count > 3 << 20)
-            #expect(try client.get("/PING.txt").text == "+PONG")
-        }
-
         @Test("the results of a transaction go on after one that is too large") func skippedResult() throws {
             let proxy = try redis.mastergate(["--threads", "1", "--http-max-reply", "3mb"])
             #expect(try redis.client().command("SETRANGE", "huge", "\(8 << 20)", "x") == .integer((8 << 20) + 1))

@@ -18,7 +18,7 @@ extension RealServers {
         }
 
         @Test("every metric in the dashboard and the alerts exists") func everyMetricInTheDashboardAndTheAlertsExists() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
             let known = names(try proxy.admin("/metrics").text)
@@ -101,9 +101,8 @@ extension RealServers {
 
         @Test("an error is counted by the class of its command, whichever front end and link it used")
         func anErrorIsCountedByTheClassOfItsCommand() throws {
-            let cluster = try LocalCluster.started()
-            let proxy = try cluster.mastergate(["--threads", "1"])
-            try proxy.awaitReady()
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(["--threads", "1"])
             let client = try proxy.resp()
             _ = try client.command("RPUSH", "list", "a")
             // One pipeline in which some commands fail.
@@ -156,13 +155,13 @@ extension RealServers {
             #expect(value("mastergate_master_changes_total{name=\"mymaster\"}", try proxy.admin("/metrics").text) == 0)
             let old = cluster.servers[0].port
             // Commands that arrive between the loss and its detection are held and counted too.
-            let waiting = try (0..<5).map { _ in try proxy.resp(timeoutMilliseconds: 30_000) }
+            let waiting = try (0..<5).map { _ in try proxy.resp() }
             for client in waiting { #expect(try client.command("PING") == .simpleString("PONG")) }
             // The failover report starts from the figures of the last quiet second.
             try Patience.wait("two quiet seconds") {
                 try #require(proxy.firstMaster()["since_ms"] as? Int) + 3000 < MonotonicClock.wallMilliseconds()
             }
-            cluster.servers[0].process?.kill9()
+            try cluster.killMaster()
             for client in waiting { try client.send("SET", "k", "v") }
             let new = try cluster.awaitSwitch(from: old)
             try Patience.wait("the story to end") { proxy.log.contains("notice failover clients_held=") }

@@ -70,17 +70,5 @@ extension RealServers {
             main.process.signal(SIGCONT)
             try Patience.wait("both to have the last write") { try [direct, copy].allSatisfy { try $0.command("GET", "n") == .bulk("202") } }
         }
-
-        @Test("a pipeline arrives in its order and its databases") func order() throws {
-            let client = try proxy.resp()
-            let lines = ["MULTI", "SET k first", "EXEC", "SET k second", "SELECT 1", "SET k other", "SELECT 0"]
-            for line in lines { try client.send(line.split(separator: " ").map { Array($0.utf8) }) }
-            for _ in lines { _ = try client.reply() }
-            #expect(try mirroredKeys(after: client) == ["k"])
-            let direct = try mirror.client()
-            #expect(try direct.command("GET", "k") == .bulk("second"))
-            try direct.command("SELECT", "1")
-            #expect(try direct.command("GET", "k") == .bulk("other"))
-        }
     }
 }

@@ -8,14 +8,9 @@ extension RealServers {
         @Test("a redirected command counts once for the rate, and runs also if it is large or its client has closed its side") func redirected()
             throws
         {
-            let cluster = try LocalShards()
-            defer { cluster.stop() }
-            try cluster.start()
-            let proxy = try MastergateProcess(
-                executable: Program.path, ["--cluster", "127.0.0.1:\(cluster.nodes[0].port)", "--threads", "1", "--client-rate-per-address", "11"],
-                in: cluster.folder)
-            try proxy.awaitReady()
-            let (source, target) = (try cluster.client(cluster.nodes[0]), try cluster.client(cluster.nodes[1]))
+            let cluster = try RedisCluster()
+            let proxy = try cluster.mastergate(["--threads", "1", "--client-rate-per-address", "11"])
+            let (source, target) = (try cluster.client(0), try cluster.client(1))
             // The slot of the key "b".
             #expect(try target.command("CLUSTER", "SETSLOT", "3300", "IMPORTING", source.command("CLUSTER", "MYID").text ?? "") == .ok)
             #expect(try source.command("CLUSTER", "SETSLOT", "3300", "MIGRATING", target.command("CLUSTER", "MYID").text ?? "") == .ok)

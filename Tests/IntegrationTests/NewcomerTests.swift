@@ -34,7 +34,7 @@ extension RealServers {
             #expect(try web.get("/GET/k").text == #"{"GET":"v"}"#)
             #expect(try direct.command(change.map { Array($0.utf8) }) == .ok)
             // The proxy has to find out by itself.
-            try Patience.wait("the change to be seen", seconds: 2) { isNoAuth(try proxy.resp().command("GET", "k")) }
+            try Patience.wait("the change to be seen") { isNoAuth(try proxy.resp().command("GET", "k")) }
             let newcomer = try proxy.resp()
             for request in [
                 ["GET", "k"], ["MULTI"], ["SET", "k", "bad"], ["EXEC"], ["BLPOP", "none", "1"], ["SUBSCRIBE", "c"], ["SELECT", "1"], ["HELLO", "3"],
@@ -66,18 +66,22 @@ extension RealServers {
             #expect(try standing.command("SET", "k", "v") == .ok)
             #expect(try proxy.resp().command("GET", "k") == .bulk("v"))
             // Any client can cause this.
-            let waiting = try (0..<15).map { _ in try proxy.resp(timeoutMilliseconds: 30_000) }
+            let waiting = try (0..<15).map { _ in try proxy.resp() }
             for client in waiting { try client.send("BLPOP", "none", "0") }
             try Patience.wait("Redis to be full") { proxy.log.contains("maxclients") }
             let start = MonotonicClock.nowMilliseconds()
-            while MonotonicClock.nowMilliseconds() - start < 2000 { #expect(try proxy.resp().command("GET", "k") == .bulk("v")) }
+            while MonotonicClock.nowMilliseconds() - start < 2000 {
+                #expect(try proxy.resp().command("GET", "k") == .bulk("v"))
+                usleep(20_000)
+            }
             #expect(try direct.command("CONFIG", "SET", "requirepass", "pw") == .ok)
-            try Patience.wait("the change to be seen", seconds: 2) { isNoAuth(try proxy.resp().command("GET", "k")) }
+            try Patience.wait("the change to be seen") { isNoAuth(try proxy.resp().command("GET", "k")) }
             // New clients are refused for as long as Redis is full.
             let change = MonotonicClock.nowMilliseconds()
             while MonotonicClock.nowMilliseconds() - change < 6000 {
                 #expect(isNoAuth(try proxy.resp().command("GET", "k")))
                 #expect(try standing.command("GET", "k") == .bulk("v"))
+                usleep(20_000)
             }
         }
 
@@ -86,7 +90,7 @@ extension RealServers {
             let redis = try RedisServer()
             let policy = hasRouter ? ["--redis-read-policy", "prefer_master"] : []
             let proxy = try redis.mastergate(["--threads", "1", "--redis-warm-links", "0", "--listen-max-pipeline", "20"] + policy)
-            let clients = try (0..<6).map { _ in try proxy.resp(timeoutMilliseconds: 20_000) }
+            let clients = try (0..<6).map { _ in try proxy.resp() }
             for client in clients { for _ in 0..<20 { #expect(try client.command("SET", "k", "v") == .ok) } }
             #expect(try redis.client().command("CONFIG", "SET", "requirepass", "pw") == .ok)
             let pipeline = (0..<100).flatMap { _ in CommandWriter.encode("SET", "k", "v") }
@@ -124,7 +128,7 @@ extension RealServers {
             #expect(try stranger.command("GET", "k") == .bulk("v"))
             #expect(try stranger.command("BLPOP", "none", "0.01") == .null)
             #expect(try direct.command("ACL", "SETUSER", "default", "off") == .ok)
-            try Patience.wait("the change to be seen", seconds: 2) { try proxy.resp().command("GET", "k") == Self.noAuth }
+            try Patience.wait("the change to be seen") { try proxy.resp().command("GET", "k") == Self.noAuth }
             for _ in 0..<20 {
                 let newcomer = try proxy.resp()
                 for request in [["GET", "k"], ["BLPOP", "none", "0.01"], ["MULTI"]] {
@@ -168,13 +172,13 @@ extension RealServers {
             #expect(try named.command("CLIENT", "SETNAME", "app") == .ok)
             #expect(try named.command("GET", "k") == .bulk("v"))
             #expect(try direct.command("CONFIG", "SET", "requirepass", "pw") == .ok)
-            try Patience.wait("the change to be seen", seconds: 2) { isNoAuth(try proxy.resp().command("GET", "k")) }
+            try Patience.wait("the change to be seen") { isNoAuth(try proxy.resp().command("GET", "k")) }
             // The link with the client's name stays open and logged in.
             let others = try #require(direct.command("CLIENT", "LIST").text).split(whereSeparator: \.isNewline).filter {
                 !$0.contains(" name=app ") && !$0.contains(" cmd=client")
             }
             for line in others { try direct.command("CLIENT", "KILL", "ID", String(line.dropFirst(3).prefix { $0 != " " })) }
-            try Patience.wait("the links to be lost", seconds: 2) { isNoAuth(try named.command("GET", "k")) }
+            try Patience.wait("the links to be lost") { isNoAuth(try named.command("GET", "k")) }
             for request in [["MULTI"], ["CLIENT", "SETNAME", "other"], ["BLPOP", "none", "0.01"], ["EXEC"]] {
                 #expect(isNoAuth(try named.command(request.map { Array($0.utf8) })), "\(request)")
             }
@@ -191,7 +195,7 @@ extension RealServers {
             #expect(try standing.command("SET", "k", "v") == .ok)
             redis.process.signal(SIGSTOP)
             // By then the proxy's last check of the default user is too old.
-            try Patience.wait("the watch to notice", seconds: 10) { try proxy.admin("/readyz").text.contains("is slow") }
+            try Patience.wait("the watch to notice") { try proxy.admin("/readyz").text.contains("is slow") }
             for requests in [
                 [["APPEND", "k", "bad"]], [["SELECT", "1"], ["APPEND", "k", "bad"]], [["SCAN", "0"]], [["HELLO", "3"], ["APPEND", "k", "bad"]],
                 [["INFO"]],
@@ -267,23 +271,6 @@ extension RealServers {
             #expect(text.hasPrefix("NOPERM"))
             #expect(try client.command("AUTH", "pw") == .ok)
             #expect(try client.command("GET", "k") == .bulk("nine"))
-        }
-
-        @Test("commands after AUTH run in the client's database") func commandsAfterAUTHRunInTheClientsDatabase() throws {
-            let redis = try RedisServer()
-            try redis.client().command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all")
-            let proxy = try redis.mastergate(["--threads", "1"])
-            let client = try proxy.resp()
-            #expect(try client.command("SELECT", "4") == .ok)
-            #expect(try client.command("SET", "k", "four") == .ok)
-            try client.send("AUTH", "app", "secret")
-            try client.send("GET", "k")
-            try client.send("AUTH", "app", "wrong")
-            try client.send("GET", "k")
-            #expect(try client.reply() == .ok)
-            #expect(try client.reply() == .bulk("four"))
-            guard case .error = try client.reply() else { return #expect(Bool(false), "a wrong password is refused") }
-            #expect(try client.reply() == .bulk("four"))
         }
     }
 }

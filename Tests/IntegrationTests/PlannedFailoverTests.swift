@@ -9,10 +9,6 @@ import Testing
 extension RealServers {
     /// The operator's commands, over the admin port and on the command line.
     @Suite("Operations") struct Operations {
-        private func put(_ proxy: MastergateProcess, _ target: String) throws -> HTTPClient.Response {
-            try HTTPClient(port: proxy.adminPort, timeoutMilliseconds: 40_000).request("PUT", target)
-        }
-
         /// A client that writes without pause in a thread of its own and counts the replies.
         private final class Writer: Sendable {
             private struct State {
@@ -34,6 +30,7 @@ extension RealServers {
                     let reply = (try? client?.command("INCR", "n")).map { "\($0)" } ?? "closed"
                     state.withLock { if reply.hasPrefix("integer") { $0.written += 1 } else { $0.others.append(reply) } }
                     if reply == "closed" { break }
+                    usleep(500)
                 }
                 state.withLock { $0.hasEnded = true }
             }
@@ -81,22 +78,18 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            // A paused replica runs nothing of its master. It blocks the sentinels' hellos too, and must not count as down for that.
-            for sentinel in cluster.sentinels {
-                #expect(try cluster.sentinelClient(sentinel).command("SENTINEL", "SET", "mymaster", "down-after-milliseconds", "30000") == .ok)
-            }
+            // A paused replica runs nothing of its master.
             let replicas = try cluster.servers.dropFirst().map { try cluster.client($0) }
             for replica in replicas { #expect(try replica.command("CLIENT", "PAUSE", "20000", "WRITE") == .ok) }
             let client = try proxy.resp()
             #expect(try client.command("INCR", "n") == .integer(1))
-            let failover = ["failover", "--admin", "127.0.0.1:\(proxy.adminPort)"]
-            let (code, output) = try Program.run(failover, in: cluster.folder)
-            #expect(code != 0 && output.contains("lacks the latest writes"), "\(output)")
+            let refusal = try proxy.order("/failover")
+            #expect(refusal.status == 409 && refusal.text.contains("lacks the latest writes"), "\(refusal.text)")
             #expect(try client.command("INCR", "n") == .integer(2))
             #expect(try cluster.masterPort(by: cluster.sentinels[0]) == cluster.servers[0].port)
 
             for replica in replicas { #expect(try replica.command("CLIENT", "UNPAUSE") == .ok) }
-            try Patience.wait("the failover") { try Program.run(failover, in: cluster.folder).0 == 0 }
+            try Patience.wait("the failover") { try proxy.order("/failover").status == 200 }
             #expect(try client.command("GET", "n") == .bulk("2"))
         }
 
@@ -108,27 +101,27 @@ extension RealServers {
             #expect(try client.command("SET", "n", "0") == .ok)
             try cluster.client(cluster.servers[0]).command("CLIENT", "PAUSE", "1100", "WRITE")
             try client.send("INCR", "n")
-            #expect(try put(proxy, "/failover").status == 200)
+            #expect(try proxy.order("/failover").status == 200)
             if case .error(let text) = try client.reply() {
                 #expect(text.hasPrefix("UNKNOWN"))
             } else {
                 #expect(try client.command("GET", "n") == .bulk("1"))
             }
             try proxy.awaitReady()
-            let again = try put(proxy, "/failover").text
+            let again = try proxy.order("/failover").text
             #expect(again.contains("try again in a few seconds"), "\(again)")
         }
 
         @Test("a pause holds all commands until the resume") func aPauseHoldsAllCommandsUntilTheResume() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--failover-hold", "300ms", "--failover-pause-hold", "20s"])
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             #expect(try client.command("SET", "k", "1") == .ok)
-            let paused = try put(proxy, "/pause")
+            let paused = try proxy.order("/pause")
             #expect(paused.status == 200)
             #expect(paused.text.contains("paused; nothing is in flight"))
             try client.send("INCR", "k")
-            let late = try proxy.resp(timeoutMilliseconds: 20_000)
+            let late = try proxy.resp()
             try late.send("GET", "k")
             // This is longer than the hold of a failover; a pause has a limit of its own.
             let heldFrom = MonotonicClock.nowMilliseconds()
@@ -138,7 +131,7 @@ extension RealServers {
             }
             #expect(try redis.client().command("GET", "k") == .bulk("1"))
             #expect(try proxy.admin("/readyz").text.contains("paused"))
-            #expect(try put(proxy, "/resume").status == 200)
+            #expect(try proxy.order("/resume").status == 200)
             #expect(try client.reply() == .integer(2))
             #expect(try late.reply().text != nil)
         }
@@ -157,9 +150,9 @@ extension RealServers {
             #expect(status.hasPrefix("mastergate: ready\n\nmymaster: 127.0.0.1:\(cluster.servers[0].port), epoch 0, for "))
             #expect(status.components(separatedBy: "agrees").count == 4, "\(status)")
             #expect(status.components(separatedBy: "\n  replica ").count == 3, "\(status)")
-            // Offsets grow and sentinels report between two questions.
-            try Patience.wait("both to begin the same") { try run("status", "--json").output.hasPrefix(proxy.admin("/status").text.dropLast(2)) }
-            #expect(try run("status", "--json").output.contains(#""nodes":[{"address":"127.0.0.1:\#(cluster.servers[0].port)""#))
+            let json = try run("status", "--json").output
+            #expect(json.contains(#""master":"127.0.0.1:\#(cluster.servers[0].port)""#))
+            #expect(json.contains(#""nodes":[{"address":"127.0.0.1:\#(cluster.servers[0].port)""#))
             #expect(try run("health", "--live").output == "ok\n")
             for command in [["health"], ["status"], ["status", "--json"]] {
                 let elsewhere = try Program.run(command + ["--admin", "127.0.0.1:\(proxy.httpPort)"], in: cluster.folder)
@@ -184,13 +177,13 @@ extension RealServers {
         @Test("commands are refused with a reason") func commandsAreRefusedWithAReason() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--admin-commands-allow", "10.0.0.0/8"])
-            #expect(try put(proxy, "/pause").status == 403)
+            #expect(try proxy.order("/pause").status == 403)
             #expect(try HTTPClient(port: proxy.adminPort).request("POST", "/pause").status == 403)
             #expect(try proxy.admin("/pause").status == 405)
             let open = try redis.mastergate()
-            #expect(try put(open, "/pause?master=other").status == 404)
-            #expect(try put(open, "/nothing").status == 404)
-            let failover = try put(open, "/failover")
+            #expect(try open.order("/pause?master=other").status == 404)
+            #expect(try open.order("/nothing").status == 404)
+            let failover = try open.order("/failover")
             #expect(failover.status == 409)
             #expect(failover.text.contains("fixed"))
             let (code, output) = try Program.run(["failover", "--admin", "127.0.0.1:1"], in: redis.folder)
@@ -202,19 +195,22 @@ extension RealServers {
             let cluster = try LocalCluster.started { $0.replicaCount = 1 }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            #expect(try put(proxy, "/failover").status == 200)
+            #expect(try proxy.order("/failover").status == 200)
             #expect(try proxy.resp().command("SET", "between", "1") == .ok)
             // Sentinels make the former master a replica only after about 10 s, and would promote it with its old data until then.
-            try Patience.wait("the second failover", seconds: 40) { try put(proxy, "/failover").status == 200 }
+            try Patience.wait("the second failover", seconds: 40) { try proxy.order("/failover").status == 200 }
             #expect(try cluster.portBehind(proxy) == cluster.servers[0].port)
             #expect(try proxy.resp().command("GET", "between") == .bulk("1"))
         }
 
         @Test("a failover without a replica is refused") func aFailoverWithoutAReplicaIsRefused() throws {
-            let cluster = try LocalCluster.started { $0.replicaCount = 0 }
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 0
+                $0.sentinelCount = 1
+            }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let answer = try put(proxy, "/failover")
+            let answer = try proxy.order("/failover")
             #expect(answer.status == 409)
             #expect(answer.text.contains("the sentinel refuses: NOGOODSLAVE"))
         }

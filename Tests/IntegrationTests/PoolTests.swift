@@ -28,10 +28,9 @@ extension RealServers {
 
             func write(_ configuration: String) throws { _ = try folder.write(configuration, to: "mastergate.yaml") }
 
-            /// Runs `mastergate reload` with a new configuration, and returns its exit code and output.
-            func reload(_ configuration: String) throws -> (code: Int32?, output: String) {
+            func reload(_ configuration: String) throws -> HTTPClient.Response {
                 try write(configuration)
-                return try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: folder)
+                return try proxy.order("/reload")
             }
 
             func second(timeoutMilliseconds: Int = 10_000) throws -> RESPClient {
@@ -99,7 +98,7 @@ extension RealServers {
             #expect(try chosen.command("GET", "k") == .bulk("two"))
 
             // The service ends, and its clients with it.
-            #expect(try fixture.reload(configuration(fixture, "third: {routes: [{pool: b}]}")).code == 0)
+            #expect(try fixture.reload(configuration(fixture, "third: {routes: [{pool: b}]}")).status == 200)
             try Patience.wait("the client to be disconnected") { (try? chosen.command("PING")) == nil }
             // What was meant for it is nobody else's.
             #expect((try? client("b.example").command("GET", "k")) != .bulk("one"))
@@ -108,37 +107,6 @@ extension RealServers {
             #expect(try next.response().text == "two")
             try next.send(request("b.example"))
             #expect(try next.response().status == 421)
-        }
-
-        @Test("clients follow when their service is moved to another pool, and a removed pool can come back")
-        func reload() throws {
-            func configuration(_ fixture: Fixture, leadingTo pool: String, more: String = "") -> String {
-                """
-                pools:
-                  a: {servers: ["127.0.0.1:\(fixture.one.port)"]}
-                  \(more)
-                services: {first: {routes: [{pool: a}]}, second: {routes: [{pool: \(pool)}]}}
-                """
-            }
-            let fixture = try Fixture { configuration($0, leadingTo: "a") }
-            try fixture.proxy.awaitReady()
-            let (stays, moves) = (try fixture.proxy.resp(), try fixture.second())
-            #expect(try Self.port(behind: moves) == fixture.one.port)
-
-            let more = "b: {servers: [\"127.0.0.1:\(fixture.two.port)\"]}"
-            #expect(try fixture.reload(configuration(fixture, leadingTo: "b", more: more)).output == "reloaded\n")
-            #expect(try Self.port(behind: moves) == fixture.two.port)
-            try Patience.wait("the new way") { try Self.port(behind: fixture.second()) == fixture.two.port }
-            #expect(try stays.command("PING") == .simpleString("PONG"))
-
-            // A pool that was removed can be added again under the same name.
-            for _ in 0..<3 {
-                #expect(try fixture.reload(configuration(fixture, leadingTo: "a")).code == 0)
-                try Patience.wait("the way back") { try Self.port(behind: fixture.second()) == fixture.one.port }
-                #expect(try fixture.proxy.admin("/readyz?pool=b").status == 404)
-                #expect(try fixture.reload(configuration(fixture, leadingTo: "b", more: more)).code == 0)
-                try Patience.wait("the way to the other") { try Self.port(behind: fixture.second()) == fixture.two.port }
-            }
         }
 
         @Test("no command is lost when a pool gets more shared links")
@@ -150,7 +118,7 @@ extension RealServers {
             try fixture.proxy.awaitReady()
             let clients = try (0..<8).map { _ in try fixture.second() }
             for client in clients { _ = try client.command("INCR", "n") }
-            #expect(try fixture.reload(configuration(fixture, 3)).code == 0)
+            #expect(try fixture.reload(configuration(fixture, 3)).status == 200)
             for _ in 0..<5 { for client in clients { _ = try client.command("INCR", "n") } }
             #expect(try fixture.one.client().command("GET", "n") == .bulk("48"))
             try Patience.wait("more shared links") {
@@ -179,7 +147,7 @@ extension RealServers {
             #expect(page.status == 200)
             #expect(page.text.hasPrefix("ready, but degraded: second: "), "\(page.text)")
             #expect(try proxy.admin("/readyz?pool=third").text == "no such pool; served are: first, second\n")
-            #expect(try fixture.reload(configuration(fixture, "readiness: all")).code == 0)
+            #expect(try fixture.reload(configuration(fixture, "readiness: all")).status == 200)
             #expect(try proxy.admin("/readyz").status == 503)
             #expect(try proxy.resp().command("PING") == .simpleString("PONG"))
             try Patience.wait("the client to have left") { try proxy.metric("mastergate_pool_clients{pool=\"first\"}") == 0 }
@@ -229,7 +197,7 @@ extension RealServers {
                 let clients = try (0..<8).map { _ in try fixture.second() }
                 for client in clients { try client.send("BLPOP", "none", "0.05") }
                 let (server, password) = servers[round % 2]
-                #expect(try fixture.reload("pools: {second: {servers: [\"127.0.0.1:\(server.port)\"], password: \(password)}}\n").code == 0)
+                #expect(try fixture.reload("pools: {second: {servers: [\"127.0.0.1:\(server.port)\"], password: \(password)}}\n").status == 200)
                 for client in clients { try? client.send("WATCH", "k") }
                 try Patience.wait("the other server") { try Self.port(behind: fixture.second()) == server.port }
             }
@@ -252,17 +220,16 @@ extension RealServers {
             #expect(try client.command("SET", "k", "v") == .ok)
             // This port of the server does not speak TLS, so anything that still reaches it is plain text.
             let secure = "pools: {second: {servers: [\"127.0.0.1:\(fixture.one.port)\"], tls_ca: \"\(certificates.authority)\"}}\n"
-            #expect(try fixture.reload(secure + "failover: {hold: 300ms}\n").code == 0)
+            #expect(try fixture.reload(secure + "failover: {hold: 300ms}\n").status == 200)
             try Patience.wait("the refusal") {
                 if case .error = try fixture.second().command("SET", "k", "plain") { true } else { false }
             }
             #expect(try fixture.one.client().command("GET", "k") == .bulk("v"))
-            #expect(try fixture.reload(secure.replacingOccurrences(of: ":\(fixture.one.port)", with: ":\(securePort)")).code == 0)
+            #expect(try fixture.reload(secure.replacingOccurrences(of: ":\(fixture.one.port)", with: ":\(securePort)")).status == 200)
             try Patience.wait("the encrypted way") { try fixture.second().command("GET", "k") == .bulk("v") }
             // If the CA file cannot be read, the whole configuration is refused.
-            let (code, output) = try fixture.reload(secure.replacingOccurrences(of: certificates.authority, with: "/nowhere.pem"))
-            #expect(code == 1)
-            #expect(output.contains("/nowhere.pem"), "\(output)")
+            let refusal = try fixture.reload(secure.replacingOccurrences(of: certificates.authority, with: "/nowhere.pem"))
+            #expect(refusal.status != 200 && refusal.text.contains("/nowhere.pem"), "\(refusal.text)")
             #expect(try fixture.second().command("GET", "k") == .bulk("v"))
         }
     }

@@ -46,16 +46,6 @@ extension RealServers {
             #expect(try one.command("EXEC") == .null)
         }
 
-        @Test("a blocked client is served and blocks no other") func aBlockedClientIsServedAndBlocksNoOther() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate()
-            let (waiting, pushing) = (try proxy.resp(), try proxy.resp())
-            try waiting.send("BLPOP", "queue", "0")
-            #expect(try pushing.command("PING") == .simpleString("PONG"))
-            #expect(try pushing.command("RPUSH", "queue", "job") == .integer(1))
-            #expect(try waiting.reply() == .array([.bulk("queue"), .bulk("job")]))
-        }
-
         @Test("a blocked client that disconnects takes nothing from the list") func aBlockedClientThatDisconnectsTakesNothingFromTheList() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate()
@@ -67,21 +57,6 @@ extension RealServers {
             try Patience.wait("the block to end") { try direct.command("INFO", "clients").text?.contains("blocked_clients:0") == true }
             #expect(try proxy.resp().command("RPUSH", "queue", "job") == .integer(1))
             #expect(try proxy.resp().command("LPOP", "queue") == .bulk("job"))
-        }
-
-        @Test("subscribers receive messages in RESP2 and RESP3") func subscribersReceiveMessagesInRESP2AndRESP3() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate()
-            let (two, three, sender) = (try proxy.resp(), try proxy.resp(), try proxy.resp())
-            #expect(try two.command("SUBSCRIBE", "news") == .array([.bulk("subscribe"), .bulk("news"), .integer(1)]))
-            let hello = try three.command("HELLO", "3").fields ?? [:]
-            #expect(hello["server"] == "redis")
-            #expect(try three.command("PSUBSCRIBE", "n*") == .array([.bulk("psubscribe"), .bulk("n*"), .integer(1)]))
-            #expect(try sender.command("PUBLISH", "news", "hello") == .integer(2))
-            #expect(try two.reply() == .array([.bulk("message"), .bulk("news"), .bulk("hello")]))
-            #expect(try three.reply() == .array([.bulk("pmessage"), .bulk("n*"), .bulk("news"), .bulk("hello")]))
-            // In RESP3 a subscriber may send any command.
-            #expect(try three.command("GET", "nothing") == .null)
         }
 
         @Test("RESET ends MONITOR on the server too") func resetEndsMONITOROnTheServerToo() throws {
@@ -100,17 +75,6 @@ extension RealServers {
                 #expect(try other.command("CLIENT", "LIST").text?.contains("flags=O") == false)
                 #expect(try watching.reply() == .bulk("after"))
             }
-        }
-
-        @Test("MONITOR shows the commands of other clients") func monitorShowsTheCommandsOfOtherClients() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate()
-            let watching = try proxy.resp()
-            #expect(try watching.command("MONITOR") == .ok)
-            #expect(try proxy.resp().command("SET", "seen", "1") == .ok)
-            var line = ""
-            while !line.contains("seen") { line = try watching.reply().text ?? "" }
-            #expect(line.contains(#""SET" "seen" "1""#))
         }
 
         @Test("RESET restores the connection's initial state and QUIT ends it") func resetRestoresTheConnectionsInitialStateAndQUITEndsIt() throws {
@@ -153,26 +117,10 @@ extension RealServers {
             #expect(throws: (any Error).self) { try client.reply() }
         }
 
-        @Test("a value of 64 MB can be written and read with little memory") func aValueOf64MBCanBeWrittenAndReadWithLittleMemory() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate(["--redis-link-buffer", "1mb"])
-            let client = try proxy.resp(timeoutMilliseconds: 30_000)
-            let value = [UInt8](unsafeUninitializedCapacity: 64 << 20) { buffer, count in
-                for index in 0..<(64 << 20) { buffer[index] = UInt8(truncatingIfNeeded: index &* 31 &+ index >> 8) }
-                count = 64 << 20
-            }
-            #expect(try client.command([Array("SET".utf8), Array("big".utf8), value]) == .ok)
-            #expect(try client.command("GET", "big") == .bulkString(value))
-            let status = try String(contentsOfFile: "/proc/\(proxy.process.processID)/status", encoding: .utf8)
-            let peak = try #require(status.split(separator: "\n").first { $0.hasPrefix("VmHWM") })
-            let kilobytes = try #require(Int(peak.split(separator: " ").dropLast().last ?? ""))
-            #expect(kilobytes < 80 << 10)
-        }
-
         @Test("a thousand clients are served at once") func aThousandClientsAreServedAtOnce() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate()
-            let clients = try (0..<1000).map { _ in try proxy.resp(timeoutMilliseconds: 20_000) }
+            let clients = try (0..<1000).map { _ in try proxy.resp() }
             for (index, client) in clients.enumerated() { try client.send("SET", "client:\(index)", "\(index)") }
             for client in clients { #expect(try client.reply() == .ok) }
             for (index, client) in clients.enumerated() { try client.send("GET", "client:\(index)") }

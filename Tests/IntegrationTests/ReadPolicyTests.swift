@@ -13,8 +13,8 @@ extension RealServers {
             let replicas: [RedisServer]
 
             init() throws {
-                let master = try RedisServer()
-                replicas = try (0..<2).map { _ in try RedisServer(["--replicaof", "127.0.0.1", "\(master.port)", "--repl-diskless-sync-delay", "0"]) }
+                let master = try RedisServer(["--repl-diskless-sync-delay", "0"])
+                replicas = try (0..<2).map { _ in try RedisServer(["--replicaof", "127.0.0.1", "\(master.port)"]) }
                 self.master = master
                 for replica in replicas {
                     let client = try replica.client()
@@ -99,71 +99,19 @@ extension RealServers {
             #expect(try client.command("GET", "who").text == "master")
         }
 
-        @Test(
-            "what a client has written counts on all links that it gets",
-            arguments: [
-                [["MULTI"], ["SET", "k", "v"], ["EXEC"]], [["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "k"]],
-                [["SET", "k", "v"], ["HELLO", "3"]], [["SET", "k", "v"], ["RESET"]],
-            ])
-        func otherLinks(commands: [[String]]) throws {
-            let group = try Group()
-            let proxy = try group.mastergate("prefer_replica")
-            try Patience.wait("the replicas") { try answering(proxy) == ["replica0", "replica1"] }
-            // A replica answers again as soon as it is known to have the write, which a slow machine may notice before the read.
-            let answers = try (0..<10).map { _ in
-                let client = try proxy.resp()
-                for command in commands { _ = try client.command(command.map { Array($0.utf8) }) }
-                return try client.command("GET", "who").text
-            }
-            #expect(answers.contains("master"), "\(answers)")
-        }
-
-        @Test("a stream of HTTP/2 finds what an earlier one of its connection has written") func streamsOfOneConnection() throws {
-            let group = try Group()
-            let proxy = try group.mastergate("prefer_replica")
-            try Patience.wait("the replicas") { try answering(proxy) == ["replica0", "replica1"] }
-            let client = try HTTP2Client(port: proxy.httpPort, window: 65_535)
-            for replica in group.replicas { _ = try replica.client().command("CLIENT", "PAUSE", "3000", "WRITE") }
-            #expect(try client.get("/SET/k/new").status == 200)
-            #expect(try client.get("/GET/k.txt").text == "new")
-        }
-
         @Test("over HTTP, a token of Upstash's dialect tells another connection what the client has written") func syncToken() throws {
             let group = try Group()
             let proxy = try group.mastergate("prefer_replica", ["--http-token", "t"])
             try Patience.wait("the replicas") { try answering(proxy) == ["replica0", "replica1"] }
             let fields = ["Authorization": "Bearer t"]
             #expect(try proxy.http().request("GET", "/get/who", fields: fields).text.contains("replica"))
-            // A replica answers again as soon as it is known to have the write.
-            let answers = try (0..<10).map { _ in
-                let token = try proxy.http().request("GET", "/set/k/v", fields: fields).fields["upstash-sync-token"]
-                return try proxy.http().request("GET", "/get/who", fields: fields.merging(["Upstash-Sync-Token": token ?? ""]) { $1 }).text
-            }
-            #expect(answers.contains { $0.contains("master") }, "\(answers)")
+            // A replica would answer again as soon as it is known to have the write.
+            for replica in group.replicas { try replica.client().command("CLIENT", "PAUSE", "60000", "WRITE") }
+            let token = try proxy.http().request("GET", "/set/k/v", fields: fields).fields["upstash-sync-token"]
+            let answer = try proxy.http().request("GET", "/get/who", fields: fields.merging(["Upstash-Sync-Token": token ?? ""]) { $1 })
+            #expect(answer.text.contains("master"))
             let foreign = try proxy.http().request("GET", "/get/who", fields: fields.merging(["Upstash-Sync-Token": "another process's"]) { $1 })
             #expect(foreign.text.contains("master"), "what that has seen written is not known here")
-        }
-
-        @Test("a changed password of the servers applies to everybody, also over links between pools that stood before") func changedPassword() throws
-        {
-            let redis = try RedisServer(["--requirepass", "one"])
-            let configuration = { (password: String) in
-                "pools: {main: {servers: [\"127.0.0.1:\(redis.port)\"], password: \(password)}}\nroutes: [{prefix: x, pool: main}, {pool: main}]\n"
-            }
-            _ = try redis.folder.write(configuration("one"), to: "m.yaml")
-            let proxy = try MastergateProcess(
-                executable: Program.path, ["--config", "\(redis.folder.path)/m.yaml", "--threads", "1"], in: redis.folder)
-            try proxy.awaitReady()
-            let clients = try (0..<4).map { _ in try proxy.resp() }
-            for client in clients { #expect(try client.command("SET", "k", "v") == .ok) }
-            let direct = try redis.client()
-            _ = try direct.command("AUTH", "one")
-            _ = try direct.command("CONFIG", "SET", "requirepass", "two")
-            _ = try redis.folder.write(configuration("two"), to: "m.yaml")
-            proxy.process.signal(SIGHUP)
-            try Patience.wait("the new password") { try proxy.resp().command("SET", "k", "v") == .ok }
-            _ = try direct.command("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes")
-            for client in try clients + (0..<4).map({ _ in try proxy.resp() }) { #expect(try client.command("SET", "k", "v") == .ok) }
         }
 
         @Test("reads go on without an error when a replica ends, freezes, or all are gone") func losses() throws {

@@ -34,6 +34,8 @@ final class RedisCluster {
             return Node(port: port, busPort: busPort, process: process)
         }
         try join()
+        // The short timeout speeds up the start. From now on it would turn a stall of a busy machine into a failover.
+        try setNodeTimeout(milliseconds: 15_000)
     }
 
     deinit { for node in nodes { node.process.kill9() } }
@@ -62,6 +64,15 @@ final class RedisCluster {
             }
         }
     }
+
+    private func setNodeTimeout(milliseconds: Int) throws {
+        for number in nodes.indices where nodes[number].process.isRunning {
+            try client(number).command("CONFIG", "SET", "cluster-node-timeout", "\(milliseconds)")
+        }
+    }
+
+    /// Lets the running nodes miss the dead ones soon.
+    func noticeDeaths() throws { try setNodeTimeout(milliseconds: 1000) }
 
     func client(_ number: Int) throws -> RESPClient { try RESPClient(port: nodes[number].port) }
 
@@ -104,7 +115,6 @@ final class ListWriter: Sendable {
         var isEnding = false
         var hasEnded = false
         var written = 0
-        var worstMicroseconds = 0
         var failure: String?
     }
 
@@ -122,15 +132,13 @@ final class ListWriter: Sendable {
             let client = try RESPClient(port: port, timeoutMilliseconds: 20_000)
             var number = 0
             while !state.withLock({ $0.isEnding }) {
-                let start = MonotonicClock.nowMicroseconds()
                 for next in 1...5 { try client.send("RPUSH", key, "\(number + next)") }
                 for next in 1...5 {
                     let reply = try client.reply()
                     guard reply == .integer(Int64(number + next)) else { throw IOError("RPUSH \(number + next)", detail: "\(reply)") }
                 }
                 number += 5
-                let (written, elapsed) = (number, MonotonicClock.nowMicroseconds() - start)
-                state.withLock { ($0.written, $0.worstMicroseconds) = (written, max($0.worstMicroseconds, elapsed)) }
+                state.withLock { [number] in $0.written = number }
             }
         } catch { state.withLock { $0.failure = "\(error)" } }
     }
@@ -141,10 +149,10 @@ final class ListWriter: Sendable {
         try Patience.wait("\(count) writes to \(key)") { state.withLock { $0.written >= goal || $0.hasEnded } }
     }
 
-    /// Ends the work. Returns how many numbers were written, the longest time of a write in milliseconds, and what went wrong.
-    func stop() throws -> (written: Int, worst: Int, failure: String?) {
+    /// Ends the work. Returns how many numbers were written, and what went wrong.
+    func stop() throws -> (written: Int, failure: String?) {
         state.withLock { $0.isEnding = true }
         try Patience.wait("the writer to end") { state.withLock { $0.hasEnded } }
-        return state.withLock { ($0.written, $0.worstMicroseconds / 1000, $0.failure) }
+        return state.withLock { ($0.written, $0.failure) }
     }
 }

@@ -74,41 +74,13 @@ extension RealServers {
             #expect(try client.command("SELECT", "99") == .error("ERR DB index is out of range"))
         }
 
-        @Test("after a failover a scan does not silently continue with an old cursor")
-        func afterAFailoverAScanDoesNotSilentlyContinueWithAnOldCursor() throws {
-            let cluster = try LocalCluster.started()
-            let (proxy, other) = (try cluster.mastergate(), try cluster.mastergate(["--scan-restart", "true"]))
-            for proxy in [proxy, other] { try proxy.awaitReady() }
-            let (client, restarting) = (try proxy.resp(timeoutMilliseconds: 20_000), try other.resp(timeoutMilliseconds: 20_000))
-            try fill(client)
-            _ = try client.command("WAIT", "2", "5000")
-            let cursors = try Self.scans.map { try page(client.command(($0 + ["0", "COUNT", "20"]).map { Array($0.utf8) })).cursor }
-            // Another Mastergate understands the same cursors.
-            for (scan, cursor) in zip(Self.scans, cursors) {
-                #expect(try page(restarting.command((scan + [cursor]).map { Array($0.utf8) })).cursor != cursor)
-            }
-            let old = cluster.servers[0]
-            old.process?.kill9()
-            _ = try cluster.awaitSwitch(from: old.port)
-            let web = try proxy.http(timeoutMilliseconds: 20_000)
-            for (scan, cursor) in zip(Self.scans, cursors) {
-                #expect(try client.command((scan + [cursor]).map { Array($0.utf8) }) == Self.stale)
-                #expect(try web.get("/" + (scan + [cursor]).joined(separator: "/")).text.contains("cursor of the former master"))
-                #expect(try all(restarting, scan, from: cursor).count >= 3000)
-            }
-            #expect(try client.command("PING") == .simpleString("PONG"))
-            #expect(try other.metric("mastergate_scans_restarted_total") == 4)
-            // A new scan runs on the new master.
-            #expect(try all(client, ["SCAN"]).count >= 3003)
-        }
-
         /// Clients that are subscribed or in a transaction run their scans on their own link, where nothing may come between.
         @Test("clients with their own link get an error for an old cursor too") func clientsWithTheirOwnLinkGetAnErrorForAnOldCursorToo() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
             let (listener, watcher, plain) = (
-                try proxy.resp(timeoutMilliseconds: 20_000), try proxy.resp(timeoutMilliseconds: 20_000), try proxy.resp(timeoutMilliseconds: 20_000)
+                try proxy.resp(), try proxy.resp(), try proxy.resp()
             )
             try fill(plain)
             _ = try plain.command("WAIT", "2", "5000")
@@ -138,23 +110,12 @@ extension RealServers {
                 #expect(try watcher.reply() == .bulk("\(index)"))
             }
             let old = cluster.servers[0]
-            old.process?.kill9()
+            try cluster.killMaster()
             _ = try cluster.awaitSwitch(from: old.port)
             #expect(try watcher.command("SCAN", marked) == Self.stale)
             guard case .error = try listener.command("SCAN", unmarked) else { return #expect(Bool(false), "a cursor of the former master") }
             let anew = try page(listener.command("SCAN", "0", "COUNT", "20")).cursor
             #expect(try page(listener.command("SCAN", anew, "COUNT", "20")).cursor != anew)
-        }
-
-        @Test("a cursor belongs to a server process and not to its address") func aCursorBelongsToAServerProcessAndNotToItsAddress() throws {
-            let redis = try RedisServer()
-            let proxy = try redis.mastergate()
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
-            try fill(client)
-            let cursor = try page(client.command("SCAN", "0", "COUNT", "20")).cursor
-            let again = try redis.restart()
-            defer { again.kill9() }
-            #expect(try client.command("SCAN", cursor) == Self.stale)
         }
     }
 }

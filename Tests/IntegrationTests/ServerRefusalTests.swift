@@ -14,11 +14,10 @@ extension RealServers {
             }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let (client, web) = (try proxy.resp(timeoutMilliseconds: 20_000), try proxy.http(timeoutMilliseconds: 20_000))
+            let (client, web) = (try proxy.resp(), try proxy.http())
             try Patience.wait("the replicas") { try client.command("SET", "n", "0") == .ok }
             #expect(try web.get("/SET/w/0").status == 200)
-            let old = cluster.servers[0]
-            old.process?.kill9()
+            try cluster.killMaster()
             // Each command waits first for the new master and then for its replica.
             try client.send("INCR", "n")
             try web.send("GET /INCR/w HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -38,7 +37,7 @@ extension RealServers {
         @Test("a full server is reported in the log and its clients wait") func aFullServerIsReportedInTheLogAndItsClientsWait() throws {
             let redis = try RedisServer(["--maxclients", "30"])
             let proxy = try redis.mastergate(["--failover-hold", "20s"])
-            let clients = try (0..<40).map { _ in try proxy.resp(timeoutMilliseconds: 30_000) }
+            let clients = try (0..<40).map { _ in try proxy.resp() }
             for client in clients { try client.send("BLPOP", "none", "0.5") }
             for client in clients { #expect(try client.reply() == .null) }
             #expect(proxy.log.contains("maxclients"))
@@ -51,19 +50,19 @@ extension RealServers {
             let cluster = try LocalCluster.started { $0.password = "secret" }
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
-            let stranger = try proxy.resp(timeoutMilliseconds: 20_000)
+            let stranger = try proxy.resp()
             for words in [["GET", "k"], ["SET", "k", "v"], ["BLPOP", "k", "1"], ["MULTI"], ["SCAN", "0"]] {
                 guard case .error(let text) = try stranger.command(words.map { Array($0.utf8) }) else { return #expect(Bool(false), "\(words)") }
                 #expect(text.hasPrefix("NOAUTH"), "\(words): \(text)")
             }
-            let client = try proxy.resp(timeoutMilliseconds: 20_000)
+            let client = try proxy.resp()
             guard case .error = try client.command("AUTH", "wrong") else { return #expect(Bool(false)) }
             #expect(try client.command("AUTH", "secret") == .ok)
             #expect(try client.command("SET", "k", "v") == .ok)
             #expect(try client.command("MULTI") == .ok)
             #expect(try client.command("GET", "k") == .simpleString("QUEUED"))
             #expect(try client.command("EXEC") == .array([.bulk("v")]))
-            cluster.servers[0].process?.kill9()
+            try cluster.killMaster()
             #expect(try client.command("SET", "after", "v") == .ok)
             #expect(try client.command("GET", "k") != .error("NOAUTH Authentication required."))
             guard case .error(let text) = try stranger.command("GET", "k") else { return #expect(Bool(false)) }

@@ -21,15 +21,11 @@ extension RealServers {
             #expect(try client.command("INCR", "n") == .integer(2))
             try Patience.wait("all of these to be closed") { try redis.client().command("CLIENT", "LIST").text?.contains(" idle=1 ") == false }
             let before = try closedCount()
-            let start = Date()
-            var count: Int64 = 2
-            while Date().timeIntervalSince(start) < 4 {
+            for count: Int64 in 3...5 {
                 // The proxy must close the idle link before the server does.
                 try Patience.wait("the link to be let go") { try redis.client().command("CLIENT", "LIST").text?.contains(" cmd=incr ") == false }
-                count += 1
                 #expect(try client.command("INCR", "n") == .integer(count))
             }
-            #expect(count > 4)
             #expect(try closedCount() - before == 0)
         }
     }

@@ -22,7 +22,7 @@ extension RealServers {
 
             let events = try BlockingStream(SocketAddress(try #require(IPAddress("127.0.0.1")), port: proxy.adminPort), timeoutMilliseconds: 20_000)
             try events.write(Array("GET /events HTTP/1.1\r\nHost: x\r\n\r\n".utf8))
-            cluster.servers[0].process?.kill9()
+            try cluster.killMaster()
             let new = try cluster.awaitSwitch(from: old)
             try Patience.wait("the page to show the new master") { try proxy.admin("/?part=body").text.contains("127.0.0.1:\(new)</h1>") }
             var told = ""
@@ -72,12 +72,16 @@ extension RealServers {
             let client = try proxy.resp()
             #expect(try client.command("CLIENT", "SETNAME", "billing") == .ok)
             #expect(try client.command("GET", "user:1") == .null)
-            let sleeper = try redis.client()
-            try sleeper.send("DEBUG", "SLEEP", "0.1")
-            // The server must be asleep before the next command reaches it.
-            usleep(30_000)
-            #expect(try client.command("GET", "a-key-whose-name-is-long-and-may-tell-much") == .null)
-            #expect(try sleeper.reply() == .ok)
+            #expect(try redis.client().command("DEBUG", "SLEEP", "0.1") == .ok)
+            let sent = try proxy.metric("mastergate_commands_total") ?? 0
+            redis.process.signal(SIGSTOP)
+            try client.send("GET", "a-key-whose-name-is-long-and-may-tell-much")
+            try proxy.awaitCommands(sent + 1)
+            usleep(100_000)
+            redis.process.signal(SIGCONT)
+            #expect(try client.reply() == .null)
+            // A page does not wait for the SLOWLOG of a server that is late.
+            try Patience.wait("the server's slow command") { try proxy.admin("/").text.contains("<code>DEBUG</code>") }
             let page = try proxy.admin("/").text
             #expect(!page.contains("a-key-whose-name-is-long"))
             for part in ["billing", "<code>GET</code>", "<code>DEBUG</code>", " at Redis</code>", "Clients that hold most memory"] {

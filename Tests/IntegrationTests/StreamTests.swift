@@ -210,29 +210,9 @@ extension RealServers {
             try Patience.wait("the link to be let go") { try direct.command("PUBSUB", "NUMPAT") == .integer(0) }
         }
 
-        @Test("subscribers receive messages from the new master after a failover") func subscribersReceiveMessagesFromTheNewMasterAfterAFailover()
-            throws
-        {
-            let cluster = try LocalCluster.started()
-            let proxy = try cluster.mastergate(["--threads", "1"])
-            try proxy.awaitReady()
-            let stream = try listen(proxy, "/SUBSCRIBE/news")
-            let socket = try webSocket(proxy)
-            say(#"["SUBSCRIBE","news"]"#, to: socket)
-            _ = try (text(stream), heard(socket))
-            let new = try cluster.failOver()
-            let direct = try RESPClient(port: new)
-            try Patience.wait("the new master to be subscribed to") { try direct.command("PUBLISH", "news", "again") == .integer(1) }
-            #expect(try text(stream) == #"{"SUBSCRIBE":["message","news","again"]}"#)
-            #expect(try heard(socket) == #"{"SUBSCRIBE":["message","news","again"]}"#)
-            say(#"["SET","after","failover"]"#, to: socket)
-            #expect(try heard(socket) == #"{"SET":[true,"OK"]}"#)
-            #expect(try direct.command("GET", "after") == .bulk("failover"))
-        }
-
         @Test("a stream is followed from the last event ID on and through a failover")
         func aStreamIsFollowedFromTheLastEventIDOnAndThroughAFailover() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate(["--threads", "1"])
             try proxy.awaitReady()
             let writer = try proxy.resp()

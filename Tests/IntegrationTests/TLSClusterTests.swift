@@ -27,11 +27,8 @@ extension RealServers {
             #expect(try client.command("SET", "k", "before") == .ok)
             #expect(try proxy.firstMaster()["quorum"] as? Bool == true)
 
-            cluster.servers[0].process?.kill9()
-            try cluster.waitUntil("a write after the failover") {
-                let after = try RESPClient(port: securePort, timeoutMilliseconds: 20_000, tls: certificates.client())
-                return try after.command("SET", "k", "after") == .ok
-            }
+            try cluster.killMaster()
+            #expect(try client.command("SET", "k", "after") == .ok)
             let port = try cluster.awaitSwitch(from: cluster.servers[0].port)
             let master = try #require(cluster.server(at: port))
             #expect(try cluster.client(master).command("GET", "k") == .bulk("after"))

@@ -120,7 +120,7 @@ extension RealServers {
                 ["openssl", "s_client", "-tls1_2", "-connect", "127.0.0.1:\(front.respPort)", "-CAfile", front.certificates.authority],
                 output: .file(output), standardInput: input.fileHandleForReading.fileDescriptor)
             front.redis.folder.entrust(client)
-            #expect(client.wait(milliseconds: 5000))
+            #expect(client.ends())
             #expect(try String(contentsOfFile: output, encoding: .utf8).contains("no renegotiation"))
         }
 
@@ -146,10 +146,10 @@ extension RealServers {
         }
 
         @Test("a handshake that takes too long is aborted") func aHandshakeThatTakesTooLongIsAborted() throws {
-            let front = try SecureFront(["--client-handshake-timeout", "200ms"])
+            let front = try SecureFront(["--client-handshake-timeout", "2s"])
             let loopback = try #require(Resolver.loopbackV4)
-            let silent = try BlockingStream(SocketAddress(loopback, port: front.respPort), timeoutMilliseconds: 5000)
-            let halting = try BlockingStream(SocketAddress(loopback, port: front.respPort), timeoutMilliseconds: 5000)
+            let silent = try BlockingStream(SocketAddress(loopback, port: front.respPort), timeoutMilliseconds: 30_000)
+            let halting = try BlockingStream(SocketAddress(loopback, port: front.respPort), timeoutMilliseconds: 30_000)
             // The first bytes of a ClientHello of 512 bytes.
             try halting.write([22, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3])
             let client = try front.client()
@@ -164,7 +164,7 @@ extension RealServers {
             let front = try SecureFront(["--listen-max-clients", "1"])
             let first = try front.client()
             #expect(try first.command("PING") == Self.pong)
-            let second = try BlockingStream(SocketAddress(#require(Resolver.loopbackV4), port: front.respPort), timeoutMilliseconds: 5000)
+            let second = try BlockingStream(SocketAddress(#require(Resolver.loopbackV4), port: front.respPort), timeoutMilliseconds: 30_000)
             #expect(try second.read().isEmpty)
             #expect(try first.command("PING") == Self.pong)
         }
@@ -185,7 +185,7 @@ extension RealServers {
             #expect(try idle.command("PING") == Self.pong)
             front.proxy.process.signal(SIGTERM)
             #expect(try idle.stream.read().isEmpty)
-            #expect(front.proxy.process.wait(milliseconds: 3000))
+            #expect(front.proxy.process.ends())
             #expect(front.proxy.process.exitCode == 0)
             #expect(throws: (any Error).self) { try shaking.command("PING") }
         }

@@ -26,7 +26,7 @@ extension RealServers {
             while index < replies.count {
                 kept.append(replies[index])
                 index += 1
-                guard kept.count >= marker.count, kept.suffix(marker.count).elementsEqual(marker) else { continue }
+                guard kept.last == marker.last, kept.count >= marker.count, kept.suffix(marker.count).elementsEqual(marker) else { continue }
                 while index < replies.count, replies[index] != 13 { index += 1 }
             }
             return kept
@@ -102,7 +102,7 @@ extension RealServers {
             let redis = try RedisServer()
             let proxy = try redis.mastergate()
             var random = SplitMix(seed: seed)
-            let clients = try scripts.map { _ in try proxy.resp(timeoutMilliseconds: 20_000) }
+            let clients = try scripts.map { _ in try proxy.resp() }
             var sent = scripts.map { _ in 0 }
             var unfinished = Array(scripts.indices)
             while !unfinished.isEmpty {

@@ -21,7 +21,7 @@ extension RealServers {
         private static let impatient = ["--failover-hold", "50ms"]
 
         @Test("a wrong master name is reported together with the right ones") func aWrongMasterNameIsReportedTogetherWithTheRightOnes() throws {
-            let cluster = try LocalCluster.started()
+            let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
             let proxy = try cluster.mastergate(["--master-name", "mymastr"] + Self.impatient)
             try check(proxy, "the sentinels know no master mymastr; they know: mymaster; see sentinel.master_names")
         }

@@ -10,7 +10,7 @@ extension RealServers {
         @Test("a PROXY protocol header is accepted from listed peers only") func aPROXYProtocolHeaderIsAcceptedFromListedPeersOnly() throws {
             let redis = try RedisServer()
             func answers(_ proxy: MastergateProcess, _ text: String) throws -> Bool {
-                let client = try proxy.resp(timeoutMilliseconds: 5000)
+                let client = try proxy.resp()
                 try client.stream.write(Array("PROXY TCP4 192.0.2.7 192.0.2.1 1 2\r\nPING\r\n".utf8))
                 return (try? client.reply()) == .simpleString("PONG")
             }
@@ -96,9 +96,10 @@ extension RealServers {
 
         @Test("a sentinel that is named as Redis is not ready, and the reason says so", arguments: ["--upstream", "--cluster"])
         func aSentinelThatIsNamedAsRedisIsNotReady(flag: String) throws {
-            let cluster = try LocalCluster(folderPrefix: "mastergate-test")
-            try cluster.startServers()
-            try cluster.startSentinels()
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 0
+                $0.sentinelCount = 1
+            }
             let proxy = try MastergateProcess(executable: Program.path, [flag, "127.0.0.1:\(cluster.sentinels[0].port)"], in: cluster.folder)
             try Patience.wait("the reason") { (try? proxy.admin("/readyz"))?.text.contains("this is a sentinel, not a Redis server") == true }
             #expect(try proxy.admin("/readyz").status == 503)
@@ -112,7 +113,7 @@ extension RealServers {
                 launcher: ["sh", "-c", "ulimit -n 200; exec \"$@\"", "sh"])
             try proxy.awaitReady()
             #expect(!proxy.log.contains(" warning "), "\(proxy.log)")
-            let clients = try (0..<200).map { _ in try proxy.resp(timeoutMilliseconds: 3000) }
+            let clients = try (0..<200).map { _ in try proxy.resp() }
             try Patience.wait("the warning") { proxy.log.contains("clients come near what the limit of open files allows") }
             #expect(try proxy.admin("/livez").status == 200)
             #expect(try clients[0].command("EVAL", "return 7", "0") == .integer(7))
@@ -138,7 +139,10 @@ extension RealServers {
         }
 
         @Test("the master watch can use one Redis user and the clients another") func theMasterWatchCanUseOneRedisUserAndTheClientsAnother() throws {
-            let cluster = try LocalCluster.started { $0.replicaCount = 1 }
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 1
+                $0.sentinelCount = 1
+            }
             for server in cluster.servers {
                 let client = try RESPClient(port: server.port)
                 #expect(

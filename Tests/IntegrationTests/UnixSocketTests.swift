@@ -45,7 +45,10 @@ extension RealServers {
         }
 
         @Test("a master known from sentinels can be served on a Unix socket") func aMasterKnownFromSentinelsCanBeServedOnAUnixSocket() throws {
-            let cluster = try LocalCluster.started { $0.replicaCount = 1 }
+            let cluster = try LocalCluster.started {
+                $0.replicaCount = 1
+                $0.sentinelCount = 1
+            }
             let path = "\(cluster.folder.path)/s"
             let proxy = try cluster.mastergate(["--listen", "mymaster=unix:\(path)"])
             try proxy.awaitReady()
@@ -58,7 +61,7 @@ extension RealServers {
             let path = "\(redis.folder.path)/s"
             let proxy = try redis.mastergate(["--listen", "unix:\(path)", "--allow", "10.0.0.0/8", "--client-password", "pw"])
             // The file's mode decides who may connect, not the allowlist. The password is required nevertheless.
-            let stream = try BlockingStream(#require(SocketAddress(unixPath: path)), timeoutMilliseconds: 5000)
+            let stream = try BlockingStream(#require(SocketAddress(unixPath: path)), timeoutMilliseconds: 30_000)
             try stream.write(Array("PING\r\n".utf8))
             #expect(try stream.read() == Array("-NOAUTH Authentication required.\r\n".utf8))
             #expect(try Tool.run(["redis-cli", "-s", path, "--no-auth-warning", "-a", "pw", "PING"], in: redis.folder).output == "PONG\n")
@@ -73,11 +76,11 @@ extension RealServers {
             killed.process.kill9()
             #expect(FileManager.default.fileExists(atPath: path))
             let proxy = try redis.mastergate(["--listen", "unix:\(path)", "--drain-timeout", "300ms"])
-            let blocked = try BlockingStream(#require(SocketAddress(unixPath: path)), timeoutMilliseconds: 5000)
+            let blocked = try BlockingStream(#require(SocketAddress(unixPath: path)), timeoutMilliseconds: 30_000)
             try blocked.write(Array("BLPOP q 0\r\n".utf8))
             try Patience.wait("the client to block") { try redis.client().command("INFO", "clients").text?.contains("blocked_clients:1") == true }
             proxy.process.signal(SIGTERM)
-            #expect(proxy.process.wait(milliseconds: 3000))
+            #expect(proxy.process.ends())
             #expect(!FileManager.default.fileExists(atPath: path))
         }
 

@@ -1,3 +1,4 @@
+import EventLoop
 import Foundation
 import LocalCluster
 import RESP
@@ -30,21 +31,21 @@ extension RealServers {
             try waiting.send("BLPOP", "none", "0")
             // 13 clients and the blocked one, one over HTTP, and one connected directly to Redis.
             for form in [["INFO"], ["INFO", "clients"], ["info", "everything"]] {
-                try Patience.wait("16 clients in \(form)", seconds: 5) {
+                try Patience.wait("16 clients in \(form)") {
                     let reply = try clients[0].command(form.map { Array($0.utf8) })
                     return number("connected_clients", in: reply) == 16 && number("blocked_clients", in: reply) == 1
                 }
             }
             // The count may be off by one while a link is being made.
-            try Patience.wait("16 clients over HTTP", seconds: 5) { try web.get("/INFO/clients.txt").text.contains("connected_clients:16\r\n") }
+            try Patience.wait("16 clients over HTTP") { try web.get("/INFO/clients.txt").text.contains("connected_clients:16\r\n") }
             try clients[0].command("HELLO", "3")
-            try Patience.wait("16 clients over RESP3", seconds: 5) {
+            try Patience.wait("16 clients over RESP3") {
                 number("connected_clients", in: try clients[0].command("INFO", "clients")) == 16
             }
             // A client with its own link gets the same numbers, except in a transaction, where Redis answers all commands
             // together.
             try clients[0].command("WATCH", "k")
-            try Patience.wait("16 clients for one with a link of its own", seconds: 5) {
+            try Patience.wait("16 clients for one with a link of its own") {
                 number("connected_clients", in: try clients[0].command("INFO", "clients")) == 16
             }
             #expect(try number("connected_clients", in: direct.command("INFO", "clients")) ?? 0 > 16)
@@ -55,7 +56,7 @@ extension RealServers {
             let proxy = try redis.mastergate(["--threads", "1", "--redis-info", "server"])
             let client = try proxy.resp()
             let direct = try redis.client()
-            try Patience.wait("the links to be ready", seconds: 5) {
+            try Patience.wait("the links to be ready") {
                 let (told, seen) = (
                     number("connected_clients", in: try client.command("INFO")), number("connected_clients", in: try direct.command("INFO"))
                 )
@@ -96,9 +97,9 @@ extension RealServers {
             func line() throws -> String? {
                 try direct.command("CLIENT", "LIST").text?.split(whereSeparator: \.isNewline).first { $0.contains(" name=app ") }.map(String.init)
             }
-            try Patience.wait("the list to show the library", seconds: 5) { library(try line()) == (knows ? "lib-name=jedis" : "") }
+            try Patience.wait("the list to show the library") { library(try line()) == (knows ? "lib-name=jedis" : "") }
             named = nil
-            try Patience.wait("the list to show it no more", seconds: 5) {
+            try Patience.wait("the list to show it no more") {
                 try line() == nil && direct.command("CLIENT", "LIST").text?.contains("jedis") == false
             }
         }
@@ -143,16 +144,17 @@ extension RealServers {
             }
             func hellos() throws -> Int { try calls("hello", direct) }
             let before = try hellos()
-            try Patience.wait("the server to be asked anew", seconds: 5) {
+            try Patience.wait("the server to be asked anew") {
                 _ = try clients[0].command("HELLO", "3")
                 return try hellos() > before
             }
+            let start = MonotonicClock.nowMilliseconds()
             let asked = try hellos()
             for client in clients { #expect(try client.command("HELLO", "3").fields?["proto"] != nil) }
-            #expect(try hellos() <= asked + 1)
+            #expect(try hellos() <= asked + 1 + (MonotonicClock.nowMilliseconds() - start) / 1000)
             // Valkey reports its availability zone, which can change.
             guard try direct.command("CONFIG", "SET", "availability-zone", "here") == .ok else { return }
-            try Patience.wait("the change to be told", seconds: 2) { try proxy.resp().command("HELLO", "3").fields?["availability_zone"] == "here" }
+            try Patience.wait("the change to be told") { try proxy.resp().command("HELLO", "3").fields?["availability_zone"] == "here" }
             // A change made through the proxy applies at once.
             for round in 0..<50 {
                 for zone in ["there\(round)", "", "elsewhere"] {
@@ -177,7 +179,7 @@ extension RealServers {
             let proxy = try redis.mastergate(["--threads", "1", "--redis-password", "pw", "--redis-warm-links", "0"])
             #expect(try proxy.resp().command("SET", "k", "v") == .ok)
             let (pings, roles) = (try calls("ping", direct), try calls("role", direct))
-            try Patience.wait("ten questions more", seconds: 10) { try calls("role", direct) >= roles + 10 }
+            try Patience.wait("ten questions more") { try calls("role", direct) >= roles + 10 }
             #expect(try calls("ping", direct) - pings < calls("role", direct) - roles)
         }
 

@@ -51,6 +51,8 @@ extension RealServers {
                                 state.withLock { $0.failures.append("\(habit): \(error)") }
                                 (client, web) = (nil, nil)
                             }
+                            // Leaves the new process a core for its start.
+                            usleep(2000)
                         }
                         state.withLock { $0.hasEnded = true }
                     })
@@ -64,7 +66,7 @@ extension RealServers {
 
             func finish() throws -> (counted: Int, failures: [String]) {
                 state.withLock { $0.isEnding = true }
-                try Patience.wait("the client to end", seconds: 30) { state.withLock { $0.hasEnded } }
+                try Patience.wait("the client to end") { state.withLock { $0.hasEnded } }
                 return state.withLock { ($0.counted, $0.failures) }
             }
         }
@@ -79,7 +81,7 @@ extension RealServers {
 
             /// Waits until the pid file names a new process.
             func awaitNext() throws {
-                try Patience.wait("another process to be the service", seconds: 30) {
+                try Patience.wait("another process to be the service") {
                     guard let text = try? String(contentsOfFile: path, encoding: .utf8), let id = Int32(text.dropLast()), id != processIDs.last else {
                         return false
                     }
@@ -216,7 +218,7 @@ extension RealServers {
             }
             let started = try #require(proxy.log.firstMatch(of: /another process is started pid=(\d+)/)?.output.1)
             proxy.process.signal(SIGTERM)
-            #expect(proxy.process.wait(milliseconds: 5000))
+            #expect(proxy.process.ends())
             try Patience.wait("the other one to end") { kill(Int32(started) ?? 0, 0) != 0 || Lineage.isZombie(Int32(started) ?? 0) }
         }
 
@@ -252,8 +254,8 @@ extension RealServers {
             let counters = try (0..<4).map { _ in try Counter(.newRESP, proxy, respPort: port) }
             for (round, ranges) in ["0.0.0.0/0,::/0", "", "0.0.0.0/0,::/0"].enumerated() {
                 try allow(ranges)
-                let (code, output) = try Program.run(["upgrade", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder)
-                #expect(code == 0, "\(output)")
+                let answer = try proxy.order("/upgrade")
+                #expect(answer.status == 200, "\(answer.text)")
                 try lineage.awaitNext()
                 try Patience.wait("the old process to end") { lineage.hasEnded(round) }
                 #expect(isReached() != ranges.isEmpty)
@@ -283,7 +285,7 @@ extension RealServers {
             try Patience.wait("the proxy to serve") { (try? ping()) == "+PONG\r\n" }
             process.signal(SIGUSR2)
             try lineage.awaitNext()
-            #expect(process.wait(milliseconds: 5000))
+            #expect(process.ends())
             #expect(try ping() == "+PONG\r\n")
             kill(lineage.processIDs[1], SIGTERM)
             try Patience.wait("the last one to end") { lineage.hasEnded(1) }

@@ -55,7 +55,7 @@ extension RealServers {
             #expect(try listener.response(headOnly: true)["status"] as? Int == 200)
             #expect(String(decoding: try listener.chunk(), as: UTF8.self) == "data: subscribe,c,1\n\n")
             try Data(#"{"two": ""}"#.utf8).write(to: URL(fileURLWithPath: path))
-            #expect(try Program.run(["reload", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder).code == 0)
+            #expect(try proxy.order("/reload").status == 200)
             try Patience.wait("the new file to be taken in") { try status("two", "/get/k") == 200 }
             #expect(try status("one", "/get/app:k") == 401)
             // A stream that was opened with a removed token ends.

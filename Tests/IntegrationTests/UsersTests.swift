@@ -12,10 +12,9 @@ extension RealServers {
             let cluster = try LocalCluster.started {
                 $0.replicaCount = 0
                 $0.sentinelCount = 1
-                // Sentinels consider a busy server down.
-                $0.downAfterMilliseconds = 60_000
             }
             let direct = try cluster.client(cluster.servers[0])
+            try direct.command("CONFIG", "SET", "lua-time-limit", "100")
             try direct.command("ACL", "SETUSER", "app", "on", ">secret", "~app:*", "+set", "+multi", "+exec", "+blpop")
             let proxy = try cluster.mastergate(["--threads", "1", "--failover-hold", "3s"])
             try proxy.awaitReady()

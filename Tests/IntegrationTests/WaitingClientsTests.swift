@@ -58,7 +58,7 @@ extension RealServers {
                 try proxy.awaitUnreadReplies()
                 for _ in 0..<500 { #expect(try slow.reply() == .bulkString(value(30_000))) }
                 #expect(try slow.reply() == .ok)
-                let next = try proxy.resp(timeoutMilliseconds: 3000)
+                let next = try proxy.resp()
                 #expect(try next.command("MULTI") == .ok)
                 #expect(try next.command("DISCARD") == .ok)
             }
@@ -67,7 +67,7 @@ extension RealServers {
         @Test("the proxy resumes reading from a client once its blocking command has ended")
         func theProxyResumesReadingFromAClientOnceItsBlockingCommandHasEnded() throws {
             let proxy = try redis.mastergate(["--redis-link-buffer", "64kb"])
-            let client = try proxy.resp(timeoutMilliseconds: 3000)
+            let client = try proxy.resp()
             try client.send("BLPOP", "list", "0")
             try client.send("RESET")
             for _ in 0..<2 { try client.send([Array("SET".utf8), Array("k".utf8), value(50_000)]) }
@@ -82,7 +82,7 @@ extension RealServers {
         @Test("a request larger than the link buffer is accepted in every form")
         func aRequestLargerThanTheLinkBufferIsAcceptedInEveryForm() throws {
             let proxy = try redis.mastergate(["--redis-link-buffer", "4kb"])
-            let client = try proxy.resp(timeoutMilliseconds: 3000)
+            let client = try proxy.resp()
             for byteCount in [5000, 60_000, 70_000, 130_000, 1_000_000] {
                 #expect(try client.command([Array("SET".utf8), Array("k".utf8), value(byteCount)]) == .ok)
                 #expect(try client.command("GET", "k") == .bulkString(value(byteCount)))
@@ -108,11 +108,11 @@ extension RealServers {
         @Test("a client that is not logged in may send no more than a password needs")
         func aClientThatIsNotLoggedInMaySendNoMoreThanAPasswordNeeds() throws {
             let locked = try redis.mastergate(["--redis-link-buffer", "4kb", "--client-password", "secret"])
-            let stranger = try locked.resp(timeoutMilliseconds: 3000)
+            let stranger = try locked.resp()
             guard case .error(let refusal) = try stranger.command([Array("AUTH".utf8), value(16_000)]) else { return #expect(Bool(false)) }
             #expect(refusal.hasPrefix("WRONGPASS"))
             #expect(try stranger.command("AUTH", "secret") == .ok)
-            let greedy = try locked.resp(timeoutMilliseconds: 3000)
+            let greedy = try locked.resp()
             guard case .error(let text) = try greedy.command((0..<10).map { _ in value(16_000) }) else { return #expect(Bool(false)) }
             #expect(text.contains("unauthenticated request is too long"))
             #expect(throws: (any Error).self) { try greedy.reply() }
@@ -179,9 +179,9 @@ extension RealServers {
         }
 
         @Test("the time spent waiting for a reply does not count as idle") func theTimeSpentWaitingForAReplyDoesNotCountAsIdle() throws {
-            let proxy = try redis.mastergate(["--listen-idle-timeout", "1s"])
+            let proxy = try redis.mastergate(["--listen-idle-timeout", "2s"])
             let client = try proxy.resp()
-            #expect(try client.command("BLPOP", "none", "2") == .null)
+            #expect(try client.command("BLPOP", "none", "2.5") == .null)
             usleep(500_000)
             #expect(try client.command("PING") == .simpleString("PONG"))
         }

@@ -7,12 +7,12 @@ import Testing
 extension RealServers {
     @Suite("Watch") struct Watch {
         @Test("a proxy that starts before the cluster finds it later") func aProxyThatStartsBeforeTheClusterFindsItLater() throws {
-            let cluster = try LocalCluster(folderPrefix: "mastergate-test")
+            let cluster = try LocalCluster.prepared()
             let proxy = try cluster.mastergate()
             try cluster.waitUntil("the admin port") { try proxy.admin("/livez").status == 200 }
             #expect(try proxy.admin("/readyz").status == 503)
             #expect(try proxy.admin("/readyz").text.contains("no master found yet"))
-            let early = try proxy.resp(timeoutMilliseconds: 30_000)
+            let early = try proxy.resp()
             try cluster.startServers()
             try cluster.startSentinels()
             try early.send("SET", "early", "1")
@@ -58,8 +58,11 @@ extension RealServers {
         }
 
         @Test("each master is served on its own listener") func eachMasterIsServedOnItsOwnListener() throws {
-            let first = try LocalCluster.started { $0.replicaCount = 1 }
-            let second = try LocalCluster(folderPrefix: "mastergate-test")
+            let first = try LocalCluster.started {
+                $0.replicaCount = 1
+                $0.sentinelCount = 1
+            }
+            let second = try LocalCluster.prepared()
             try second.startServers()
             for sentinel in first.sentinels {
                 let client = try first.sentinelClient(sentinel)
@@ -85,7 +88,10 @@ extension RealServers {
 
         @Test("the proxy is not ready while Redis refuses its client links, even if the watch can log in")
         func theProxyIsNotReadyWhileRedisRefusesItsClientLinks() throws {
-            let cluster = try LocalCluster.started { $0.password = "right" }
+            let cluster = try LocalCluster.started {
+                $0.password = "right"
+                $0.sentinelCount = 1
+            }
             let file = try cluster.folder.write("wrong\n", to: "password")
             let proxy = try cluster.mastergate(["--sentinel-redis-password", "right", "--redis-password", "file:\(file)"])
             try Patience.wait("the reason") { try proxy.admin("/readyz").text.contains("Redis refuses the login for clients' commands") }
