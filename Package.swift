@@ -151,6 +151,7 @@ let package = Package(
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
+        tests("DiagnosisTests", ["Diagnosis", "Sentinel", "Settings", "Observability", "Access", "Bytes"]),
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
         tests(
             "UpstreamTests",
@@ -169,3 +170,24 @@ let package = Package(
             ["mastergate", "Settings", "EventLoop", .product(name: "ArgumentParser", package: "swift-argument-parser")]),
     ]
 )
+
+/// Returns those of `targets` that are called `names`, and all that they depend on.
+func needed(by names: [String], among targets: [Target]) -> [Target] {
+    var visited = Set<String>()
+    var unvisited = names
+    while let name = unvisited.popLast() {
+        guard let target = targets.first(where: { $0.name == name }) else {
+            fatalError("MASTERGATE_TESTS asks for \(name), which is no target; name a folder of Tests without its ending 'Tests'")
+        }
+        guard visited.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in target.dependencies { unvisited.append(dependency) }
+    }
+    return targets.filter { visited.contains($0.name) }
+}
+
+// SwiftPM links all tests into one bundle, and builds every target for it. `MASTERGATE_TESTS='Sentinel Watch'` leaves out the others.
+let chosenTests = Context.environment["MASTERGATE_TESTS", default: ""].split(separator: " ").map { "\($0)Tests" }
+if !chosenTests.isEmpty {
+    package.targets = needed(by: chosenTests, among: package.targets)
+    if !package.targets.contains(where: { $0.name == "mastergate" }) { package.products = [] }
+}
