@@ -2,6 +2,7 @@
 
 from clinic import Clinic, alone
 from matrix import expect
+from selection import thorough
 
 
 @alone()
@@ -14,6 +15,7 @@ def test_mistakes_get_help_for_their_command(cell):
 
 
 @alone()
+@thorough
 def test_help_leaves_the_settings_to_run(cell):
     with Clinic(cell) as clinic:
         text = clinic.run("doctor", "--help").stdout

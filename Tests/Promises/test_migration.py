@@ -245,6 +245,7 @@ def kill_at(cell, victim, step):
 
 
 @alone(step=["fence", "record"])
+@thorough
 def test_a_killed_run_costs_no_write(cell, step):
     kill_at(cell, "migrate", step)
 
@@ -377,6 +378,7 @@ def test_the_replicas_of_the_target_confirm_the_last_round(cell):
 
 
 @alone(event=["eviction", "target_flush", "stranger", "source_flush", "swap"])
+@thorough
 def test_whatever_spoils_the_copy_ends_the_run(cell, event):
     with Move(cell) as move:
         move.arrange()
@@ -392,6 +394,7 @@ def test_whatever_spoils_the_copy_ends_the_run(cell, event):
 
 
 @alone(obstacle=["keys", "tagged_keys", "database", "functions", "rights", "sentinels", "other_run"])
+@thorough
 def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
     with Move(cell) as move:
         move.arrange(target="cluster" if obstacle == "database" else "server")
@@ -457,6 +460,7 @@ def test_disarmed_sentinels_show_until_the_run_is_aborted(cell):
 
 
 @alone()
+@thorough
 def test_a_run_that_has_lost_the_source_cannot_overwrite_its_successor(cell):
     with Move(cell) as move:
         move.arrange()
@@ -470,6 +474,7 @@ def test_a_run_that_has_lost_the_source_cannot_overwrite_its_successor(cell):
 
 
 @alone()
+@thorough
 def test_an_instance_asks_the_target_before_it_uses_an_unfenced_source(cell):
     with Move(cell) as move:
         move.arrange()
@@ -519,6 +524,7 @@ def test_sentinels_that_the_configuration_omits_are_disarmed_too(cell):
 
 
 @alone()
+@thorough
 def test_an_instance_that_starts_after_the_fence_completes_the_move(cell):
     with Move(cell) as move:
         move.arrange("sentinels", "cluster")

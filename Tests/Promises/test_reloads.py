@@ -13,6 +13,7 @@ from clients import HTTP, PROTOCOLS, RESP2, RESP3, Error, NoReply
 from configurations import configurations
 from matrix import expect, expect_equal, promise
 from processes import PATIENCE, eventually, wait_until
+from selection import thorough
 from stages import CALM
 from subscribers import FRONTENDS, Subscriber
 from topologies import Fleet
@@ -232,6 +233,7 @@ def expect_each_write_once(cell, writer, series, names):
 
 
 @promise(CALM, [RESP2], where=fleet, among=list(SERIES), clients=["writers", "everybody"], pause=["running", "paused"], seed=SEEDS)
+@thorough
 def test_random_reloads_go_unnoticed(cell, among, clients, pause, seed):
     names = SERIES[among] * 2
     random.Random(f"{clients} {pause} {seed}").shuffle(names)

@@ -4,6 +4,7 @@ from clinic import Clinic, alone, quotes
 from matrix import expect, expect_equal
 from migrations import output_of
 from processes import HOST, eventually
+from selection import thorough
 from servers import WRITER
 
 FEATURES = {
@@ -50,6 +51,7 @@ def test_feature_needs_no_other_rights(cell, kind, feature):
 
 
 @alone()
+@thorough
 def test_move_to_a_standalone_route_needs_no_other_rights(cell):
     with Clinic(cell) as clinic:
         clinic.arrange("server", "standalone")
