@@ -165,6 +165,7 @@ public struct AcceptedSocket: Sendable {
 
     /// Returns a socket that serves the connection on `loop`.
     public func socket(on loop: EventLoop, delegate: any StreamSocketDelegate) -> StreamSocket {
+        if let simulator = Simulation.current { return simulator.accept(self, on: loop, delegate: delegate) }
         let socket =
             if let tls {
                 StreamSocket(loop, accepted: descriptor, from: peer, tls: tls, delegate: delegate)

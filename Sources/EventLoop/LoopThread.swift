@@ -61,3 +61,33 @@ public final class LoopThread<Resident: AnyObject>: Sendable {
     /// Waits until the thread has ended.
     public func join() { pthread_join(thread, nil) }
 }
+
+/// Knows the ``Simulator`` of each thread. Optimised builds have none, and so pay nothing for asking.
+enum Simulation {
+    #if DEBUG
+        private static let key: pthread_key_t = {
+            var key = pthread_key_t()
+            precondition(pthread_key_create(&key, nil) == 0, "Cannot create a thread-local key")
+            return key
+        }()
+
+        private final class Slot {
+            let simulator: any Simulator
+            init(_ simulator: any Simulator) { self.simulator = simulator }
+        }
+
+        static var current: (any Simulator)? {
+            pthread_getspecific(key).map { Unmanaged<Slot>.fromOpaque($0).takeUnretainedValue().simulator }
+        }
+
+        /// Runs `body` with `simulator` in place of the system.
+        static func run<Result>(_ simulator: any Simulator, _ body: () throws -> Result) rethrows -> Result {
+            let slot = Slot(simulator)
+            pthread_setspecific(key, Unmanaged.passUnretained(slot).toOpaque())
+            defer { withExtendedLifetime(slot) { _ = pthread_setspecific(key, nil) } }
+            return try body()
+        }
+    #else
+        @inline(__always) static var current: (any Simulator)? { nil }
+    #endif
+}

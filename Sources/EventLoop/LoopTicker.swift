@@ -11,7 +11,7 @@ public final class LoopTicker: SocketEventHandler {
 
     /// - Parameter milliseconds: the interval, at least 1. Ticks that a stalled loop has missed count as one.
     public init(_ loop: EventLoop, milliseconds: Int, _ action: @escaping () -> Void) {
-        fd = mg_ticking_fd(milliseconds)
+        fd = Simulation.current == nil ? mg_ticking_fd(milliseconds) : -1
         // Without a descriptor, the timer runs by itself.
         timer = LoopTimer(loop, milliseconds: milliseconds, repeating: fd < 0, action)
         super.init(loop)

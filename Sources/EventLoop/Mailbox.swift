@@ -37,6 +37,7 @@ public final class Mailbox<Resident: AnyObject>: @unchecked Sendable {
         if accepted, wasEmpty {
             var one: UInt64 = 1
             _ = write(wakeFD, &one, 8)
+            Simulation.current?.wake(mailbox: ObjectIdentifier(self))
         }
         return accepted
     }
@@ -53,7 +54,7 @@ public final class Mailbox<Resident: AnyObject>: @unchecked Sendable {
         MailboxReader(loop, self, resident, wakeFD)
     }
 
-    fileprivate func takeAll() -> [@Sendable (Resident) -> Void] {
+    func takeAll() -> [@Sendable (Resident) -> Void] {
         var count: UInt64 = 0
         _ = read(wakeFD, &count, 8)
         pthread_mutex_lock(mutex)

@@ -19,6 +19,7 @@ public enum Resolver {
             return done(address.map(Result.success) ?? .failure(IOError("connect to \(endpoint)", ENAMETOOLONG)))
         }
         if let ip = IPAddress(endpoint.host) { return done(.success([SocketAddress(ip, port: endpoint.port)])) }
+        if let simulator = Simulation.current { return simulator.resolve(host: endpoint.host, port: endpoint.port, done) }
         do {
             pthread_detach(
                 try SystemThread.start { done(Resolver.addresses(of: endpoint.host, port: endpoint.port)) })

@@ -118,6 +118,10 @@ public final class LoopTimer {
                 guard let context else { return }
                 Unmanaged<LoopTimer>.fromOpaque(context).takeUnretainedValue().fire()
             }, Unmanaged.passUnretained(self).toOpaque())
+        if let simulator = Simulation.current {
+            simulator.start(self, on: loop, milliseconds: milliseconds, repeating: repeating)
+            return
+        }
         var interval = timeval(tv_sec: milliseconds / 1000, tv_usec: (milliseconds % 1000) * 1000)
         event_add(storage, &interval)
     }
@@ -128,12 +132,15 @@ public final class LoopTimer {
     }
 
     /// Stops the timer.
-    public func cancel() { event_del(storage) }
+    public func cancel() {
+        event_del(storage)
+        Simulation.current?.cancel(self)
+    }
 
     /// Calls the action in this turn, after the callbacks of the sockets that are ready.
     func fireAfterReadyEvents() { event_active(storage, EV_TIMEOUT, 0) }
 
-    private func fire() {
+    func fire() {
         loop.beginCallback()
         loop.retire(self)
         action()

@@ -62,8 +62,12 @@ public final class StreamSocket: SocketEventHandler {
     ) {
         self.delegate = delegate
         phase = .connecting
-        fd = mg_socket(address.family)
+        fd = Simulation.current == nil ? mg_socket(address.family) : -1
         super.init(loop)
+        if let simulator = Simulation.current {
+            madeExtras.carrier = simulator.connect(self, to: address, options: options)
+            return
+        }
         guard fd >= 0 else {
             failLater(.connectFailed(IOError("socket", errno)))
             return
@@ -345,6 +349,7 @@ public final class StreamSocket: SocketEventHandler {
     /// Closes with RST: what the kernel has not sent yet never reaches the peer.
     public func abort() {
         guard phase != .closed else { return }
+        Simulation.current?.abort(self)
         if fd >= 0 {
             readEvent?.remove()
             unwatchWritable()

@@ -47,7 +47,6 @@ package final class WatchContext {
     var settingsPrefix = "redis"
     /// Whether the watch must change nothing at Redis. ``replication`` sets markers and replaces masters, so then it learns of no master.
     var isReadOnly = false { didSet { routes.replication = isReadOnly ? nil : replication } }
-    private var generator = SystemRandomNumberGenerator()
     /// What was last logged about the servers' password.
     private var loginTrouble: String?
     /// The settings, with `source`, `sentinel` and `redis` of this pool.
@@ -116,7 +115,7 @@ package final class WatchContext {
         return place == endpoint ? "\(endpoint)" : "\(endpoint) (by redis.address_map at \(place))"
     }
 
-    func random() -> UInt64 { generator.next() }
+    func random() -> UInt64 { Chance.number() }
 
     // MARK: Settings
 

@@ -1,5 +1,6 @@
 import Bytes
 import Cache
+import EventLoop
 import Forwarding
 import Observability
 import RESP
@@ -33,7 +34,7 @@ public final class HotKeys {
 
     init(_ keys: CachedKeys, _ pool: UpstreamPool, _ context: LoopContext) {
         (self.keys, self.pool, self.context) = (keys, pool, context)
-        cache = KeyCache(keys, loopCount: context.loopCount, .shared, seed: .random(in: .min ... .max))
+        cache = KeyCache(keys, loopCount: context.loopCount, .shared, seed: Chance.number())
     }
 
     /// How a client's read is answered.

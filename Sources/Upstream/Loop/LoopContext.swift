@@ -68,7 +68,7 @@ public final class LoopContext {
     // Every request touches these, so they are not behind the meter.
     package var accounts = ClientAccounts()
     package var accountedHTTPCommands = 0
-    package var sampleClock = SampleClock(seed: .random(in: .min ... .max))
+    package var sampleClock = SampleClock(seed: Chance.number())
     /// The limits for new clients while the size of their replies is unknown.
     public let newcomers = NewcomerWindow()
     public var ownTraffic = OwnTraffic()

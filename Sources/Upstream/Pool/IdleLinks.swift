@@ -105,7 +105,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Takes the link back if its next reply answers its next request: a word that no client could know.
     private func takeBackIfInStep(_ link: UpstreamLink) {
         link.mayOweReplies = false
-        let word = String(UInt64.random(in: 0 ... .max))
+        let word = String(Chance.number())
         // A reply that was made up may never end.
         let limit = pool.settings.redis.connectTimeoutMilliseconds + pool.pace.usualReplyMilliseconds
         let deadline = LoopTimer(pool.loop, milliseconds: limit) { [weak link] in link?.discard() }

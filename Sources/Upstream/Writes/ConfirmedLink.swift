@@ -10,7 +10,7 @@ final class ConfirmedLink: TurnEndWorker {
     private let pool: UpstreamPool
     private var journal: LinkJournal
     private var output = ByteBuffer()
-    private let name = String(UInt64.random(in: 0 ... .max), radix: 36)
+    private let name = String(Chance.number(), radix: 36)
     /// One for each database that the link has written to.
     private var markers: [PlacedMarker] = []
     private var isDue = false

@@ -39,7 +39,7 @@ final class ConfirmationRounds {
     private var offsets: MasterOffsets?
     /// The timeout of the WAIT in flight; nil if the round has none.
     private var waitLimit: Int?
-    private let name = "watch:" + String(UInt64.random(in: 0 ... .max), radix: 36)
+    private let name = "watch:" + String(Chance.number(), radix: 36)
     private var prompt = AcknowledgementPrompt()
     /// Whether the commands that confirm writes have been sent to this master, so that missing rights are known.
     private var hasRehearsed = false
