@@ -38,7 +38,10 @@ final class Unblocking: UpstreamLinkOwner {
         messenger.resumeForLastCommands()
         if messenger.isReady { messenger.send(requests) }
         let travel = pool.pace.usualReplyMilliseconds * (messenger.isReady ? 1 : 3)
-        deadline = LoopTimer(pool.loop, milliseconds: Self.limitMilliseconds + travel) { [unowned self] in end() }
+        // The requests leave at the end of this turn, which may be a long one, as in a reload. The server's time counts from the next.
+        deadline = LoopTimer(pool.loop, milliseconds: 0) { [unowned self, loop = pool.loop] in
+            deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds + travel) { [unowned self] in end() }
+        }
     }
 
     var isOver: Bool { deadline == nil }
