@@ -34,6 +34,7 @@ SERVER_TARGET = "IntegrationTests"
 # These use sockets and timers, though no server. Their tests run one after another: they share the umask, and a child of one would keep the
 # sockets of another open.
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
+LONGEST_GROUPS = ("SimulationTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
@@ -43,15 +44,9 @@ EXPLAINED_SKIPS = ("the server lacks ", "new seeds are drawn by make soak")
 
 class Kind(Enum):
     COMPUTING = auto()
-    # Nothing runs beside it.
-    EXCLUSIVE = auto()
     # Only computing jobs run beside it.
     SOLITARY = auto()
     WAITING = auto()
-
-
-# BigAndSlow compares how long clients wait while 512 MB are copied, which even work at the lowest priority slows down.
-SUITE_KINDS = {"BigAndSlow": Kind.EXCLUSIVE}
 
 
 @dataclass(frozen=True)
@@ -94,18 +89,19 @@ def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
         groups[test.rpartition("/")[0] if target == SERVER_TARGET else target].append(test)
     jobs = []
     # The longest first.
-    for group, tests in sorted(groups.items(), key=lambda item: item[0] != "SimulationTests"):
+    for group, tests in sorted(groups.items(), key=lambda item: not any(name in item[0] for name in LONGEST_GROUPS)):
         if not group.startswith(SERVER_TARGET):
             is_timed = group in TIMED_TARGETS
             serial = ["--no-parallel"] if is_timed else []
-            jobs.append(swift_job(group, runner + serial, [group + "."], len(tests), Kind.WAITING if is_timed else Kind.COMPUTING))
+            # A simulation repeats exactly only if dictionaries have the same order in every process.
+            ordered = ["env", "SWIFT_DETERMINISTIC_HASHING=1"] if group == "SimulationTests" else []
+            jobs.append(swift_job(group, ordered + runner + serial, [group + "."], len(tests), Kind.WAITING if is_timed else Kind.COMPUTING))
             continue
         suite = re.split("[./]", group)[-1]
-        kind = SUITE_KINDS.get(suite, Kind.WAITING)
         part_count = -(-len(tests) // TESTS_PER_JOB)
         for part in range(part_count):
             name = suite + (f" {part + 1}/{part_count}" if part_count > 1 else "")
-            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), kind, is_integration=True))
+            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), Kind.WAITING, is_integration=True))
     return jobs
 
 
@@ -171,10 +167,6 @@ def show(result: Result, with_cpu_time: bool) -> None:
 
 def run_all(jobs: list[Job], width: int, with_cpu_time: bool) -> list[Result]:
     results = []
-    for job in jobs:
-        if job.kind is Kind.EXCLUSIVE:
-            results.append(run(job))
-            show(results[-1], with_cpu_time)
     computing = ThreadPoolExecutor(min(width, len(os.sched_getaffinity(0))))
     with_servers = ThreadPoolExecutor(width)
     try:

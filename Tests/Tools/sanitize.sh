@@ -15,8 +15,6 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 # - how much memory large values, slow readers and idle clients take: a sanitizer multiplies memory, and keeps what is freed for a while.
 # - how long clients wait behind large replies: a sanitizer makes the program several times slower, but not the Redis it is compared with.
 skipped=(
-    --skip aValueOf64MBCanBeWrittenAndReadWithLittleMemory
-    --skip aValueOf512MB
     --skip unusedMemoryIsReturnedToTheSystem
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
