@@ -1,3 +1,4 @@
+import EventLoop
 import Forwarding
 
 /// Takes requests back from the links of one pool when a reload has led them elsewhere: those that a pause has kept from being sent, and
@@ -7,7 +8,7 @@ public final class LinkRecall {
     private static let patienceMilliseconds = 2000
 
     private unowned let pool: UpstreamPool
-    private var links: [ObjectIdentifier: (link: UpstreamLink, endsBlocking: Bool, since: Int)] = [:]
+    private var links: [ObjectKey: (link: UpstreamLink, endsBlocking: Bool, since: Int)] = [:]
     private var unblockings: [Unblocking] = []
     private var isOpeningMessenger = false
 
@@ -15,9 +16,9 @@ public final class LinkRecall {
 
     /// - Parameter endsBlocking: whether a blocking command on `link` belongs elsewhere now.
     public func add(_ link: UpstreamLink, endsBlocking: Bool) {
-        guard endsBlocking || link.heldBackBytes > 0 && links[ObjectIdentifier(link)] == nil else { return }
+        guard endsBlocking || link.heldBackBytes > 0 && links[ObjectKey(link)] == nil else { return }
         if links.isEmpty { pool.loop.atTurnEnd { [self] in proceed() } }
-        links[ObjectIdentifier(link)] = (link, endsBlocking, pool.loop.nowMilliseconds)
+        links[ObjectKey(link)] = (link, endsBlocking, pool.loop.nowMilliseconds)
     }
 
     func proceed() {

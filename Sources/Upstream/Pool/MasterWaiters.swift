@@ -1,3 +1,5 @@
+import EventLoop
+
 /// A client or task that waits for a master, on one loop.
 public protocol MasterWaiter: AnyObject {
     /// A master may be reachable (again): try.
@@ -9,7 +11,7 @@ public protocol MasterWaiter: AnyObject {
 /// Those who wait for the master of one pool, or for a link to it.
 public final class MasterWaiters {
     private unowned let pool: UpstreamPool
-    private var waiters = [ObjectIdentifier: any MasterWaiter](minimumCapacity: 8)
+    private var waiters = [ObjectKey: any MasterWaiter](minimumCapacity: 8)
     private var isWakingDue = false
 
     init(_ pool: UpstreamPool) { self.pool = pool }
@@ -17,9 +19,9 @@ public final class MasterWaiters {
     var count: Int { waiters.count }
     /// Without the proxy's own tasks, such as the cache's listener.
     var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) } }
-    public func add(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = waiter }
-    func contains(_ waiter: any MasterWaiter) -> Bool { waiters[ObjectIdentifier(waiter)] != nil }
-    public func remove(_ waiter: any MasterWaiter) { waiters[ObjectIdentifier(waiter)] = nil }
+    public func add(_ waiter: any MasterWaiter) { waiters[ObjectKey(waiter)] = waiter }
+    func contains(_ waiter: any MasterWaiter) -> Bool { waiters[ObjectKey(waiter)] != nil }
+    public func remove(_ waiter: any MasterWaiter) { waiters[ObjectKey(waiter)] = nil }
 
     /// Lets them try again.
     func wake() {

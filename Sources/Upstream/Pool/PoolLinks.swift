@@ -13,7 +13,7 @@ public final class PoolLinks {
 
     private unowned let pool: UpstreamPool
     /// Settled or not.
-    private(set) var all: [ObjectIdentifier: UpstreamLink] = [:]
+    private(set) var all: [ObjectKey: UpstreamLink] = [:]
     private(set) var settlingCount = 0
     /// The number of links that have settled since the route was opened.
     private var settledCount = 0
@@ -103,7 +103,7 @@ public final class PoolLinks {
         handshake.introducer = pool.users.introducer(of: state.identity)
         let link = UpstreamLink(pool, route, handshake, carrying: state, owner: owner)
         link.isForAccessCheck = isForAccessCheck
-        all[ObjectIdentifier(link)] = link
+        all[ObjectKey(link)] = link
         pool.census.addLinks(1)
         pool.counters.linksOpened += 1
         return link
@@ -165,7 +165,7 @@ public final class PoolLinks {
     /// Removes a link that has ended. After one that did not settle, the next attempt is left to the sweep, because it could fail at once again.
     func forget(_ link: UpstreamLink, wasSettling: Bool) {
         if wasSettling { settlingCount -= 1 }
-        if all.removeValue(forKey: ObjectIdentifier(link)) != nil { pool.census.addLinks(-1) }
+        if all.removeValue(forKey: ObjectKey(link)) != nil { pool.census.addLinks(-1) }
     }
 
     func settingsChanged() { areRefused = false }

@@ -18,7 +18,7 @@ public final class WriteConfirmation: TurnEndWorker {
     private var isAsking = false
     private var isDue = false
     /// The links that wait for a round or a replica.
-    private var waiting: [ObjectIdentifier: ConfirmedLink] = [:]
+    private var waiting: [ObjectKey: ConfirmedLink] = [:]
     /// The links that have ended and wait for their marker, by ticket.
     private var settling: [Int: ConfirmedLink] = [:]
     private var lastSettlement = 0
@@ -66,7 +66,7 @@ public final class WriteConfirmation: TurnEndWorker {
 
     func ask(_ request: ConfirmationRequest) { pool.context.events?.ask(request, about: pool) }
 
-    func note(_ link: ConfirmedLink, isWaiting: Bool) { waiting[ObjectIdentifier(link)] = isWaiting ? link : nil }
+    func note(_ link: ConfirmedLink, isWaiting: Bool) { waiting[ObjectKey(link)] = isWaiting ? link : nil }
 
     func settle(_ link: ConfirmedLink, _ marker: Marker, linkID: Int?, generation: UInt64) {
         lastSettlement += 1
