@@ -21,7 +21,7 @@
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
 #                   then make write-histories;
-#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000)
+#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000), and 400 storms (STORMS=2000)
 # make write-histories   confirmed writes through crashes, freezes and partitions, behind sentinels and in a cluster: none is lost, doubled or
 #                   reordered (root, or user namespaces; HISTORIES='--seed 7 --repeat 3', PROGRAM=/path/to/mastergate, REDIS_SERVER)
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
@@ -146,7 +146,7 @@ build-tests = began=$$(date +%s) \
     && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) swift build --build-tests \
     && echo "the build took $$(($$(date +%s) - began)) s"
 
-test: $(if $(MODULES),libraries python,dependencies)
+test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(MODULES)),dependencies)
 	@$(call build-tests,$(MODULES))
 	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY))
 
@@ -207,7 +207,7 @@ soak: dependencies build
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
 	$(MAKE) write-histories
 	swift build --build-tests
-	LONG_TESTS=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
+	LONG_TESTS=1 SWIFT_DETERMINISTIC_HASHING=1 STORMS=$(or $(STORMS),400) SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
 
 write-histories: dependencies $(BUILT)
 	@$(call provide,ip,iproute2)

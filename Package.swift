@@ -160,7 +160,12 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
             ]),
         tests("WatchTests", ["Watch", "Sentinel", "RESP"]),
-        tests("SimulationTests", ["Sentinel", "Routing", "Cache", "Forwarding", "RESP", "Bytes", "TestSupport"]),
+        tests(
+            "SimulationTests",
+            [
+                "Proxy", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Settings", "Observability", "Sentinel", "Routing", "Cache",
+                "Forwarding", "LocalCluster", "RESP", "Bytes", "TestSupport", .product(name: "Logging", package: "swift-log"),
+            ]),
         tests(
             "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes", "TestSupport"],
             exclude: ["Webdis/corpus.jsonl", "Webdis/configs"]),

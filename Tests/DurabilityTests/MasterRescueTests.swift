@@ -3,22 +3,6 @@ import Durability
 import Testing
 
 @Suite("The rescue of confirmed writes") struct MasterRescueTests {
-    private static let seeds: Range<UInt64> = 0..<30
-
-    @Test("one failover keeps every acknowledged write, for any number of instances", arguments: RescueWorld.Fault.allCases)
-    func simulated(fault: RescueWorld.Fault) {
-        for seed in Self.seeds { #expect(RescueWorld(seed: seed, rule: .whole).play(fault) == nil, "seed \(seed)") }
-    }
-
-    @Test("each part of the rescue is needed") func weakened() {
-        let weaker: [(RescueWorld.Rule, RescueWorld.Fault)] = [
-            (.noRescue, .stalePromotion), (.noRescue, .oldSnapshot), (.noFence, .oldSnapshot), (.waitForLoading, .longLoading),
-        ]
-        for (rule, fault) in weaker {
-            #expect(Self.seeds.contains { RescueWorld(seed: $0, rule: rule).play(fault)?.contains("lost") == true }, "\(rule), \(fault)")
-        }
-    }
-
     /// Has confirmed offset 100 of the stream `a`, at the time 0.
     private final class Instance {
         private let other = Endpoint(host: "other", port: 1)

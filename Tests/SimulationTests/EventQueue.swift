@@ -10,7 +10,7 @@ extension SeededGenerator {
 /// Future events, ordered by time; at the same time, the one added first comes first. A binary heap.
 struct EventQueue<Event> {
     private struct Entry {
-        var key: Int
+        var key: (time: Int, sequence: Int)
         var event: Event
     }
 
@@ -18,8 +18,7 @@ struct EventQueue<Event> {
     private var sequence = 0
 
     mutating func put(_ event: Event, at time: Int) {
-        // Times are below 2^20 and sequence numbers below 2^40, so a single comparison orders both.
-        entries.append(Entry(key: time << 40 | sequence, event: event))
+        entries.append(Entry(key: (time, sequence), event: event))
         sequence += 1
         var child = entries.count - 1
         while child > 0, entries[child].key < entries[(child - 1) / 2].key {
@@ -30,15 +29,15 @@ struct EventQueue<Event> {
 
     /// Removes the next event, unless it is due after `limit`.
     mutating func take(until limit: Int = .max) -> (time: Int, event: Event)? {
-        guard let first = entries.first, first.key >> 40 <= limit else { return nil }
+        guard let first = entries.first, first.key.time <= limit else { return nil }
         let last = entries.removeLast()
-        guard !entries.isEmpty else { return (first.key >> 40, first.event) }
+        guard !entries.isEmpty else { return (first.key.time, first.event) }
         entries[0] = last
         var parent = 0
         while true {
             var least = parent
             for child in [2 * parent + 1, 2 * parent + 2] where child < entries.count && entries[child].key < entries[least].key { least = child }
-            guard least != parent else { return (first.key >> 40, first.event) }
+            guard least != parent else { return (first.key.time, first.event) }
             entries.swapAt(parent, least)
             parent = least
         }

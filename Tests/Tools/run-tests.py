@@ -34,7 +34,11 @@ SERVER_TARGET = "IntegrationTests"
 # These use sockets and timers, though no server. Their tests run one after another: they share the umask, and a child of one would keep the
 # sockets of another open.
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
-LONGEST_GROUPS = ("SimulationTests", "CleanLink")
+# Each of its suites is a job, so that they share the cores and the short ones report first.
+SIMULATION_TARGET = "SimulationTests"
+# This one starts servers, which the lowest priority would starve.
+REAL_SENTINELS = "SimulationTests.RealSentinelTests"
+LONGEST_GROUPS = ("StormTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
@@ -86,16 +90,17 @@ def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
         target = test.partition(".")[0]
         if target == SERVER_TARGET and any(word in test for word in skipped):
             continue
-        groups[test.rpartition("/")[0] if target == SERVER_TARGET else target].append(test)
+        groups[test.rpartition("/")[0] if target in (SERVER_TARGET, SIMULATION_TARGET) else target].append(test)
     jobs = []
     # The longest first.
     for group, tests in sorted(groups.items(), key=lambda item: not any(name in item[0] for name in LONGEST_GROUPS)):
         if not group.startswith(SERVER_TARGET):
-            is_timed = group in TIMED_TARGETS
+            is_timed = group in TIMED_TARGETS or group == REAL_SENTINELS
             serial = ["--no-parallel"] if is_timed else []
             # A simulation repeats exactly only if dictionaries have the same order in every process.
-            ordered = ["env", "SWIFT_DETERMINISTIC_HASHING=1"] if group == "SimulationTests" else []
-            jobs.append(swift_job(group, ordered + runner + serial, [group + "."], len(tests), Kind.WAITING if is_timed else Kind.COMPUTING))
+            ordered = ["env", "SWIFT_DETERMINISTIC_HASHING=1"] if group.startswith(SIMULATION_TARGET) else []
+            patterns = tests if group.startswith(SIMULATION_TARGET) else [group + "."]
+            jobs.append(swift_job(group, ordered + runner + serial, patterns, len(tests), Kind.WAITING if is_timed else Kind.COMPUTING))
             continue
         suite = re.split("[./]", group)[-1]
         part_count = -(-len(tests) // TESTS_PER_JOB)

@@ -1,0 +1,93 @@
+import Bytes
+import RESP
+
+/// A connection of a server, sentinel or client of the model. It reads and writes whole values of RESP2.
+final class ModelConnection {
+    let end: WireEnd
+    var valueArrived: (ReplyValue) -> Void = { _ in }
+    private(set) var channels: [String] = []
+    /// The commands since MULTI; nil outside of a transaction.
+    var transaction: [[String]]?
+    var hasTransactionFailed = false
+    /// The length of each watched list at its WATCH.
+    var watched: [String: Int] = [:]
+    /// The parts of a sentinel's report, which may change between two commands.
+    var toldEpoch: UInt64 = 0
+    var toldMaster: Endpoint?
+    var id = 0
+    /// CLIENT REPLY OFF.
+    var isSilent = false
+    /// While it is set, no further command is read.
+    var isBlocked = false
+    private var input = ReplyStream(bytesMax: 1 << 20)
+
+    init(_ end: WireEnd, in process: ModelProcess) {
+        self.end = end
+        end.becameReadable = { process.perform { self.read() } }
+    }
+
+    var isOpen: Bool { !end.isClosed }
+
+    func send(_ value: ReplyValue, read: @escaping () -> Void = {}) {
+        if !isSilent { end.send(value.encoded, read: read) }
+    }
+
+    func subscribe(to names: some Sequence<String>) {
+        for name in names {
+            channels.append(name)
+            send(.array([.bulk("subscribe"), .bulk(name), .integer(Int64(channels.count))]))
+        }
+    }
+
+    func publish(_ message: String, on channel: String) {
+        if channels.contains(channel) { send(.bulks(["message", channel, message])) }
+    }
+
+    /// Goes on reading after `finish`, unless that blocks it again.
+    func unblock(after finish: () -> Void) {
+        isBlocked = false
+        finish()
+        read()
+    }
+
+    private func read() {
+        do {
+            while isOpen, !isBlocked {
+                if let value = try input.next() {
+                    valueArrived(value)
+                    continue
+                }
+                guard !end.received.isEmpty else { return }
+                guard case .bytes(let bytes, _) = end.received.removeFirst() else { return end.close() }
+                bytes.withUnsafeBytes { input.append($0) }
+            }
+        } catch {
+            preconditionFailure("Cannot read what the proxy has sent: \(error)")
+        }
+    }
+}
+
+extension ReplyValue {
+    static let ok = ReplyValue.simpleString("OK")
+
+    static func bulk(_ text: String) -> ReplyValue { .bulkString(Array(text.utf8)) }
+
+    static func bulks(_ texts: [String]) -> ReplyValue { .array(texts.map(bulk)) }
+
+    static func record(_ fields: [(String, String)]) -> ReplyValue { bulks(fields.flatMap { [$0.0, $0.1] }) }
+
+    /// The words of a command.
+    var words: [String] { elements?.compactMap(\.text) ?? [] }
+
+    var encoded: [UInt8] {
+        switch self {
+        case .simpleString(let text): Array("+\(text)\r\n".utf8)
+        case .error(let text): Array("-\(text)\r\n".utf8)
+        case .integer(let number): Array(":\(number)\r\n".utf8)
+        case .bulkString(let bytes): Array("$\(bytes.count)\r\n".utf8) + bytes + [13, 10]
+        case .array(let elements): elements.reduce(into: Array("*\(elements.count)\r\n".utf8)) { $0 += $1.encoded }
+        case .null: Array("*-1\r\n".utf8)
+        case .boolean, .number, .map: preconditionFailure("Cannot write \(self) in RESP2")
+        }
+    }
+}

@@ -1,0 +1,85 @@
+import Bytes
+
+/// The steps of the sentinel that leads a failover, one for each of its ticks.
+///
+///     selecting ──▶ promoting ──▶ awaitingPromotion ──▶ reconfiguring ──▶ +switch-master
+final class ModelFailover {
+    private enum Stage {
+        case selecting
+        case promoting(Endpoint)
+        case awaitingPromotion(Endpoint)
+        case reconfiguring(Endpoint, since: Int)
+    }
+
+    /// The leader learns from the replicas' INFO, once a second, that they follow the new master.
+    private static let reconfigurationMilliseconds = 1000
+
+    private unowned let leader: ModelSentinel
+    private let epoch: Int
+    private let beganAt: Int
+    /// Overrules the choice by offsets, as `replica-priority` does.
+    var preferred: Endpoint?
+    private var stage = Stage.selecting
+
+    init(_ leader: ModelSentinel, epoch: Int) {
+        self.leader = leader
+        self.epoch = epoch
+        beganAt = leader.network.timeline.now
+        leader.announce("+elected-leader", about: leader.master)
+        leader.announce("+failover-state-select-slave", about: leader.master)
+    }
+
+    var promoted: Endpoint? { if case .reconfiguring(let replica, _) = stage { replica } else { nil } }
+
+    static func bestReplica(of leader: ModelSentinel) -> Endpoint? {
+        let offsets = leader.replicas.compactMap { endpoint -> (Endpoint, Int)? in
+            guard let server = leader.server(at: endpoint), !leader.isDown(endpoint), !server.isMaster, !server.isLoading else { return nil }
+            let linkDownMilliseconds = server.source == nil ? server.linkDownSince.map { leader.network.timeline.now - $0 } ?? 0 : 0
+            guard linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master) else { return nil }
+            return (endpoint, server.data.offset)
+        }
+        return offsets.max { $0.1 < $1.1 }?.0
+    }
+
+    func step() {
+        let now = leader.network.timeline.now
+        if promoted == nil, now - beganAt > ModelSentinel.failoverTimeoutMilliseconds { return abort("-failover-abort-slave-timeout") }
+        switch stage {
+        case .selecting:
+            guard let replica = preferred ?? Self.bestReplica(of: leader) else { return abort("-failover-abort-no-good-slave") }
+            leader.announce("+selected-slave", about: replica)
+            leader.announce("+failover-state-send-slaveof-noone", about: replica)
+            stage = .promoting(replica)
+        case .promoting(let replica):
+            guard let server = leader.server(at: replica) else { return }
+            server.follow(nil)
+            leader.announce("+failover-state-wait-promotion", about: replica)
+            stage = .awaitingPromotion(replica)
+        case .awaitingPromotion(let replica):
+            guard leader.server(at: replica)?.isMaster == true else { return }
+            leader.configEpoch = epoch
+            stage = .reconfiguring(replica, since: now)
+            leader.announce("-role-change", about: replica, " new reported role is master")
+            leader.announce("+promoted-slave", about: replica)
+            leader.announce("+failover-state-reconf-slaves", about: leader.master)
+            for other in leader.replicas where other != replica {
+                leader.server(at: other)?.follow(replica)
+                leader.announce("+slave-reconf-sent", about: other)
+            }
+            leader.sendHello()
+        case .reconfiguring(let replica, let since):
+            guard now - since >= Self.reconfigurationMilliseconds else { return }
+            for other in leader.replicas where other != replica && leader.server(at: other)?.master == replica {
+                leader.announce("+slave-reconf-inprog", about: other)
+                leader.announce("+slave-reconf-done", about: other)
+            }
+            leader.announce("+failover-end", about: leader.master)
+            leader.switchMaster(to: replica)
+        }
+    }
+
+    private func abort(_ event: String) {
+        leader.announce(event, about: leader.master)
+        leader.failover = nil
+    }
+}

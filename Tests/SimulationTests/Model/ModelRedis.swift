@@ -1,0 +1,173 @@
+import Bytes
+import RESP
+import Sentinel
+
+/// A Redis server, as far as a failover goes: its life, its role, and a stream of writes that replicas copy with a delay.
+/// ``RedisCommands`` answers its clients.
+final class ModelRedis: ModelListener {
+    /// The data, and their place in the history of replication.
+    struct Dataset {
+        var lists: [String: [String]] = [:]
+        /// The markers of confirmed writes, which are keys with nothing but a time of expiry.
+        var expiries: [String: Int64] = [:]
+        var historyID = ""
+        var offset = 0
+        /// The history that this one continues, and its last offset.
+        var former: (id: String, offset: Int)?
+    }
+
+    static let usualPort: UInt16 = 6379
+
+    let host: ModelHost
+    let port = ModelRedis.usualPort
+    let network: ModelNetwork
+    private(set) var process: ModelProcess
+    private(set) var runID = ""
+    private(set) var startedAt = 0
+    var data = Dataset()
+    /// The server that it is told to follow; nil for a master.
+    private(set) var master: Endpoint?
+    /// The server that it is in sync with.
+    private(set) weak var source: ModelRedis?
+    private(set) var linkDownSince: Int?
+    var lagMilliseconds = 1
+    var fullSyncMilliseconds = 300
+    /// CLIENT PAUSE, which makes replicas wait too.
+    var pausedUntil = 0
+    var writesPausedUntil = 0
+    /// Subcommands of CLIENT that the ACL forbids.
+    var forbidden: Set<String> = []
+    /// Called for each write of a client.
+    var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
+    /// Called when a client reads an answer to ROLE, with the time at which it was given.
+    var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int) -> Void = { _, _ in }
+    private(set) var acceptedCount = 0
+    /// All claims that were published here.
+    private(set) var hellos: Set<MasterClaim> = []
+    private var loadsUntil = 0
+    private var sourceRunID = ""
+    private var syncBeganAt: Int?
+    private var connections: [ModelConnection] = []
+
+    init(_ network: ModelNetwork, _ host: ModelHost, following master: Endpoint?) {
+        self.network = network
+        self.host = host
+        self.master = master
+        process = ModelProcess(network.timeline)
+        boot()
+    }
+
+    private var timeline: Timeline { network.timeline }
+    var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
+    var isMaster: Bool { master == nil }
+    var isPaused: Bool { timeline.now < pausedUntil }
+    var isLoading: Bool { timeline.now < loadsUntil }
+    var replicas: [ModelRedis] { network.servers.filter { $0.source === self && $0.sourceRunID == runID } }
+    var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
+
+    func accept(_ end: WireEnd) {
+        let connection = ModelConnection(end, in: process)
+        connection.valueArrived = { [unowned self, unowned connection] in RedisCommands(server: self, connection: connection).answer($0.words) }
+        connections = openConnections + [connection]
+        acceptedCount += 1
+        connection.id = acceptedCount
+    }
+
+    func crash() {
+        timeline.note("\(host.label) crashes")
+        process.end()
+        source = nil
+        disconnectClients()
+    }
+
+    /// Starts a new process with the former role, and with `snapshot` or no data.
+    func restart(from snapshot: Dataset? = nil, loadingFor milliseconds: Int = 0) {
+        if process.isAlive { crash() }
+        timeline.note("\(host.label) restarts")
+        process = ModelProcess(timeline)
+        data = snapshot ?? Dataset()
+        loadsUntil = timeline.now + milliseconds
+        pausedUntil = 0
+        writesPausedUntil = 0
+        boot()
+    }
+
+    /// Does what a sentinel does: REPLICAOF, and then CLIENT KILL unless `keepingClients`.
+    func follow(_ endpoint: Endpoint?, keepingClients: Bool = false) {
+        guard endpoint != master else { return }
+        timeline.note("\(host.label) follows \(endpoint.map { "\($0)" } ?? "no one")")
+        master = endpoint
+        dropLink()
+        syncBeganAt = nil
+        if endpoint == nil { beginHistory() }
+        if !keepingClients { disconnectClients() }
+    }
+
+    /// Adds `byteCount` to the stream that the replicas copy.
+    func propagate(_ byteCount: Int) {
+        guard isMaster else { return }
+        data.offset += byteCount
+        for replica in replicas { replica.copy(from: self) }
+    }
+
+    func publishHello(from sentinel: ModelSentinel, _ claim: MasterClaim) {
+        let sender = "\(sentinel.endpoint.host),\(sentinel.port),\(sentinel.runID),\(sentinel.currentEpoch)"
+        let hello = "\(sender),\(ModelSentinel.masterName),\(claim.endpoint.host),\(claim.endpoint.port),\(claim.epoch)"
+        hellos.insert(claim)
+        for connection in openConnections { connection.publish(hello, on: "__sentinel__:hello") }
+        propagate(hello.utf8.count)
+    }
+
+    func dropLink() {
+        if source.take() != nil { linkDownSince = timeline.now }
+    }
+
+    private func boot() {
+        runID = timeline.newID()
+        startedAt = timeline.now
+        linkDownSince = nil
+        syncBeganAt = nil
+        if isMaster || data.historyID.isEmpty { beginHistory() }
+        process.every(50) { [unowned self] in keepLink() }
+    }
+
+    private func beginHistory() {
+        data.former = data.historyID.isEmpty ? nil : (data.historyID, data.offset)
+        data.historyID = timeline.newID()
+    }
+
+    private func disconnectClients() {
+        for connection in openConnections { connection.end.close() }
+    }
+
+    private func keepLink() {
+        guard let master, !isLoading else { return }
+        guard let found = network.server(at: master, from: host), found.isMaster, !found.isLoading, !found.isPaused else {
+            // A master that only stands still keeps its connections.
+            let isLinked = source.map { $0.runID == sourceRunID && $0.process.isAlive && $0.isMaster && $0.host.side == host.side } ?? false
+            if !isLinked { dropLink() }
+            syncBeganAt = nil
+            return
+        }
+        if found !== source || found.runID != sourceRunID {
+            dropLink()
+            let shared = found.data.former.flatMap { $0.id == data.historyID ? $0.offset : nil }
+            let continues = data.historyID == found.data.historyID || data.offset <= shared ?? -1
+            let beganAt = syncBeganAt ?? timeline.now
+            syncBeganAt = beganAt
+            guard continues || timeline.now - beganAt >= fullSyncMilliseconds else { return }
+            source = found
+            sourceRunID = found.runID
+            syncBeganAt = nil
+            data = found.data
+        }
+        if data.offset < found.data.offset { copy(from: found) }
+    }
+
+    private func copy(from master: ModelRedis) {
+        guard master.host.side == host.side else { return }
+        process.after(lagMilliseconds) { [unowned self, copied = master.data] in
+            if source === master, copied.historyID == data.historyID, copied.offset > data.offset { data = copied }
+        }
+    }
+}

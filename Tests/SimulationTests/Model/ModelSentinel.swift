@@ -1,0 +1,211 @@
+import Bytes
+import RESP
+import Sentinel
+
+/// A sentinel of the master `mymaster`: it pings, gossips by hellos, votes, and corrects the roles of servers. ``ModelFailover`` is its
+/// part as a leader, and ``SentinelCommands`` answers its clients.
+final class ModelSentinel: ModelListener {
+    static let masterName = "mymaster"
+    static let failoverTimeoutMilliseconds = 3000
+    private static let helloMilliseconds = 2000
+    /// How long a server may have a wrong role before it is corrected: four hellos.
+    private static let correctionMilliseconds = 8000
+
+    let host: ModelHost
+    let port: UInt16 = 26379
+    let network: ModelNetwork
+    let runID: String
+    let quorum: Int
+    let downAfterMilliseconds: Int
+    private(set) var process: ModelProcess
+    private(set) var master: Endpoint
+    private(set) var replicas: [Endpoint] = []
+    var configEpoch = 0
+    private(set) var currentEpoch = 0
+    private(set) var isObjectivelyDown = false
+    /// The failover that it leads.
+    var failover: ModelFailover?
+    /// What it tells its clients in place of the truth. To the other sentinels it stays honest.
+    var lie: MasterClaim?
+    /// Called when a client has read a whole report, with the time at which it was given.
+    var reportWasRead: (_ claim: MasterClaim, _ answeredAt: Int) -> Void = { _, _ in }
+    private var down: [Endpoint] = []
+    private var answeredAt: [Endpoint: Int] = [:]
+    private var wrongSince: [Endpoint: Int] = [:]
+    private var votedEpoch = 0
+    private var nextElectionAt = 0
+    private var connections: [ModelConnection] = []
+
+    init(_ network: ModelNetwork, _ host: ModelHost, master: Endpoint, quorum: Int, downAfterMilliseconds: Int) {
+        self.network = network
+        self.host = host
+        self.master = master
+        self.quorum = quorum
+        self.downAfterMilliseconds = downAfterMilliseconds
+        runID = network.timeline.newID()
+        process = ModelProcess(network.timeline)
+        boot()
+    }
+
+    private var timeline: Timeline { network.timeline }
+    var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
+    var peers: [ModelSentinel] { network.sentinels.filter { $0 !== self } }
+    /// The leader names the promoted replica before it switches to it.
+    var namedMaster: Endpoint { failover?.promoted ?? master }
+    var claim: MasterClaim { lie ?? MasterClaim(namedMaster, epoch: UInt64(configEpoch)) }
+
+    func server(at endpoint: Endpoint) -> ModelRedis? { network.server(at: endpoint, from: host) }
+    func reaches(_ peer: ModelSentinel) -> Bool { peer.process.isRunning && peer.host.side == host.side }
+    func isDown(_ server: Endpoint) -> Bool { down.contains(server) }
+    func silence(of server: Endpoint) -> Int { timeline.now - answeredAt[server, default: timeline.now] }
+
+    func accept(_ end: WireEnd) {
+        let connection = ModelConnection(end, in: process)
+        connection.valueArrived = { [unowned self, unowned connection] in SentinelCommands(sentinel: self, connection: connection).answer($0.words) }
+        connections = connections.filter(\.isOpen) + [connection]
+    }
+
+    func crash() {
+        timeline.note("\(host.label) crashes")
+        process.end()
+        for connection in connections { connection.end.close() }
+    }
+
+    /// Starts a new process with what the former one has written to its configuration file.
+    func restart() {
+        if process.isAlive { crash() }
+        timeline.note("\(host.label) restarts")
+        process = ModelProcess(timeline)
+        reset(to: namedMaster)
+        boot()
+    }
+
+    /// Forgets its epochs, as after SENTINEL REMOVE and MONITOR, or with a configuration file from the first day.
+    func monitorAnew(_ endpoint: Endpoint) {
+        timeline.note("\(host.label) monitors \(endpoint) anew")
+        reset(to: endpoint)
+        configEpoch = 0
+    }
+
+    func announce(_ event: String, _ details: String) {
+        timeline.note("\(host.label) \(event) \(details)")
+        for connection in connections { connection.publish(details, on: event) }
+    }
+
+    func announce(_ event: String, about server: Endpoint, _ suffix: String = "") {
+        let ofMaster = "\(Self.masterName) \(master.host) \(master.port)"
+        announce(event, (server == master ? "master \(ofMaster)" : "slave \(server) \(server.host) \(server.port) @ \(ofMaster)") + suffix)
+    }
+
+    /// Begins a failover in a new epoch. A forced one needs no votes.
+    func beginFailover(isForced: Bool) {
+        learn(epoch: currentEpoch + 1)
+        announce("+try-failover", about: master)
+        let voters = isForced ? [self] : [self] + peers.filter(reaches)
+        let votes = voters.count { $0.vote(for: self, epoch: currentEpoch) }
+        guard isForced || votes >= max(quorum, (peers.count + 1) / 2 + 1) else { return announce("-failover-abort-not-elected", about: master) }
+        failover = ModelFailover(self, epoch: currentEpoch)
+    }
+
+    /// Does what SENTINEL FAILOVER does, unless it leads one already.
+    func forceFailover() {
+        process.perform { [self] in if failover == nil { beginFailover(isForced: true) } }
+    }
+
+    func switchMaster(to successor: Endpoint) {
+        announce("+switch-master", "\(Self.masterName) \(master.host) \(master.port) \(successor.host) \(successor.port)")
+        reset(to: successor)
+    }
+
+    func sendHello() {
+        let claim = namedMaster
+        for server in ([master] + replicas).compactMap(server) { server.publishHello(from: self, MasterClaim(claim, epoch: UInt64(configEpoch))) }
+        for peer in peers where peer.host.side == host.side {
+            peer.process.after(1) { [unowned self, current = currentEpoch, epoch = configEpoch] in
+                peer.learn(epoch: current)
+                peer.heard(of: claim, epoch: epoch, from: self)
+            }
+        }
+    }
+
+    private func boot() {
+        process.after(timeline.random.number(0...99)) { [unowned self] in
+            process.every(100) { [unowned self] in tick() }
+            process.every(Self.helloMilliseconds) { [unowned self] in sendHello() }
+        }
+    }
+
+    private func reset(to successor: Endpoint) {
+        replicas = (replicas + [master]).filter { $0 != successor }
+        master = successor
+        failover = nil
+        isObjectivelyDown = false
+        down = []
+        answeredAt = [:]
+        wrongSince = [:]
+        nextElectionAt = 0
+    }
+
+    private func tick() {
+        for replica in server(at: master)?.replicas ?? [] where !replicas.contains(replica.endpoint) {
+            replicas.append(replica.endpoint)
+            announce("+slave", about: replica.endpoint)
+        }
+        for endpoint in [master] + replicas { ping(endpoint) }
+        let agreeing = isDown(master) ? 1 + peers.count { reaches($0) && $0.master == master && $0.isDown(master) } : 0
+        if isObjectivelyDown != (agreeing >= quorum) {
+            isObjectivelyDown.toggle()
+            announce(isObjectivelyDown ? "+odown" : "-odown", about: master, isObjectivelyDown ? " #quorum \(agreeing)/\(quorum)" : "")
+        }
+        if let failover { return failover.step() }
+        if isObjectivelyDown, timeline.now >= nextElectionAt { return beginFailover(isForced: false) }
+        correctRoles()
+    }
+
+    private func ping(_ endpoint: Endpoint) {
+        let found = server(at: endpoint)
+        if found != nil || answeredAt[endpoint] == nil { answeredAt[endpoint] = timeline.now }
+        let isMisplaced = endpoint == master ? found?.isMaster == false : found.map { $0.master != master } ?? false
+        wrongSince[endpoint] = isMisplaced ? wrongSince[endpoint] ?? timeline.now : nil
+        // A master that stays a replica counts as down too.
+        let isDemoted =
+            endpoint == master && timeline.now - (wrongSince[endpoint] ?? timeline.now) > downAfterMilliseconds + Self.correctionMilliseconds
+        let isSilent = silence(of: endpoint) > downAfterMilliseconds || isDemoted
+        guard isSilent != isDown(endpoint) else { return }
+        down = isSilent ? down + [endpoint] : down.filter { $0 != endpoint }
+        announce(isSilent ? "+sdown" : "-sdown", about: endpoint)
+    }
+
+    private func correctRoles() {
+        guard server(at: master)?.isMaster == true else { return }
+        for endpoint in replicas where timeline.now - (wrongSince[endpoint] ?? timeline.now) > Self.correctionMilliseconds {
+            guard let server = server(at: endpoint) else { continue }
+            announce(server.isMaster ? "+convert-to-slave" : "+fix-slave-config", about: endpoint)
+            server.follow(master)
+        }
+    }
+
+    private func learn(epoch: Int) {
+        guard epoch > currentEpoch else { return }
+        currentEpoch = epoch
+        announce("+new-epoch", "\(epoch)")
+    }
+
+    private func vote(for candidate: ModelSentinel, epoch: Int) -> Bool {
+        learn(epoch: epoch)
+        guard epoch == currentEpoch, epoch > votedEpoch else { return false }
+        votedEpoch = epoch
+        nextElectionAt = timeline.now + 2 * Self.failoverTimeoutMilliseconds + timeline.random.number(0...1000)
+        announce("+vote-for-leader", "\(candidate.runID) \(epoch)")
+        return true
+    }
+
+    private func heard(of claim: Endpoint, epoch: Int, from peer: ModelSentinel) {
+        guard epoch > configEpoch else { return }
+        configEpoch = epoch
+        guard claim != master else { return }
+        announce(
+            "+config-update-from", "sentinel \(peer.runID) \(peer.endpoint.host) \(peer.port) @ \(Self.masterName) \(master.host) \(master.port)")
+        switchMaster(to: claim)
+    }
+}

@@ -1,0 +1,177 @@
+import RESP
+
+/// Answers one client of a ``ModelRedis``: lists, transactions, markers, and what a watch asks.
+/// Replies as such are judged on real Redis.
+struct RedisCommands {
+    private static let loading = ReplyValue.error("LOADING Redis is loading the dataset in memory")
+    private static let readOnly = ReplyValue.error("READONLY You can't write against a read only replica.")
+    private static let writes: Set = ["RPUSH", "SET", "PEXPIRE", "PEXPIREAT", "ZADD", "ZREM", "ZREMRANGEBYSCORE"]
+
+    let server: ModelRedis
+    let connection: ModelConnection
+
+    func answer(_ words: [String]) {
+        let name = words[0].uppercased()
+        guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
+        if name == "SUBSCRIBE" { return connection.subscribe(to: words.dropFirst()) }
+        if let refusal = refusal(of: name) {
+            connection.hasTransactionFailed = connection.transaction != nil
+            return connection.send(refusal)
+        }
+        if connection.transaction != nil, name != "EXEC", name != "DISCARD" {
+            connection.transaction?.append(words)
+            return connection.send(.simpleString("QUEUED"))
+        }
+        if name == "WAIT", server.isMaster { return awaitReplicas(count: Int(words[1]) ?? 0, milliseconds: Int(words[2]) ?? 0) }
+        connection.send(run(words)) { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
+            if name == "ROLE" { server.roleWasRead(isMaster, now) }
+        }
+    }
+
+    private func isPostponed(_ name: String) -> Bool {
+        let mayWrite = Self.writes.contains(name) || name == "EXEC"
+        return server.isPaused || mayWrite && server.network.timeline.now < server.writesPausedUntil
+    }
+
+    private func refusal(of name: String) -> ReplyValue? {
+        let isWrite = Self.writes.contains(name)
+        if isWrite, !server.isMaster { return Self.readOnly }
+        return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT"].contains(name)) ? Self.loading : nil
+    }
+
+    /// Reads nothing more from the client until `condition` holds and `finish` has run.
+    private func block(until condition: @escaping () -> Bool, then finish: @escaping () -> Void) {
+        guard !condition() else { return finish() }
+        connection.isBlocked = true
+        server.process.after(1) {
+            guard connection.isOpen else { return }
+            guard condition() else { return block(until: condition, then: finish) }
+            connection.unblock(after: finish)
+        }
+    }
+
+    private func awaitReplicas(count: Int, milliseconds: Int) {
+        let (goal, timeline) = (server.data.offset, server.network.timeline)
+        let end = milliseconds > 0 ? timeline.now + milliseconds : .max
+        let acknowledging = { server.replicas.count { $0.data.offset >= goal } }
+        block(until: { acknowledging() >= count || timeline.now >= end }, then: { connection.send(.integer(Int64(acknowledging()))) })
+    }
+
+    private func runOnMarker(_ words: [String]) -> ReplyValue {
+        let (name, key) = (words[0].uppercased(), words[1])
+        let now = Int64(server.network.timeline.nowMicroseconds / 1000)
+        if name == "PEXPIRETIME" { return .integer(server.data.expiries[key] ?? -2) }
+        guard name == "SET" || server.data.expiries[key] != nil else { return .integer(0) }
+        let time = (words.last.flatMap { Int64($0) } ?? 0) + (name == "PEXPIRE" || words.contains("PX") ? now : 0)
+        server.data.expiries[key] = time > now ? time : nil
+        server.propagate(words.joined().utf8.count)
+        return name == "SET" ? .ok : .integer(1)
+    }
+
+    private func runOnClients(_ words: [String]) -> ReplyValue {
+        guard !server.forbidden.contains(words[1]) else { return .error("NOPERM this user has no permissions to run that command") }
+        switch words[1] {
+        case "ID": return .integer(Int64(connection.id))
+        case "REPLY": connection.isSilent = words[2] == "OFF"
+        case "UNPAUSE": server.writesPausedUntil = 0
+        case "PAUSE" where words.last == "WRITE": server.writesPausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)
+        case "PAUSE": server.pausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)
+        case "KILL" where words[2] == "TYPE":
+            let replicas = server.replicas
+            for replica in replicas { replica.dropLink() }
+            return .integer(Int64(replicas.count))
+        case "KILL":
+            let killed = server.openConnections.filter { "\($0.id)" == words[3] }
+            for other in killed { other.end.close() }
+            return .integer(Int64(killed.count))
+        case "SETNAME": break
+        default: return .error("ERR unknown subcommand '\(words[1])'")
+        }
+        return .ok
+    }
+
+    private func run(_ words: [String]) -> ReplyValue {
+        switch words[0].uppercased() {
+        case "RPUSH":
+            server.data.lists[words[1], default: []].append(words[2])
+            server.propagate(words.joined().utf8.count)
+            server.wrote(words[2], connection)
+            return .integer(Int64(length(of: words[1])))
+        case "LLEN": return .integer(Int64(length(of: words[1])))
+        case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? length(of: words[1])
+        case "UNWATCH": connection.watched = [:]
+        case "MULTI": connection.transaction = []
+        case "EXEC": return execute()
+        case "DISCARD":
+            guard connection.transaction != nil else { return .error("ERR DISCARD without MULTI") }
+            endTransaction()
+        case "PING": return connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""])
+        case "ECHO": return .bulk(words[1])
+        case "ROLE": return role
+        case "INFO": return .bulk(information)
+        case "CONFIG": return words.last == "min-replicas-to-write" ? .bulks([words[2], "0"]) : .array([])
+        case "SLOWLOG": return .array([])
+        case "SET", "PEXPIRE", "PEXPIREAT", "PEXPIRETIME": return runOnMarker(words)
+        // The index of markers, which only DBSIZE and RANDOMKEY need.
+        case "ZADD", "ZREM", "ZREMRANGEBYSCORE": return .integer(0)
+        case "CLIENT": return runOnClients(words.map { $0.uppercased() })
+        case "HELLO":
+            return .array([.bulk("server"), .bulk("redis"), .bulk("version"), .bulk("7.0.15"), .bulk("id"), .integer(Int64(connection.id))])
+        case "WAIT": return .error("ERR WAIT cannot be used with replica instances.")
+        case "SELECT": break
+        default: return .error("ERR unknown command '\(words[0])'")
+        }
+        return .ok
+    }
+
+    private func length(of key: String) -> Int { server.data.lists[key]?.count ?? 0 }
+
+    private func execute() -> ReplyValue {
+        guard let commands = connection.transaction else { return .error("ERR EXEC without MULTI") }
+        defer { endTransaction() }
+        if connection.hasTransactionFailed { return .error("EXECABORT Transaction discarded because of previous errors.") }
+        if case .error(let text)? = commands.lazy.compactMap({ refusal(of: $0[0].uppercased()) }).first {
+            return .error("EXECABORT Transaction discarded because of: \(text)")
+        }
+        guard connection.watched.allSatisfy({ length(of: $0.key) == $0.value }) else { return .null }
+        return .array(commands.map(run))
+    }
+
+    private func endTransaction() {
+        connection.transaction = nil
+        connection.hasTransactionFailed = false
+        connection.watched = [:]
+    }
+
+    private var role: ReplyValue {
+        let offset = ReplyValue.integer(Int64(server.data.offset))
+        guard let master = server.master else {
+            return .array([.bulk("master"), offset, .array(server.replicas.map { .bulks([$0.endpoint.host, "\($0.port)", "\($0.data.offset)"]) })])
+        }
+        return .array([
+            .bulk("slave"), .bulk(master.host), .integer(Int64(master.port)), .bulk(server.source == nil ? "connect" : "connected"), offset,
+        ])
+    }
+
+    /// All sections, whichever were asked for.
+    private var information: String {
+        let (data, now) = (server.data, server.network.timeline.now)
+        var lines = [
+            "redis_version:7.0.15", "redis_mode:standalone", "run_id:\(server.runID)", "uptime_in_seconds:\((now - server.startedAt) / 1000)",
+            "loading:\(server.isLoading ? 1 : 0)", "role:\(server.isMaster ? "master" : "slave")",
+        ]
+        if let master = server.master {
+            lines += ["master_host:\(master.host)", "master_port:\(master.port)", "master_link_status:\(server.source == nil ? "down" : "up")"]
+            lines += ["slave_repl_offset:\(data.offset)", "slave_priority:100"]
+            if server.source == nil { lines.append("master_link_down_since_seconds:\(server.linkDownSince.map { (now - $0) / 1000 } ?? -1)") }
+        }
+        lines.append("connected_slaves:\(server.replicas.count)")
+        for (index, replica) in server.replicas.enumerated() {
+            lines.append("slave\(index):ip=\(replica.endpoint.host),port=\(replica.port),state=online,offset=\(replica.data.offset),lag=0")
+        }
+        lines += ["master_replid:\(data.historyID)", "master_replid2:\(data.former?.id ?? String(repeating: "0", count: 40))"]
+        lines += ["master_repl_offset:\(data.offset)", "second_repl_offset:\(data.former.map { $0.offset + 1 } ?? -1)"]
+        if !data.lists.isEmpty { lines.append("db0:keys=\(data.lists.count),expires=0,avg_ttl=0") }
+        return lines.map { $0 + "\r\n" }.joined()
+    }
+}

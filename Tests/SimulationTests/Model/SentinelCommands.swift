@@ -1,0 +1,80 @@
+import Bytes
+import RESP
+import Sentinel
+
+/// Answers one client of a ``ModelSentinel``.
+struct SentinelCommands {
+    let sentinel: ModelSentinel
+    let connection: ModelConnection
+
+    func answer(_ words: [String]) {
+        switch words[0].uppercased() {
+        case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())
+        case "PING": connection.send(connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""]))
+        case "CLIENT": connection.send(.ok)
+        case "INFO": connection.send(.bulk("# Sentinel\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\n"))
+        case "SENTINEL": answer(subcommand: words[1].uppercased())
+        default: connection.send(.error("ERR unknown command '\(words[0])'"))
+        }
+    }
+
+    private func answer(subcommand: String) {
+        if subcommand == "MASTER" { connection.toldEpoch = sentinel.claim.epoch }
+        if subcommand == "GET-MASTER-ADDR-BY-NAME" { connection.toldMaster = sentinel.claim.endpoint }
+        let told = connection.toldMaster.map { MasterClaim($0, epoch: connection.toldEpoch) }
+        connection.send(reply(to: subcommand)) { [sentinel, now = sentinel.network.timeline.now] in
+            // A watch asks for the peers last.
+            if subcommand == "SENTINELS", let told { sentinel.reportWasRead(told, now) }
+        }
+    }
+
+    private func reply(to subcommand: String) -> ReplyValue {
+        switch subcommand {
+        case "MYID": .bulk(sentinel.runID)
+        case "MASTER": master
+        case "GET-MASTER-ADDR-BY-NAME": .bulks([sentinel.claim.endpoint.host, "\(sentinel.claim.endpoint.port)"])
+        case "REPLICAS": .array((sentinel.replicas + (sentinel.lie.map { [$0.endpoint] } ?? [])).map(replica))
+        case "SENTINELS": .array(sentinel.peers.map(peer))
+        case "FAILOVER": forceFailover()
+        default: .error("ERR unknown subcommand '\(subcommand)'")
+        }
+    }
+
+    private func forceFailover() -> ReplyValue {
+        guard sentinel.failover == nil else { return .error("INPROG Failover already in progress") }
+        guard ModelFailover.bestReplica(of: sentinel) != nil else { return .error("NOGOODSLAVE No suitable replica to promote") }
+        sentinel.beginFailover(isForced: true)
+        return .ok
+    }
+
+    private func fields(of endpoint: Endpoint, flags: [String]) -> [(String, String)] {
+        let server = sentinel.server(at: endpoint)
+        let allFlags = (sentinel.isDown(endpoint) ? ["s_down"] : []) + flags + (server == nil ? ["disconnected"] : [])
+        return [
+            ("ip", endpoint.host), ("port", "\(endpoint.port)"), ("runid", server?.runID ?? "unknown"), ("flags", allFlags.joined(separator: ",")),
+            ("last-ping-sent", server == nil ? "\(sentinel.silence(of: endpoint))" : "0"),
+            ("last-ok-ping-reply", "\(sentinel.silence(of: endpoint))"),
+            ("down-after-milliseconds", "\(sentinel.downAfterMilliseconds)"),
+        ]
+    }
+
+    private var master: ReplyValue {
+        let flags = (sentinel.isObjectivelyDown ? ["o_down"] : []) + ["master"] + (sentinel.failover == nil ? [] : ["failover_in_progress"])
+        let own = [("name", ModelSentinel.masterName), ("config-epoch", "\(sentinel.claim.epoch)"), ("quorum", "\(sentinel.quorum)")]
+        return .record(own + fields(of: sentinel.master, flags: flags))
+    }
+
+    private func replica(_ endpoint: Endpoint) -> ReplyValue {
+        let server = sentinel.server(at: endpoint)
+        let own = [
+            ("master-link-status", server?.source == nil ? "err" : "ok"), ("slave-priority", "100"),
+            ("slave-repl-offset", "\(server?.data.offset ?? 0)"),
+        ]
+        return .record(fields(of: endpoint, flags: ["slave"]) + own)
+    }
+
+    private func peer(_ peer: ModelSentinel) -> ReplyValue {
+        let flags = sentinel.reaches(peer) ? "sentinel" : "s_down,sentinel,disconnected"
+        return .record([("ip", peer.endpoint.host), ("port", "\(peer.port)"), ("runid", peer.runID), ("flags", flags)])
+    }
+}

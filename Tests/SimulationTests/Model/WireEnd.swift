@@ -1,0 +1,113 @@
+import Bytes
+import TestSupport
+
+/// One end of a TCP connection. Bytes arrive in order, split anywhere, and wait for the end of a partition.
+final class WireEnd {
+    enum Segment {
+        /// `read` tells a judge when the receiver has them.
+        case bytes([UInt8], read: () -> Void)
+        case end
+        case reset
+        /// Made at the end whose bytes nobody has acknowledged.
+        case timeout
+    }
+
+    private static let retransmissionMilliseconds = 200
+
+    let host: ModelHost
+    weak var peer: WireEnd?
+    /// What the kernel has received and the owner has not read.
+    var received: [Segment] = []
+    var becameReadable: () -> Void = {}
+    /// How long bytes may stay unacknowledged; 0 for ever.
+    var userTimeoutMilliseconds = 0
+    private(set) var isClosed = false
+    private let timeline: Timeline
+    private let address: IPAddress
+    private var unsent: [Segment] = []
+    private var isTransmitting = false
+    private var stuckSince: Int?
+    /// Its own, so that the order in which a process serves its sockets changes no delay.
+    private var random: SeededGenerator
+
+    init(_ timeline: Timeline, _ host: ModelHost, _ address: IPAddress) {
+        self.timeline = timeline
+        self.host = host
+        self.address = address
+        random = SeededGenerator(seed: timeline.random.next())
+    }
+
+    func send(_ bytes: [UInt8], read: @escaping () -> Void = {}) {
+        guard !isClosed, !bytes.isEmpty else { return }
+        let cut = random.chance(10) ? random.number(0...bytes.count - 1) : 0
+        if cut > 0 { queue(.bytes(Array(bytes[..<cut]), read: {})) }
+        queue(.bytes(Array(bytes[cut...]), read: read))
+    }
+
+    func close() { finish(with: .end) }
+
+    /// Closes with RST: what has not been delivered is dropped.
+    func abort() {
+        guard !isClosed else { return }
+        unsent = []
+        finish(with: .reset)
+    }
+
+    /// Resets the connection in both directions, as a firewall between the hosts does.
+    func sever() {
+        for end in [self, peer] {
+            end?.unsent = []
+            end?.arrived([.reset])
+        }
+    }
+
+    func dismantle() { becameReadable = {} }
+
+    private func finish(with segment: Segment) {
+        guard !isClosed else { return }
+        isClosed = true
+        received = []
+        queue(segment)
+    }
+
+    private func queue(_ segment: Segment) {
+        unsent.append(segment)
+        if !isTransmitting { transmitSoon() }
+    }
+
+    private func transmitSoon() {
+        isTransmitting = true
+        timeline.after(microseconds: random.number(20...host.delayMicroseconds)) { self.transmit() }
+    }
+
+    private func transmit() {
+        isTransmitting = false
+        guard let peer, !unsent.isEmpty else { return }
+        guard host.side == peer.host.side, host.addresses.contains(address), peer.host.addresses.contains(peer.address) else { return retransmit() }
+        stuckSince = nil
+        let segments = Array(unsent.prefix(random.chance(70) ? unsent.count : 1))
+        unsent.removeFirst(segments.count)
+        if !unsent.isEmpty { transmitSoon() }
+        if case .bytes = segments[0], peer.isClosed, peer.unsent.isEmpty { return arrived([.reset]) }
+        peer.arrived(segments)
+    }
+
+    private func retransmit() {
+        let since = stuckSince ?? timeline.now
+        stuckSince = since
+        // A reset is sent only once.
+        if case .reset? = unsent.first { return unsent.removeAll() }
+        if userTimeoutMilliseconds > 0, timeline.now - since >= userTimeoutMilliseconds {
+            unsent = []
+            return arrived([.timeout])
+        }
+        isTransmitting = true
+        timeline.after(Self.retransmissionMilliseconds) { self.transmit() }
+    }
+
+    private func arrived(_ segments: [Segment]) {
+        guard !isClosed else { return }
+        received += segments
+        becameReadable()
+    }
+}

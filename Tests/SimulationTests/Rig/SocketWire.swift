@@ -1,0 +1,70 @@
+import Glibc
+
+@testable import EventLoop
+
+/// Joins a real ``StreamSocket`` with a ``WireEnd``, in place of a descriptor.
+final class SocketWire: StreamCarrier {
+    let remote: SocketAddress
+    weak var socket: StreamSocket?
+    private(set) var end: WireEnd?
+    private unowned let system: VirtualSystem
+    private let loop: EventLoop
+
+    init(_ system: VirtualSystem, _ loop: EventLoop, remote: SocketAddress) {
+        self.system = system
+        self.loop = loop
+        self.remote = remote
+    }
+
+    /// A socket that is released closes its descriptor.
+    deinit { end?.close() }
+
+    var isOpen: Bool { socket?.isClosed == false }
+
+    func open(_ end: WireEnd) {
+        guard let socket, !socket.isClosed else { return end.close() }
+        self.end = end
+        end.becameReadable = { [weak self] in self?.wantsInput() }
+        wantsInput()
+    }
+
+    func fail(_ reason: StreamCloseReason) { system.turn(of: loop) { [self] in socket?.fail(reason) } }
+
+    func carry(_ bytes: UnsafeRawBufferPointer) -> Int {
+        let copy = Array(bytes)
+        system.sent(self, copy)
+        end?.send(copy)
+        return bytes.count
+    }
+
+    func wantsInput() {
+        system.network.timeline.after(0) { [weak self] in
+            guard let self else { return }
+            system.turn(of: loop) { [self] in read() }
+        }
+    }
+
+    func carriedClosed() { end?.close() }
+
+    private func read() {
+        guard let socket, let end else { return }
+        if socket.phase == .connecting { socket.opened() }
+        guard socket.takesInput, !end.received.isEmpty else { return }
+        var bytes: [UInt8] = []
+        while case .bytes(let more, let read)? = end.received.first {
+            read()
+            bytes += more
+            end.received.removeFirst()
+        }
+        if !bytes.isEmpty {
+            bytes.withUnsafeBytes { _ = socket.receive(carried: $0) }
+            if !end.received.isEmpty { wantsInput() }
+            return
+        }
+        switch end.received.removeFirst() {
+        case .reset: socket.fail(.failed(IOError("recv", ECONNRESET)))
+        case .timeout: socket.fail(.failed(IOError("recv", ETIMEDOUT)))
+        case .end, .bytes: socket.carrierReachedEnd()
+        }
+    }
+}

@@ -1,0 +1,185 @@
+import Bytes
+import Sentinel
+
+@testable import Proxy
+@testable import Watch
+
+/// Draws faults and an operator's commands while clients write, then heals the world and sees whether the proxy recovers.
+final class Storm {
+    enum Fault: CaseIterable {
+        case masterCrashes, serverRestarts, serverFreezes, masterIsDemoted, replicaLags, linksAreReset, partition, slowNetwork
+        case sentinelCrashes, sentinelFreezes, forcedFailover, proxyStalls, loopStalls, plannedFailover, pause, reload, clientLeaves
+        case twoForcedFailovers, sentinelLies, hellosAreForged, sentinelForgets, masterIsMonitoredAnew, replicaMoves
+    }
+
+    private static let stormMilliseconds = 6000
+    /// The sentinels may need a second election.
+    private static let settlingMilliseconds = 12_000
+    /// The longest groundless hold: `failover.early_hold`, and a reconnection.
+    private static let recoveryMilliseconds = 6000
+
+    private(set) var faults: [Fault] = []
+    private let world: World
+    private let proxy: VirtualProxy
+    private let watchJudge: WatchJudge
+    private var clients: [ModelClient]
+    private var isOver = false
+
+    init(_ world: World) throws {
+        self.world = world
+        world.judge.holdMilliseconds = world.timeline.random.chance(50) ? 1000 : 15_000
+        world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
+        world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
+        world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
+        let proxy = try world.startProxy()
+        self.proxy = proxy
+        watchJudge = WatchJudge(world, proxy)
+        clients = (0..<3).map { _ in world.client(of: proxy) }
+    }
+
+    private var timeline: Timeline { world.timeline }
+
+    /// The kinds of decisions and holds that have occurred.
+    var occurrences: Set<String> { watchJudge.occurrences.union(world.judge.counts.keys) }
+
+    /// Returns all that has gone wrong.
+    func play() -> [String] {
+        for index in clients.indices { keepSending(index) }
+        for _ in 0..<timeline.random.number(2...7) { timeline.after(timeline.random.number(200...Self.stormMilliseconds - 1)) { [self] in strike() } }
+        timeline.run(for: Self.stormMilliseconds)
+        heal()
+        let failure = awaitRecovery()
+        return watchJudge.violations + world.judge.verdict(on: world.clients) + (failure.map { [$0] } ?? [])
+    }
+
+    /// Returns what is still wrong when the world has been healthy for long enough.
+    private func awaitRecovery() -> String? {
+        guard awaitSentinels() else { return "the sentinels of the model never agreed" }
+        let hasRecovered = { [self] in
+            proxy.isServing && proxy.master == settledMaster?.endpoint && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
+        }
+        guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {
+            return "all is healthy, but the proxy has the master \(proxy.master as Any), the holds \(proxy.holds), and serves: \(proxy.isServing)"
+        }
+        // One for each loop.
+        let last = [world.client(of: proxy), world.client(of: proxy)]
+        let values = last.map { $0.write() }
+        _ = timeline.run(atMost: Self.recoveryMilliseconds) { last.allSatisfy { $0.unansweredCount == 0 } }
+        let isStored = values.allSatisfy { world.rightMaster?.data.lists["list"]?.contains($0) == true }
+        return isStored ? nil : "all is healthy, but a write has not reached the right master"
+    }
+
+    /// Sentinels that name two masters in one epoch never agree by themselves, so an operator sets them right.
+    private func awaitSentinels() -> Bool {
+        if timeline.run(atMost: Self.settlingMilliseconds, until: { settledMaster != nil }) { return true }
+        let master = world.servers[0]
+        for server in world.servers { server.follow(server === master ? nil : master.endpoint) }
+        for sentinel in world.sentinels { sentinel.monitorAnew(master.endpoint) }
+        return timeline.run(atMost: Self.settlingMilliseconds) { settledMaster != nil }
+    }
+
+    /// The master on which all sentinels agree, if it works.
+    private var settledMaster: ModelRedis? {
+        guard let master = world.rightMaster, master.isMaster, master.process.isRunning, !master.isLoading else { return nil }
+        let agree = world.sentinels.allSatisfy { $0.process.isRunning && $0.master == master.endpoint && $0.failover == nil && !$0.isDown($0.master) }
+        return agree && proxy.control.plannedFailovers.isEmpty ? master : nil
+    }
+
+    private func keepSending(_ index: Int) {
+        guard !isOver else { return }
+        if !clients[index].isOpen { clients[index] = world.client(of: proxy) }
+        if clients[index].unansweredCount < 20 { clients[index].sendAnything() }
+        timeline.after(timeline.random.number(0...150)) { [self] in keepSending(index) }
+    }
+
+    private func pick<Element>(_ elements: [Element]) -> Element { elements[timeline.random.number(0...elements.count - 1)] }
+
+    private func strike() {
+        let fault = pick(Fault.allCases)
+        faults.append(fault)
+        timeline.note("fault: \(fault)")
+        // Faults are worst while commands are on their way.
+        for client in clients where client.isOpen { client.sendAnything() }
+        timeline.after(microseconds: timeline.random.number(0...999)) { [self] in inflict(fault, for: timeline.random.number(100...3000)) }
+    }
+
+    private func inflict(_ fault: Fault, for milliseconds: Int) {
+        let master = world.rightMaster ?? world.servers[0]
+        let server = timeline.random.chance(50) ? master : pick(world.servers)
+        let sentinel = pick(world.sentinels)
+        switch fault {
+        case .masterCrashes: master.crash()
+        case .serverRestarts: server.restart(from: timeline.random.chance(50) ? server.data : nil, loadingFor: milliseconds)
+        case .serverFreezes: server.process.freeze(for: milliseconds)
+        case .masterIsDemoted:
+            master.follow(pick(world.servers.filter { $0 !== master }).endpoint, keepingClients: true)
+            timeline.after(milliseconds) { [self] in if master === world.rightMaster { master.follow(nil, keepingClients: true) } }
+        case .replicaLags: server.lagMilliseconds = milliseconds
+        case .linksAreReset: for connection in master.openConnections where timeline.random.chance(70) { connection.end.sever() }
+        case .partition: for host in world.network.hosts { host.side = timeline.random.chance(30) ? 1 : 0 }
+        case .slowNetwork: pick(world.network.hosts).delayMicroseconds = milliseconds * 10
+        case .sentinelCrashes: sentinel.crash()
+        case .sentinelFreezes: sentinel.process.freeze(for: milliseconds)
+        case .forcedFailover: sentinel.forceFailover()
+        case .twoForcedFailovers: for leader in world.sentinels where leader !== sentinel { leader.forceFailover() }
+        case .sentinelLies: keepLying()
+        case .hellosAreForged: keepForging()
+        case .sentinelForgets: sentinel.monitorAnew(world.servers[0].endpoint)
+        case .masterIsMonitoredAnew:
+            server.follow(nil)
+            for each in world.sentinels { each.monitorAnew(server.endpoint) }
+        case .replicaMoves:
+            let replica = pick(world.servers.filter { $0 !== master })
+            replica.host.addresses = IPAddress("10.0.4.\(faults.count)").map { [$0] } ?? []
+            replica.restart()
+        case .proxyStalls: watchJudge.stall(proxy.threads, for: milliseconds)
+        case .loopStalls: watchJudge.stall([pick(proxy.threads)], for: milliseconds)
+        case .plannedFailover: proxy.operate { $0.planFailover($0.pools.all[0], isForced: true) { _ in } }
+        case .pause:
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            timeline.after(milliseconds) { [proxy] in proxy.operate { $0.resume(nil) { _ in } } }
+        case .reload:
+            // Other seeds of the same group make a new watch take over from the present one.
+            world.flags["sentinel"] = world.sentinels.shuffled(using: &timeline.random).prefix(2).map { "\($0.endpoint)" }.joined(separator: ",")
+            proxy.operate { $0.reloads.demand() }
+        case .clientLeaves: pick(clients).leave()
+        }
+    }
+
+    /// Makes one sentinel name other masters in high epochs, and announce promotions as often as it can.
+    private func keepLying() {
+        let liar = world.sentinels[2]
+        guard !isOver else {
+            liar.lie = nil
+            return
+        }
+        let epoch = timeline.random.chance(30) ? UInt64.max : UInt64(timeline.random.number(0...20))
+        liar.lie = MasterClaim(pick(world.servers + [world.stranger]).endpoint, epoch: epoch)
+        let event = timeline.random.chance(5) ? "-failover-abort-no-good-slave" : "+selected-slave"
+        liar.process.perform { if let replica = liar.replicas.first { liar.announce(event, about: replica) } }
+        timeline.after(timeline.random.number(20...400)) { [self] in keepLying() }
+    }
+
+    private func keepForging() {
+        guard !isOver else { return }
+        let claim = MasterClaim(pick(world.servers + [world.stranger]).endpoint, epoch: UInt64(timeline.random.number(1...20)))
+        pick(world.servers).publishHello(from: world.sentinels[0], claim)
+        timeline.after(timeline.random.number(20...400)) { [self] in keepForging() }
+    }
+
+    private func heal() {
+        isOver = true
+        timeline.note("the world heals")
+        for host in world.network.hosts {
+            host.side = 0
+            host.delayMicroseconds = 400
+        }
+        for server in world.servers {
+            server.lagMilliseconds = 1
+            if !server.process.isAlive { server.restart(from: server.data) }
+        }
+        for sentinel in world.sentinels where !sentinel.process.isAlive { sentinel.restart() }
+        // Freezes and pauses end by themselves.
+        timeline.run(for: 3000)
+    }
+}

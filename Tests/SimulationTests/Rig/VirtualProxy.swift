@@ -1,0 +1,101 @@
+import Bytes
+import Forwarding
+import Logging
+import Logs
+import Observability
+import Settings
+
+@testable import EventLoop
+@testable import Proxy
+@testable import Watch
+
+/// The real control plane and two real workers on a ``VirtualSystem``. Only what touches the machine is left out: ports and signals.
+final class VirtualProxy: ModelListener {
+    private static let workerCount = 2
+
+    let host: ModelHost
+    let port: UInt16 = 6379
+    let process: ModelProcess
+    /// The control loop, and then the workers' loops.
+    let threads: [VirtualSystem.Thread]
+    let control: ControlPlane
+    private let system: VirtualSystem
+    private let workers: [Worker]
+    private var acceptedCount = 0
+
+    /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
+    init(_ system: VirtualSystem, on host: ModelHost, flags: @escaping () -> [String: String]) throws {
+        self.system = system
+        self.host = host
+        let threads = try (0...Self.workerCount).map { _ in try system.startThread(on: host) }
+        self.threads = threads
+        process = threads[0].process
+        let load = { (_: FollowedObjects) throws(SettingsErrors) -> LoadedSettings in
+            try Settings.load(SettingsInput(flags: flags().sorted { $0.key < $1.key }.map { (flag: $0.key, value: $0.value) }) { _ in [] })
+        }
+        let loaded = try load(FollowedObjects())
+        let log = Logger(label: "mastergate") { _ in TraceLogHandler() }
+        let writer = try LogWriter(.standardError, bytesMax: 0, droppedLine: { _ in [] }, reopeningFailed: { _ in [] })
+        let configuration = Configuration(loaded, LogThreshold(.info), RecentProblems(), writer, load)
+        let control = try ControlPlane(threads[0].loop, Mailbox(), configuration, version: "simulated", log)
+        self.control = control
+        system.deliver(control.mailbox, to: control, on: control.loop)
+        let mailboxes = try (0..<Self.workerCount).map { _ in try Mailbox<Worker>() }
+        let budget = DescriptorBudget(files: 65_536, loops: Self.workerCount, loaded.settings)
+        workers = mailboxes.enumerated().map { index, mailbox in
+            let loop = threads[index + 1].loop
+            let worker = Worker(
+                loop, index: index, of: mailboxes.count, loaded.settings, control.plan, mailbox: mailbox,
+                control: ControlDoor(mailbox: control.mailbox), load: LoopLoad(), budget: budget, log: log)
+            worker.peers.mailboxes = mailboxes
+            // The pause would be a real sleep.
+            loop.pauseForBatches(upTo: 0)
+            system.deliver(mailbox, to: worker, on: loop)
+            return worker
+        }
+        operate { $0.start(workers: mailboxes) }
+    }
+
+    var pool: WatchedPool { control.pools.all[0] }
+    var master: Endpoint? { pool.watch.topology.master?.endpoint }
+    var holds: Set<Hold> { pool.context.routes.holds }
+    var isServing: Bool { pool.context.routes.isOpen && holds.isEmpty }
+
+    /// Runs `command` on the control loop, as the admin port does.
+    func operate(_ command: @escaping (ControlPlane) -> Void) { system.turn(of: control.loop) { [control] in command(control) } }
+
+    func accept(_ end: WireEnd) {
+        acceptedCount += 1
+        let index = acceptedCount % workers.count
+        let peer = SocketAddress(end.peer?.host.addresses[0] ?? host.addresses[0], port: 50_000)
+        system.turn(of: threads[index + 1].loop) { [self] in
+            system.arriving = end
+            workers[index].serve(AcceptedSocket(descriptor: -1, peer: peer), .resp, service: 0)
+        }
+    }
+
+    /// Ends the loops as the process does, which frees their descriptors.
+    func stop() {
+        control.stop()
+        for worker in workers {
+            worker.stop()
+            worker.peers.mailboxes = []
+        }
+    }
+}
+
+/// Writes the proxy's log into the trace of the thread's simulation.
+private struct TraceLogHandler: LogHandler {
+    var metadata: Logger.Metadata = [:]
+    var logLevel = Logger.Level.info
+
+    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+        get { metadata[key] }
+        set { metadata[key] = newValue }
+    }
+
+    func log(event: LogEvent) {
+        let fields = (event.metadata ?? [:]).sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }
+        (Simulation.current as? VirtualSystem)?.network.timeline.note("proxy: \(event.message)\(fields.joined())")
+    }
+}

@@ -1,0 +1,109 @@
+import RESP
+
+/// Compares what each client was told with what the servers did:
+///
+/// - an acknowledged write ran exactly once, one with an unknown outcome at most once, and one reported as not run never ran;
+/// - a command that writes nothing has an unknown outcome only after its second try, or when it is older than `failover.hold`;
+/// - a transaction ran completely or not at all, and not at all if its watch was lost;
+/// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
+/// - a write that was held when its client left is never sent;
+/// - no write is sent to a new master before every loop has cut its links to the old one.
+final class WriteJudge {
+    private struct Link { weak var wire: SocketWire? }
+
+    /// How long the proxy may take to notice that a client has left.
+    private static let noticingMilliseconds = 500
+
+    /// How often each outcome occurred, so that a test can check that all did.
+    private(set) var counts: [String: Int] = [:]
+    var holdMilliseconds = 15_000
+    /// Called before a write goes to a server.
+    var writeIsSent: (SocketWire) -> Void = { _ in }
+    private let timeline: Timeline
+    private var violations: [String] = []
+    /// For each value, the places of its runs in the order of all runs.
+    private var runs: [String: [Int]] = [:]
+    private var runCount = 0
+    private var watchedValues: Set<String> = []
+    /// How often the proxy has sent each word.
+    private var sendCounts: [Substring: Int] = [:]
+    /// For each unanswered value of a client that has left, when it did.
+    private var abandonedAt: [String: Int] = [:]
+    private var stallEnd = 0
+    private var writingLinks: [Link] = []
+
+    init(_ timeline: Timeline) { self.timeline = timeline }
+
+    func runCount(of value: String) -> Int { runs[value]?.count ?? 0 }
+
+    func expectWatch(for values: [String]) { watchedValues.formUnion(values) }
+
+    func clientLeft(unanswered values: [String]) {
+        for value in values { abandonedAt[value] = timeline.now }
+    }
+
+    /// A loop that stands still cannot notice that a client has left.
+    func proxyStalls(until end: Int) { stallEnd = max(stallEnd, end) }
+
+    func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
+        guard bytes.contains(UInt8(ascii: "-")), wire.remote.port == ModelRedis.usualPort else { return }
+        let words = String(decoding: bytes, as: UTF8.self).split(separator: "\r\n")
+        for word in words { sendCounts[word, default: 0] += 1 }
+        guard words.contains("RPUSH") else { return }
+        writeIsSent(wire)
+        for word in words where timeline.now - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
+            violations.append("at \(timeline.now) \(word) is sent for a client that has left")
+        }
+        writingLinks.removeAll { $0.wire === wire || $0.wire?.isOpen != true }
+        if let other = writingLinks.compactMap(\.wire).first(where: { $0.remote != wire.remote }) {
+            violations.append("at \(timeline.now) a write goes to \(wire.remote) while a link to \(other.remote) stands")
+        }
+        writingLinks.append(Link(wire: wire))
+    }
+
+    func serverRan(_ value: String, on connection: ModelConnection) {
+        runCount += 1
+        runs[value, default: []].append(runCount)
+        if runCount(of: value) > 1 { violations.append("\(value) ran twice") }
+        if watchedValues.contains(value), connection.watched.isEmpty { violations.append("\(value) ran behind a watch that was lost") }
+    }
+
+    /// Returns all that has gone wrong. Call it once, when the clients have had time for their last replies.
+    func verdict(on clients: [ModelClient]) -> [String] {
+        for client in clients {
+            if client.unansweredCount < 0 { violations.append("client\(client.number) got a reply to nothing") }
+            if client.isOpen, client.unansweredCount > 0 { violations.append("client\(client.number) lacks \(client.unansweredCount) replies") }
+            let answered = Array(zip(client.commands, client.replies))
+            for (command, reply) in answered {
+                if let fault = fault(of: reply, to: command) {
+                    violations.append("\(command.kind) \(command.values) was answered \(reply), \(fault)")
+                }
+            }
+            // A write with an unknown outcome may run at any later time on a server that the proxy has left.
+            let order = answered.filter { errorCode($0.1) == nil }.flatMap(\.0.values).compactMap { runs[$0]?.first }
+            if order != order.sorted() { violations.append("the writes of client\(client.number) ran in another order") }
+        }
+        return violations
+    }
+
+    private func errorCode(_ reply: ReplyValue) -> String? {
+        if case .error(let text) = reply { String(text.prefix { $0 != " " }) } else { nil }
+    }
+
+    private func fault(of reply: ReplyValue, to command: ModelClient.Command) -> String? {
+        let ran = Set(command.values.map(runCount(of:)))
+        let code = errorCode(reply)
+        counts[code ?? (reply == .null ? "null EXEC" : "success"), default: 0] += 1
+        switch (command.kind, code) {
+        case (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.discard, nil):
+            return ran == [0] ? nil : "so nothing of it may have run"
+        case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
+        case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
+        case (.unwatch, "UNKNOWN") where command.waitedMilliseconds >= holdMilliseconds: return nil
+        case (.read, "UNKNOWN"):
+            return sendCounts[command.key[...], default: 0] > 1 || command.waitedMilliseconds >= holdMilliseconds ? nil : "without a second try"
+        case (_, nil), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
+        default: return "which is no answer to it"
+        }
+    }
+}

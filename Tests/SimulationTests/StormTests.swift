@@ -1,0 +1,47 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// The real proxy in seeded worlds with random faults. ``WriteJudge``, ``WatchJudge`` and ``Storm`` have the rules. `STORMS=5000` runs more worlds, and
+/// `STORM_SEED=7` prints all that happens in one.
+@Suite("The real proxy in storms") struct StormTests {
+    private static let environment = ProcessInfo.processInfo.environment
+    private static let seeds: Range<UInt64> =
+        environment["STORM_SEED"].flatMap(UInt64.init).map { $0..<$0 + 1 } ?? 0..<(environment["STORMS"].flatMap(UInt64.init) ?? 40)
+
+    @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {
+        var faults: Set<Storm.Fault> = []
+        var outcomes: Set<String> = []
+        for seed in Self.seeds {
+            try World.run(seed: seed) { world in
+                let storm = try Storm(world)
+                let violations = storm.play()
+                if !violations.isEmpty { Issue.record("STORM_SEED=\(seed): \(violations.prefix(3).joined(separator: "; "))") }
+                if Self.seeds.count == 1 { print(world.timeline.trace.joined(separator: "\n")) }
+                faults.formUnion(storm.faults)
+                outcomes.formUnion(storm.occurrences)
+            }
+        }
+        guard Self.seeds.count >= 40 else { return }
+        #expect(faults == Set(Storm.Fault.allCases))
+        let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]
+        let decisions = ["higher epoch", "lower epoch", "suspension", "unconfirmed", "promotion", "succession", "handover", "pause"]
+        #expect(Set(replies + decisions).subtracting(outcomes) == [])
+    }
+
+    /// Swift orders dictionaries differently in each process unless the variable says otherwise.
+    @Test("a seed repeats exactly", .enabled(if: environment["SWIFT_DETERMINISTIC_HASHING"] == "1", "make test sets SWIFT_DETERMINISTIC_HASHING"))
+    func repetition() throws {
+        let traces = try [0, 1, 2, 3, 0, 1, 2, 3].map { (seed: UInt64) in
+            try World.run(seed: seed) { world in
+                _ = try Storm(world).play()
+                return world.timeline.trace
+            }
+        }
+        for seed in 0..<4 {
+            let difference = zip(traces[seed] + ["end"], traces[seed + 4] + ["end"]).first { $0 != $1 }
+            #expect(difference == nil, "seed \(seed)")
+        }
+        #expect(Set(traces).count == 4)
+    }
+}
