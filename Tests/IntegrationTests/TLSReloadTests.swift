@@ -7,6 +7,8 @@ import Testing
 extension RealServers {
     @Suite("Reloading TLS files") struct TLSFilesReadAgain {
         private static let pong = ReplyValue.simpleString("PONG")
+        /// Otherwise changed files are also read every two seconds, at any point of a test.
+        private static let onRequestOnly = ["--reload-on-change", "false"]
 
         /// Returns the serial number of the certificate that new clients get.
         private func shownSerial(_ front: SecureFront) throws -> String {
@@ -19,7 +21,7 @@ extension RealServers {
         }
 
         @Test("new connections get the new certificate and old ones stay open") func newConnectionsGetTheNewCertificateAndOldOnesStayOpen() throws {
-            let front = try SecureFront()
+            let front = try SecureFront(Self.onRequestOnly)
             let old = try front.client()
             #expect(try old.command("PING") == Self.pong)
             let before = try shownSerial(front)
@@ -38,7 +40,7 @@ extension RealServers {
 
         @Test("a broken file is reported and the previous certificate stays in use")
         func aBrokenFileIsReportedAndThePreviousCertificateStaysInUse() throws {
-            let front = try SecureFront()
+            let front = try SecureFront(Self.onRequestOnly)
             let before = try shownSerial(front)
             try front.redis.folder.write("no certificate", to: "server.crt")
             front.proxy.process.signal(SIGHUP)
@@ -57,7 +59,7 @@ extension RealServers {
         }
 
         @Test("the reload command reports every broken file") func theReloadCommandReportsEveryBrokenFile() throws {
-            let front = try SecureFront()
+            let front = try SecureFront(Self.onRequestOnly)
             func reload() throws -> (code: Int32?, output: String) {
                 try Program.run(["reload", "--admin", "127.0.0.1:\(front.proxy.adminPort)"], in: front.redis.folder)
             }
@@ -78,7 +80,7 @@ extension RealServers {
         }
 
         @Test("new clients are verified against the new authority") func newClientsAreVerifiedAgainstTheNewAuthority() throws {
-            let front = try SecureFront(trustingClientsOf: "ca")
+            let front = try SecureFront(Self.onRequestOnly, trustingClientsOf: "ca")
             let old = try front.client(showing: "client")
             #expect(throws: (any Error).self) { try front.client(showing: "strange").command("PING") }
             _ = try Tool.run(["cp", front.certificates.certificate("other"), front.certificates.authority], in: front.redis.folder)
@@ -113,7 +115,7 @@ extension RealServers {
                     "--upstream", "127.0.0.1:\(port)", "--redis-tls-ca", certificates.authority,
                     "--redis-tls-cert", certificates.certificate("shown"), "--redis-tls-key", certificates.key("shown"),
                     "--failover-hold", "500ms", "--redis-warm-links", "0",
-                ], in: folder)
+                ] + Self.onRequestOnly, in: folder)
             try Patience.wait("the refusal to be logged") { proxy.log.contains("unknown ca") }
             try take("client")
             proxy.process.signal(SIGHUP)
