@@ -81,6 +81,10 @@ class Network:
         """How often the servers have been sent this text."""
         return sum(each.requests.count(text.encode()) for each in self.connections)
 
+    def carriers_of(self, text):
+        """How many connections have carried this text."""
+        return sum(text.encode() in each.requests for each in self.connections)
+
     @property
     def closed(self):
         return sum(each.client.is_closing() for each in self.connections)

@@ -20,11 +20,14 @@ def expect_cost_as_direct(cell, workload):
     proxied.settle()
     expect_as_direct(proxied.measure(operation)[0], wanted)
     proxied.settle()
+    used = proxied.network.carriers_of(proxied.name)
     replies, cost = proxied.measure(operation)
     expect_as_direct(replies, wanted)
+    # A pool that was short once keeps more spare links from then on. Those that stay idle are no cost of the workload.
+    connections = min(cost.connections, proxied.network.carriers_of(proxied.name) - used)
     # The cache asks for the lifetime of each key that it fetches.
     commands_max = limit.commands * (2 if "cache.keys" in proxied.gate.settings else 1)
-    is_cheap = cost.round_trips <= 2 * limit.round_trips and cost.connections <= limit.connections and cost.commands <= commands_max
+    is_cheap = cost.round_trips <= 2 * limit.round_trips and connections <= limit.connections and cost.commands <= commands_max
     expect(is_cheap, f"{cost}, directly {limit}")
 
 

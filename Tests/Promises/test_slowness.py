@@ -199,11 +199,11 @@ def test_slow_handshakes_fail_no_client(cell):
         return all_at_once([side.open() for _ in range(count)], lambda _: command)
 
     yield Condition.BEGUN
-    before = proxied.network.opened
+    before = proxied.opened()
     wanted, replies = [in_background(serve, side) for side in sides]
     yield Condition.BEGUN
     expect_as_direct(replies.result(), wanted.result())
-    opened = proxied.network.opened - before
+    opened = proxied.opened() - before
     # Behind routes, a channel is heard in every pool. Some more are spare links.
     pools = len(cell.layout.shards) if isinstance(cell.layout, Routed) else 1
     expect(opened <= 1.1 * pools * direct.network.opened, f"{opened} connections were opened, directly {direct.network.opened}")
