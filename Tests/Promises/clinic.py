@@ -29,8 +29,7 @@ class Clinic(Move):
         return self.layout.home
 
     def run(self, *words):
-        # A debug build computes for up to five seconds to check its own flags.
-        return subprocess.run([self.cell.scene.program, *words], capture_output=True, text=True, timeout=4 * PATIENCE, check=False)
+        return subprocess.run([self.cell.scene.program, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
 
     def doctor(self, *flags):
         file = self.workspace.subfolder(f"doctor-{next(self.run_numbers)}") / "mastergate.yaml"
