@@ -52,10 +52,8 @@ struct OutageRules {
         guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
         let names = silent.isEmpty ? "the master" : silent.joined(separator: ", ")
         let reach = pool.topology.master == nil ? "correct the address or the TLS settings of \(names)" : "restore the network to \(names)"
-        guard pool.settings.source == .sentinels else {
-            let promotion = pool.cluster == nil ? "REPLICAOF NO ONE" : "CLUSTER FAILOVER TAKEOVER"
-            return "\(reach); if a master is dead, run `\(promotion)` at one of its replicas; \(Caution.unlessAlone)"
-        }
+        // Silence does not prove that a master is dead. A replica that is promoted beside a living one splits the writes.
+        guard pool.settings.source == .sentinels else { return "\(reach); \(Caution.unlessAlone)" }
         let obstacles: [FindingKind] = [.noQuorum, .sentinelsDisarmed, .noReplica]
         if let obstacle = obstacles.first(where: list.has) {
             return "no failover will come because of [\(obstacle.rawValue)]: cure that, or \(reach); \(Caution.unlessAlone)"

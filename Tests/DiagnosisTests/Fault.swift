@@ -82,8 +82,8 @@ struct Fault: Sendable, CustomTestStringConvertible {
 
     private static let ofOutages: [Fault] = [
         Fault(.noMaster, .critical, "wait for the failover") { $0.killMaster() },
-        Fault(.noMaster, .critical, "REPLICAOF NO ONE", in: .fixed) { $0.killMaster() },
-        Fault(.noMaster, .critical, "CLUSTER FAILOVER TAKEOVER", in: .cluster) { $0.killMaster() },
+        Fault(.noMaster, .critical, "restore the network to master:6379", in: .fixed) { $0.killMaster() },
+        Fault(.noMaster, .critical, "restore the network to master:6379", in: .cluster) { $0.killMaster() },
         Fault(.noMaster, .warning, "does not answer", in: .fixed) {
             $0.killMaster()
             $0.pool.isOnlyMirror = true

@@ -62,6 +62,13 @@ import Testing
         #expect(outages.filter { !$0.cure.contains("do not start a dead master") } == [])
     }
 
+    @Test("a silent master is no reason to promote a replica by hand", arguments: Scene.Kind.allCases) func promotion(kind: Scene.Kind) throws {
+        var scene = try Scene(kind)
+        scene.killMaster()
+        let cure = try #require(scene.findings.first { $0.id == "no-master" }).cure
+        #expect(!cure.contains("REPLICAOF") && !cure.contains("TAKEOVER"))
+    }
+
     @Test("a cure that restarts a master lets a replica take over first") func restart() throws {
         var scene = try Scene(.sentinels)
         scene.changeServers {
