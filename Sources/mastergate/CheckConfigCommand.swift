@@ -3,17 +3,21 @@ import EventLoop
 import Settings
 
 /// `mastergate check-config`: prints `ok`, or every error with its place.
-struct CheckConfigCommand: ParsableCommand {
+struct CheckConfigCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "check-config", abstract: "Check the configuration: prints ok, or every error with its place.",
         discussion: "Ends with 0 if all is well and 78 if not. Nothing is connected to.")
 
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))
     var file: String?
-    @OptionGroup var options: SettingsOptions
+    @OptionGroup var files: FileOptions
+    @OptionGroup(title: UpstreamOptions.title) var upstream: UpstreamOptions
+    @OptionGroup(title: FrontOptions.title) var front: FrontOptions
+    @OptionGroup(title: GatewayOptions.title) var gateway: GatewayOptions
+    @OptionGroup(title: ProcessOptions.title) var process: ProcessOptions
 
     func run() throws {
-        var source = options.source
+        var source = source
         if let file {
             if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
         }

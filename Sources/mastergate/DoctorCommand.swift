@@ -6,11 +6,11 @@ import Settings
 import Watch
 
 /// `mastergate doctor`: examines the servers of a configuration.
-struct DoctorCommand: ParsableCommand {
+struct DoctorCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the servers and sentinels: will the next failover work?",
         discussion: """
-            Opens no port and changes nothing. \(SettingsOptions.helpNote)
+            Opens no port and changes nothing. \(helpNote)
 
             EXAMPLES:
               mastergate doctor --sentinel a:26379,b:26379,c:26379
@@ -27,12 +27,16 @@ struct DoctorCommand: ParsableCommand {
     @Flag(help: "Print the ACL SETUSER lines for this configuration, without connecting") var acl = false
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))
     var file: String?
-    @OptionGroup(visibility: .hidden) var options: SettingsOptions
+    @OptionGroup(visibility: .hidden) var files: FileOptions
+    @OptionGroup(title: UpstreamOptions.title, visibility: .hidden) var upstream: UpstreamOptions
+    @OptionGroup(title: FrontOptions.title, visibility: .hidden) var front: FrontOptions
+    @OptionGroup(title: GatewayOptions.title, visibility: .hidden) var gateway: GatewayOptions
+    @OptionGroup(title: ProcessOptions.title, visibility: .hidden) var process: ProcessOptions
 
     func validate() throws { if json, acl { throw ValidationError("--acl prints commands for Redis, not JSON: leave out --json") } }
 
     func run() throws {
-        var source = options.source
+        var source = source
         if let file {
             if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
         }

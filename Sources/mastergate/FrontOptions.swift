@@ -3,6 +3,8 @@ import Settings
 
 /// Flags for the listeners, the admin port and the limits on clients.
 struct FrontOptions: ParsableArguments {
+    static let title = "Who connects"
+
     @Option(.listenAddress) var listenAddress: [GivenFlag]
     @Option(.listenUnixMode) var listenUnixMode: GivenFlag?
     @Option(.listenAllow) var listenAllow: [GivenFlag]

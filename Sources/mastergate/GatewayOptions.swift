@@ -3,6 +3,8 @@ import Settings
 
 /// Flags for the behaviour and the access rules of the HTTP gateway.
 struct GatewayOptions: ParsableArguments {
+    static let title = "The HTTP gateway"
+
     @Option(.httpDialect) var httpDialect: GivenFlag?
     @Option(.httpDatabase) var httpDatabase: GivenFlag?
     @Option(.httpDefaultRoot) var httpDefaultRoot: GivenFlag?

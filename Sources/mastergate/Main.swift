@@ -87,8 +87,24 @@ struct Mastergate: ParsableCommand {
             exit(withError: nil)
         }
         do { if try DoctorCommand.run(plain: arguments) { return } } catch { exit(withError: error) }
-        guard let source = SettingsSource(plain: arguments) else { return main(arguments) }
-        do { try RunCommand.serve(source) } catch { exit(withError: error) }
+        do {
+            if let source = SettingsSource(plain: arguments) { return try RunCommand.serve(source) }
+            var command = try subcommand(for: arguments) ?? parseAsRoot(arguments)
+            try command.run()
+        } catch {
+            exit(withError: error)
+        }
+    }
+
+    /// Parses a command line by its subcommand alone. From the root, ArgumentParser would first set up all flags of `run` several times.
+    ///
+    /// - Returns: nil for help and for errors, whose texts need the root.
+    static func subcommand(for arguments: [String]) -> (any ParsableCommand)? {
+        let named = configuration.subcommands.first { $0.configuration.commandName == arguments.first }
+        guard named != nil || arguments.contains("--print-config") else { return nil }
+        let meant = named ?? RunCommand.self
+        guard let command = try? meant.parseAsRoot(named == nil ? arguments : Array(arguments.dropFirst())) else { return nil }
+        return ([meant] + meant.configuration.subcommands).contains { $0 == type(of: command) } ? command : nil
     }
 
     /// The compiler's version, as far as conditional compilation can tell.

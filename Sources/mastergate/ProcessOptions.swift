@@ -3,6 +3,8 @@ import Settings
 
 /// Flags for the process and its behaviour during a failover.
 struct ProcessOptions: ParsableArguments {
+    static let title = "The process"
+
     @Option(.failoverHold) var failoverHold: GivenFlag?
     @Option(.failoverConnections) var failoverConnections: GivenFlag?
     @Option(.failoverBlocking) var failoverBlocking: GivenFlag?

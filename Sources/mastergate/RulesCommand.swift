@@ -9,7 +9,7 @@ struct RulesCommand: ParsableCommand {
 }
 
 /// `mastergate rules explain KEY [COMMAND]`: prints which rules a command would meet.
-struct ExplainRulesCommand: ParsableCommand {
+struct ExplainRulesCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Print which route, pool, server, mirrors and faults a command would meet.",
         discussion: "Reads the same configuration and documents as Mastergate. Nothing is connected to.")
@@ -17,10 +17,14 @@ struct ExplainRulesCommand: ParsableCommand {
     @Argument(help: "The key, as clients know it") var key: String
     @Argument(help: "The command, such as GET") var command: String?
     @Option(help: ArgumentHelp("The service, by its name in listen.address", valueName: "name")) var service: String?
-    @OptionGroup var options: SettingsOptions
+    @OptionGroup var files: FileOptions
+    @OptionGroup(title: UpstreamOptions.title) var upstream: UpstreamOptions
+    @OptionGroup(title: FrontOptions.title) var front: FrontOptions
+    @OptionGroup(title: GatewayOptions.title) var gateway: GatewayOptions
+    @OptionGroup(title: ProcessOptions.title) var process: ProcessOptions
 
     func run() throws {
-        let loaded = try options.source.loadOrExit()
+        let loaded = try source.loadOrExit()
         loaded.printWarnings()
         for problem in loaded.documentProblems { StandardStreams.writeError("warning: \(problem)\n") }
         guard let lines = RuleExplanation(loaded.settings, command: command).lines(of: key, service: service) else {

@@ -4,14 +4,18 @@ import Proxy
 import Settings
 
 /// `mastergate run`: serves until stopped.
-struct RunCommand: ParsableCommand {
+struct RunCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(commandName: "run", abstract: "Run the proxy. This is the default command.")
 
     @Flag(help: "Print the effective configuration as YAML, secrets masked, and exit")
     var printConfig = false
     @Argument(help: ArgumentHelp("A webdis.json, as Webdis takes it", valueName: "file.json"))
     var file: String?
-    @OptionGroup var options: SettingsOptions
+    @OptionGroup var files: FileOptions
+    @OptionGroup(title: UpstreamOptions.title) var upstream: UpstreamOptions
+    @OptionGroup(title: FrontOptions.title) var front: FrontOptions
+    @OptionGroup(title: GatewayOptions.title) var gateway: GatewayOptions
+    @OptionGroup(title: ProcessOptions.title) var process: ProcessOptions
 
     func validate() throws {
         if let file, !SettingsSource.isOfWebdis(file) {
@@ -21,11 +25,11 @@ struct RunCommand: ParsableCommand {
             throw ValidationError(
                 "\(file) is neither a command nor a webdis.json; a YAML file is given by --config \(file), and any file of Webdis by --webdis-config")
         }
-        if file != nil, options.webdisConfig != nil { throw ValidationError("one webdis.json is enough: leave out \(file ?? "") or --webdis-config") }
+        if file != nil, files.webdisConfig != nil { throw ValidationError("one webdis.json is enough: leave out \(file ?? "") or --webdis-config") }
     }
 
     func run() throws {
-        var source = options.source
+        var source = source
         if let file { source.webdisConfig = file }
         if printConfig {
             let loaded = try source.loadOrExit()

@@ -2,22 +2,32 @@ import ArgumentParser
 import EventLoop
 import Settings
 
-/// One flag per setting, and the configuration files.
-///
-/// ArgumentParser needs a stored property per flag. Its name, help text and value name still come from ``SettingKey``, and a test
-/// checks that no flag is missing.
-struct SettingsOptions: ParsableArguments {
-    /// For commands whose help hides these flags, because hundreds of settings would bury the command's own options.
-    static let helpNote = "Takes --config and the flags of all settings, which `mastergate run --help` lists."
-
+/// Flags for the configuration files.
+struct FileOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Read settings from this YAML file (MASTERGATE_CONFIG)", valueName: "file"))
     var config: String?
     @Option(help: ArgumentHelp("Read settings from this webdis.json; a lone FILE.json does the same", valueName: "file"))
     var webdisConfig: String?
-    @OptionGroup(title: "Where Redis is") var upstream: UpstreamOptions
-    @OptionGroup(title: "Who connects") var front: FrontOptions
-    @OptionGroup(title: "The HTTP gateway") var gateway: GatewayOptions
-    @OptionGroup(title: "The process") var process: ProcessOptions
+}
+
+/// The options of a command that takes one flag per setting, and the configuration files.
+///
+/// ArgumentParser needs a stored property per flag. Its name, help text and value name still come from ``SettingKey``, and a test
+/// checks that no flag is missing.
+///
+/// Each command lists the groups itself. In a debug build, a group around them would make ArgumentParser validate every flag four times as
+/// often, which takes seconds.
+protocol SettingsOptions {
+    var files: FileOptions { get }
+    var upstream: UpstreamOptions { get }
+    var front: FrontOptions { get }
+    var gateway: GatewayOptions { get }
+    var process: ProcessOptions { get }
+}
+
+extension SettingsOptions {
+    /// For commands whose help hides these flags, because hundreds of settings would bury the command's own options.
+    static var helpNote: String { "Takes --config and the flags of all settings, which `mastergate run --help` lists." }
 
     /// The given flags, without their dashes, with their values.
     var given: [(flag: String, value: String)] {
@@ -28,7 +38,7 @@ struct SettingsOptions: ParsableArguments {
     }
 
     /// Where these options say that the settings are.
-    var source: SettingsSource { SettingsSource(config: config, webdisConfig: webdisConfig, given: given) }
+    var source: SettingsSource { SettingsSource(config: files.config, webdisConfig: files.webdisConfig, given: given) }
 }
 
 /// A setting's flag on the command line.

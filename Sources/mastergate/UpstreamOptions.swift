@@ -3,6 +3,8 @@ import Settings
 
 /// Flags for finding and connecting to Redis.
 struct UpstreamOptions: ParsableArguments {
+    static let title = "Where Redis is"
+
     @Option(.upstream) var upstream: [GivenFlag]
     @Option(.cluster) var cluster: [GivenFlag]
     @Option(.rules) var rules: GivenFlag?

@@ -8,14 +8,14 @@ import Testing
 @Suite("Command-line options") struct SettingsOptionsTests {
     /// All flags in one test, because ArgumentParser takes a fifth of a second for this many options in a debug build.
     @Test("every setting has a flag") func everySettingHasAFlag() throws {
-        let options = try SettingsOptions.parse(SettingKey.all.flatMap { ["--" + $0.flag, $0.path] })
+        let options = try RunCommand.parse(SettingKey.all.flatMap { ["--" + $0.flag, $0.path] })
         let given = Dictionary(options.given.map { ($0.flag, $0.value) }, uniquingKeysWith: { first, _ in first })
         #expect(given == Dictionary(uniqueKeysWithValues: SettingKey.all.map { ($0.flag, $0.path) }))
         #expect(options.given.count == SettingKey.all.count)
     }
 
     @Test("the values of a repeated flag add up for lists; otherwise the last one counts") func valuesOfARepeatedFlagAddUpForLists() throws {
-        let options = try SettingsOptions.parse(SettingKey.all.flatMap { ["--" + $0.flag, "x", "--" + $0.flag, "y"] })
+        let options = try RunCommand.parse(SettingKey.all.flatMap { ["--" + $0.flag, "x", "--" + $0.flag, "y"] })
         for key in SettingKey.all {
             let values = options.given.filter { $0.flag == key.flag }.map(\.value)
             #expect(values == (key.type.isList ? ["x", "y"] : ["y"]), "\(key.path)")
@@ -26,7 +26,7 @@ import Testing
     func bothSpellings() throws {
         let keys = SettingKey.all.filter { $0.flags.count > 1 }
         #expect(keys.count == 9 && keys.allSatisfy { $0.flags[1] == String($0.path.map { $0 == "." || $0 == "_" ? "-" : $0 }) })
-        let options = try SettingsOptions.parse(keys.flatMap { ["--" + $0.flags[1], $0.path] })
+        let options = try RunCommand.parse(keys.flatMap { ["--" + $0.flags[1], $0.path] })
         #expect(options.given.map(\.value).sorted() == keys.map(\.path).sorted())
         let help = RunCommand.helpMessage(columns: 1000)
         for name in SettingKey.all.flatMap(\.environmentNames) { #expect(help.contains(name)) }
@@ -66,8 +66,8 @@ import Testing
     @Test("'run' is the default command") func runIsTheDefault() throws {
         let command = try Mastergate.parseAsRoot(["--sentinel", "h:26379"])
         let run = try #require(command as? RunCommand)
-        #expect(run.options.given.map(\.value) == ["h:26379"])
-        let settings = try run.options.source.load().settings
+        #expect(run.given.map(\.value) == ["h:26379"])
+        let settings = try run.source.load().settings
         #expect(settings.sentinel.addresses.map(\.description) == ["h:26379"])
     }
 
@@ -78,7 +78,7 @@ import Testing
             ["run", "--config", "f", "--webdis-config=w", "--listen=off"],
             ["--listen-address", "a", "--listen", "b"], [],
         ] {
-            let parsed = try #require(try Mastergate.parseAsRoot(arguments) as? RunCommand).options.source
+            let parsed = try #require(try Mastergate.parseAsRoot(arguments) as? RunCommand).source
             let plain = try #require(SettingsSource(plain: arguments))
             #expect(plain.config == parsed.config && plain.webdisConfig == parsed.webdisConfig)
             for key in SettingKey.all {
@@ -100,6 +100,14 @@ import Testing
         #expect(try Mastergate.parseAsRoot(["check-config", "--config", "f"]) is CheckConfigCommand)
         #expect(try Mastergate.parseAsRoot(["run", "--print-config", "--upstream", "r"]) is RunCommand)
         #expect(throws: (any Error).self) { try Mastergate.parseAsRoot(["--no-such-flag", "x"]) }
+    }
+
+    @Test("a subcommand parses its own command line, and leaves help and errors to the root") func subcommandsAlone() {
+        #expect((Mastergate.subcommand(for: ["migrate", "old", "--config", "f"]) as? MigrateCommand)?.pool == "old")
+        #expect((Mastergate.subcommand(for: ["--config", "f", "--print-config"]) as? RunCommand)?.source.config == "f")
+        for arguments in [[], ["--help"], ["help", "status"], ["status", "--help"], ["status", "--version"], ["status", "--nonsense"]] {
+            #expect(Mastergate.subcommand(for: arguments) == nil, "\(arguments)")
+        }
     }
 
     @Test("files that cannot be read or are too large are errors") func filesAreBounded() throws {
