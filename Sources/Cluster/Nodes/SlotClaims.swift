@@ -7,7 +7,7 @@ import Routing
 ///
 /// Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#configuration-epoch
 public struct SlotClaims: Sendable {
-    private struct Claim {
+    private struct Claim: Equatable {
         /// Index into ``ids``; -1 for nobody.
         var node: Int32 = -1
         var epoch: UInt64 = 0
@@ -56,10 +56,10 @@ public struct SlotClaims: Sendable {
         let index = Int32(index(of: node.id))
         var losers: Set<String> = []
         var isChanged = false
-        for slot in node.slots.joined() {
-            let known = claims[slot]
+        for slots in node.slots.flatMap(runs) {
+            let known = claims[slots.lowerBound]
             guard known.node != index else {
-                claims[slot].epoch = max(known.epoch, node.epoch)
+                if node.epoch > known.epoch { set(slots, to: Claim(node: index, epoch: node.epoch)) }
                 continue
             }
             guard known.node < 0 || node.epoch > known.epoch || isAgreed else {
@@ -67,13 +67,30 @@ public struct SlotClaims: Sendable {
                 continue
             }
             if known.node >= 0 { losers.insert(ids[Int(known.node)]) }
-            claims[slot] = Claim(node: index, epoch: node.epoch)
+            set(slots, to: Claim(node: index, epoch: node.epoch))
             isChanged = true
         }
         guard isChanged else { return nil }
         rivals.formUnion(losers)
-        owners = counted()
+        summarize()
         return losers
+    }
+
+    /// Divides `slots` into ranges with one claim each, so that thousands of slots are judged at once.
+    private func runs(in slots: ClosedRange<Int>) -> [Range<Int>] {
+        var runs: [Range<Int>] = []
+        var slot = slots.lowerBound
+        while slot <= slots.upperBound {
+            let first = slot
+            let claim = claims[first]
+            while slot <= slots.upperBound, claims[slot] == claim { slot += 1 }
+            runs.append(first..<slot)
+        }
+        return runs
+    }
+
+    private mutating func set(_ slots: Range<Int>, to claim: Claim) {
+        claims.replaceSubrange(slots, with: Array(repeating: claim, count: slots.count))
     }
 
     /// Forgets what a node has claimed that is there no longer, and never will be. What others have said is heard anew.
@@ -81,38 +98,38 @@ public struct SlotClaims: Sendable {
         last = [:]
         guard let node = ids.firstIndex(of: id) else { return }
         for slot in claims.indices where claims[slot].node == node { claims[slot] = Claim() }
-        owners = counted()
+        summarize()
     }
 
     /// Forgets the claims of one node to some slots.
     public mutating func withdraw(_ slots: [ClosedRange<Int>], of id: String) {
         guard !slots.isEmpty, let node = ids.firstIndex(of: id) else { return }
         for slot in slots.joined() where claims[slot].node == node { claims[slot] = Claim() }
-        owners = counted()
+        summarize()
     }
 
     /// The owners in the order of their first slots, each with its number of slots.
     public private(set) var owners: [(id: String, slotCount: Int)] = []
 
-    private func counted() -> [(id: String, slotCount: Int)] {
+    /// All slots as ranges with one owner each; nil for nobody.
+    public private(set) var ranges: [(slots: ClosedRange<Int>, owner: String?)] = [(0...(HashSlot.count - 1), nil)]
+
+    /// Brings ``ranges`` and ``owners`` up to date. They are read far more often than slots move.
+    private mutating func summarize() {
+        ranges = []
         var counts = [Int](repeating: 0, count: ids.count)
         var order: [Int] = []
-        for claim in claims where claim.node >= 0 {
-            if counts[Int(claim.node)] == 0 { order.append(Int(claim.node)) }
-            counts[Int(claim.node)] += 1
+        var slot = 0
+        while slot < HashSlot.count {
+            let first = slot
+            let node = claims[first].node
+            while slot < HashSlot.count, claims[slot].node == node { slot += 1 }
+            ranges.append((first...(slot - 1), self[first]))
+            guard node >= 0 else { continue }
+            if counts[Int(node)] == 0 { order.append(Int(node)) }
+            counts[Int(node)] += slot - first
         }
-        return order.map { (ids[$0], counts[$0]) }
-    }
-
-    /// All slots as ranges with one owner each; nil for nobody.
-    public var ranges: [(slots: ClosedRange<Int>, owner: String?)] {
-        var ranges: [(slots: ClosedRange<Int>, owner: String?)] = []
-        var first = 0
-        for slot in claims.indices where slot + 1 == claims.count || claims[slot + 1].node != claims[slot].node {
-            ranges.append((first...slot, self[slot]))
-            first = slot + 1
-        }
-        return ranges
+        owners = order.map { (ids[$0], counts[$0]) }
     }
 
     /// Whether every slot has an owner.

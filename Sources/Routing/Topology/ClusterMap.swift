@@ -63,8 +63,9 @@ public final class ClusterMap: Sendable {
         self.channelMaster = channelMaster
         self.holdMilliseconds = holdMilliseconds
         var (masters, layout) = ([Node](), "")
-        for (slot, owner) in owners.enumerated() where slot == 0 || owner != owners[slot - 1] {
-            layout += "\(slot) \(owner.flatMap { states[$0]?.identity } ?? "") "
+        let runs = Self.runs(of: owners)
+        for (slots, owner) in runs {
+            layout += "\(slots.lowerBound) \(owner.flatMap { states[$0]?.identity } ?? "") "
             if let owner, !masters.contains(owner) { masters.append(owner) }
         }
         masters += states.filter { !masters.contains($0.key) }.sorted { $0.value.identity < $1.value.identity }.map(\.key)
@@ -74,8 +75,23 @@ public final class ClusterMap: Sendable {
         scanOrder = (0...2).flatMap { rank in masters.filter { states[$0]?.scanRank ?? 0 == rank } }
         self.layout = layout + scanOrder.map { "\(states[$0]?.identity ?? "") \(states[$0]?.epoch ?? 0)" }.joined(separator: " ")
         nodes = masters + replicas
-        self.owners = owners.map { $0.flatMap { UInt16(exactly: $0) } ?? Self.nobody }
+        self.owners = runs.flatMap { Array(repeating: $0.owner.flatMap { UInt16(exactly: $0) } ?? Self.nobody, count: $0.slots.count) }
         self.addresses = addresses
+    }
+
+    /// Returns the ranges of slots that have one owner each.
+    private static func runs(of owners: [Node?]) -> [(slots: Range<Int>, owner: Node?)] {
+        var runs: [(slots: Range<Int>, owner: Node?)] = []
+        let count = owners.count
+        // An iterator over all slots is several times slower in a debug build, and tests make thousands of maps.
+        var slot = 0
+        while slot < count {
+            let first = slot
+            let owner = owners[first]
+            while slot < count, owners[slot] == owner { slot += 1 }
+            runs.append((first..<slot, owner))
+        }
+        return runs
     }
 
     /// Whether keys may move to a master that comes earlier in ``scanOrder``, as when two masters give each other slots.
