@@ -51,6 +51,8 @@ struct CommandLookup {
     }
 
     private mutating func ask(_ name: String, _ router: Router) -> LearnedCommands.Verdict {
+        // No command has such a name. Questions are paced, so a pipeline of them would wait long for its refusals.
+        if name.utf8.contains(0) { return .absent }
         let (group, state) = (router.group, router.links.state)
         // The master refuses this client whatever it sends.
         if state.identity == 0, group.spokesman?.access.isKnownToWantPassword() == true { return .absent }
