@@ -88,13 +88,16 @@ import Testing
         "Cluster", "Routing", "Cache", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes",
     ]
 
-    private let sources = SourceTree.package.swiftFiles("Sources")
-    private let tests = SourceTree.package.swiftFiles("Tests")
+    // Each test gets a new instance of the suite, which must not read the whole tree again.
+    private static let sources = SourceTree.package.swiftFiles("Sources")
+    private static let tests = SourceTree.package.swiftFiles("Tests")
+    private let sources = Self.sources
+    private let tests = Self.tests
 
     /// Returns the lines of code that contain one of `words`, as `path:line`.
     private func places(of words: [String], in files: [SourceTree.File]) -> [String] {
         files.flatMap { file in
-            file.code.filter { line in words.contains { line.text.contains($0) } }.map { "\(file.path):\($0.number)" }
+            file.code.filter { line in words.contains { line.text.has($0) } }.map { "\(file.path):\($0.number)" }
         }
     }
 
@@ -187,7 +190,7 @@ import Testing
     func forced() {
         #expect(places(of: ["try!", "fatalError", "as!"], in: sources) == [])
         let notes = sources.flatMap { file in
-            file.lines.enumerated().filter { $0.element.contains("TODO") || $0.element.contains("FIXME") }.map { "\(file.path):\($0.offset + 1)" }
+            file.lines.enumerated().filter { $0.element.has("TODO") || $0.element.has("FIXME") }.map { "\(file.path):\($0.offset + 1)" }
         }
         #expect(notes == [])
     }

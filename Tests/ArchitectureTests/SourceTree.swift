@@ -13,6 +13,7 @@ struct SourceTree {
         /// The lines without comments, numbered from 1.
         var code: [(number: Int, text: String)] {
             lines.enumerated().map { index, line in
+                guard line.has("//") else { return (index + 1, line) }
                 let end = line.range(of: "//")?.lowerBound ?? line.endIndex
                 return (index + 1, String(line[..<end]))
             }
@@ -45,7 +46,7 @@ struct SourceTree {
         /// The functions and initialisers with a body of several lines, each with all its lines. Relies on the layout of `make format`.
         var functions: [(name: String, lineCount: Int)] {
             var functions: [(name: String, lineCount: Int)] = []
-            for (start, line) in lines.enumerated() {
+            for (start, line) in lines.enumerated() where line.has("func") || line.has("init") {
                 let indentation = line.prefix { $0 == " " }
                 let words = line.split { $0 == " " || $0 == "(" || $0 == "<" }
                 guard let keyword = words.firstIndex(where: { $0 == "func" || $0 == "init" || $0 == "init?" }), !line.contains("//"),
@@ -65,6 +66,7 @@ struct SourceTree {
         /// The imported modules.
         var imports: [String] {
             lines.compactMap { line in
+                guard line.has("import") else { return nil }
                 var words = line.split(separator: " ").map(String.init)
                 while let first = words.first, first.hasPrefix("@") || ["package", "public", "private", "internal", "fileprivate"].contains(first) {
                     words.removeFirst()
@@ -96,4 +98,9 @@ struct SourceTree {
                 return File(path: "\(folder)/\(path)", lines: text.components(separatedBy: "\n"))
             }
     }
+}
+
+extension String {
+    /// Like `contains`, but by bytes, which is many times faster over a whole source tree.
+    func has(_ word: String) -> Bool { strstr(self, word) != nil }
 }

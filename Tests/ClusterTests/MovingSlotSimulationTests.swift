@@ -149,7 +149,8 @@ private final class RestlessCluster {
         let start = world.answers.count
         world.submit(request)
         world.flush()
-        for _ in 0..<3000 where world.session.unansweredCount > 0 && !world.isOver {
+        for _ in 0..<3000 {
+            guard world.session.unansweredCount > 0, !world.isOver else { break }
             if world.random.chance(10) { disturb() }
             meanwhile()
             for _ in 0..<3 { world.stepLink() }

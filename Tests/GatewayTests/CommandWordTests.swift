@@ -59,7 +59,7 @@ let subcommands: [(container: String, name: String)] = {
             }.joined(separator: [UInt8(ascii: "/")]))
     }
 
-    private static func request(_ head: String, _ body: [UInt8], _ rules: GatewayRules = GatewayRules()) throws -> Planned {
+    private static func request(_ head: String, _ body: [UInt8], _ rules: GatewayRules = .defaults) throws -> Planned {
         try plan(Array("\(head) HTTP/1.1\r\nHost: gw\r\nAuthorization: Bearer tok\r\nContent-Length: \(body.count)\r\n\r\n".utf8) + body, rules)
     }
 
@@ -71,7 +71,7 @@ let subcommands: [(container: String, name: String)] = {
 
     private static func webSocket(_ message: [UInt8], isRaw: Bool) throws -> Int? {
         guard case .commands(let commands) = WebSocketCommands(isRaw: isRaw, database: 0, commandsMax: 10).read(message.span) else { return 400 }
-        return commands.compactMap { $0.refusal(of: client(), GatewayRules())?.status }.first
+        return commands.compactMap { $0.refusal(of: client(), .defaults)?.status }.first
     }
 
     static let waysIn: [WayIn] = [

@@ -38,11 +38,11 @@ struct Planned: CustomStringConvertible {
 }
 
 /// Returns the plan for a complete request.
-func plan(_ request: String, _ rules: GatewayRules = GatewayRules(), from peer: String = "127.0.0.1") throws -> Planned {
+func plan(_ request: String, _ rules: GatewayRules = .defaults, from peer: String = "127.0.0.1") throws -> Planned {
     try plan(Array(request.utf8), rules, from: peer)
 }
 
-func plan(_ request: [UInt8], _ rules: GatewayRules = GatewayRules(), from peer: String = "127.0.0.1") throws -> Planned {
+func plan(_ request: [UInt8], _ rules: GatewayRules = .defaults, from peer: String = "127.0.0.1") throws -> Planned {
     var parser = RequestHeadParser(limits: rules.limits)
     guard case .complete(let head, let count) = parser.parse(request.span) else {
         throw Unexpected(description: "not a request: \(String(decoding: request, as: UTF8.self))")
@@ -57,11 +57,11 @@ func plan(_ request: [UInt8], _ rules: GatewayRules = GatewayRules(), from peer:
     return Planned(plan, command)
 }
 
-func get(_ target: String, method: String = "GET", _ rules: GatewayRules = GatewayRules(), fields: String = "") throws -> Planned {
+func get(_ target: String, method: String = "GET", _ rules: GatewayRules = .defaults, fields: String = "") throws -> Planned {
     try plan("\(method) \(target) HTTP/1.1\r\nHost: gw\r\n\(fields)\r\n", rules)
 }
 
-func send(_ method: String, _ target: String, body: String, _ rules: GatewayRules = GatewayRules(), fields: String = "") throws -> Planned {
+func send(_ method: String, _ target: String, body: String, _ rules: GatewayRules = .defaults, fields: String = "") throws -> Planned {
     try plan("\(method) \(target) HTTP/1.1\r\nHost: gw\r\n\(fields)Content-Length: \(body.utf8.count)\r\n\r\n\(body)", rules)
 }
 
@@ -106,9 +106,9 @@ extension GatewayCommand {
         return words
     }
 
-    func response(to reply: String, _ rules: GatewayRules = GatewayRules()) -> String { response(to: Array(reply.utf8), rules) }
+    func response(to reply: String, _ rules: GatewayRules = .defaults) -> String { response(to: Array(reply.utf8), rules) }
 
-    func response(to reply: [UInt8], _ rules: GatewayRules = GatewayRules()) -> String {
+    func response(to reply: [UInt8], _ rules: GatewayRules = .defaults) -> String {
         var output = Array("before".utf8)
         GatewayResponse.append(presentation, reply: reply.span, rules, to: &output)
         precondition(output.starts(with: "before".utf8))
@@ -134,7 +134,7 @@ extension String {
 }
 
 /// Returns the client of a request with these fields.
-func client(_ fields: String = "", _ rules: GatewayRules = GatewayRules(), from peer: String = "127.0.0.1") -> GatewayClient {
+func client(_ fields: String = "", _ rules: GatewayRules = .defaults, from peer: String = "127.0.0.1") -> GatewayClient {
     let request = Array("POST / HTTP/1.1\r\nHost: gw\r\n\(fields)\r\n".utf8)
     var parser = RequestHeadParser(limits: rules.limits)
     guard case .complete(let head, _) = parser.parse(request.span) else { preconditionFailure("Cannot read the fields '\(fields)'") }
@@ -158,4 +158,9 @@ extension GatewayBatch {
         }
         return parts
     }
+}
+
+extension GatewayRules {
+    /// Made once: rules prepare the heads of all responses, which takes longer than most requests.
+    static let defaults = GatewayRules()
 }
