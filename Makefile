@@ -140,6 +140,8 @@ image:
 UNIT_MODULES = $(filter-out Integration,$(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)))
 # The words of ONLY, if each names a module with unit tests. Package.swift then declares only their tests.
 MODULES = $(if $(filter-out $(UNIT_MODULES),$(ONLY:Tests=)),,$(ONLY:Tests=))
+# The words of ONLY, quoted for the shell.
+ONLY_WORDS = $(foreach name,$(ONLY),'$(subst ','\'',$(name))')
 
 # $(call build-tests,MODULES) builds the tests of those modules, or all.
 build-tests = began=$$(date +%s) \
@@ -147,12 +149,14 @@ build-tests = began=$$(date +%s) \
     && echo "the build took $$(($$(date +%s) - began)) s"
 
 test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(MODULES)),dependencies)
+	@python3 Tests/Tools/run-tests.py --check $(ONLY_WORDS)
 	@$(call build-tests,$(MODULES))
-	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY))
+	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY_WORDS))
 
 test-integration: dependencies
+	@python3 Tests/Tools/run-tests.py --check $(ONLY_WORDS)
 	@$(call build-tests)
-	python3 Tests/Tools/run-tests.py --integration $(ONLY)
+	python3 Tests/Tools/run-tests.py --integration $(ONLY_WORDS)
 
 test-matrix: dependencies debug-program
 	pytest-3 Tests/Promises -q -n auto --cells=$(or $(CELLS),all)

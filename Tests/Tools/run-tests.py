@@ -15,6 +15,7 @@ With STRICT_SKIPS=1, a job fails if it skips a test for another reason than the 
 """
 
 import argparse
+import difflib
 import os
 import re
 import subprocess
@@ -38,7 +39,7 @@ TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 SIMULATION_TARGET = "SimulationTests"
 # This one starts servers, which the lowest priority would starve.
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
-LONGEST_GROUPS = ("StormTests", "CleanLink")
+LONGEST_GROUPS = ("StormTests", "ClusterTests", "ReadSimulationTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
@@ -93,10 +94,11 @@ def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
         groups[test.rpartition("/")[0] if target in (SERVER_TARGET, SIMULATION_TARGET) else target].append(test)
     jobs = []
     # The longest first.
-    for group, tests in sorted(groups.items(), key=lambda item: not any(name in item[0] for name in LONGEST_GROUPS)):
+    for group, tests in sorted(groups.items(), key=lambda item: [name not in item[0] for name in LONGEST_GROUPS]):
         if not group.startswith(SERVER_TARGET):
             is_timed = group in TIMED_TARGETS or group == REAL_SENTINELS
-            serial = ["--no-parallel"] if is_timed else []
+            # The jobs already fill the cores. Threads within one would only contend for the runtime's reference counts.
+            serial = ["--no-parallel"]
             # A simulation repeats exactly only if dictionaries have the same order in every process.
             ordered = ["env", "SWIFT_DETERMINISTIC_HASHING=1"] if group.startswith(SIMULATION_TARGET) else []
             patterns = tests if group.startswith(SIMULATION_TARGET) else [group + "."]
@@ -118,6 +120,26 @@ def python_jobs(build: Path) -> list[Job]:
         Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
         Job("HistoryChecker", ["pytest-3", "Tests/Tools/histories"], "--junitxml", Kind.COMPUTING),
     ]
+
+
+def check_words(words: list[str], build: Path) -> int:
+    """Refuses a word that can name no job. It reads the sources, so that a typing error shows before minutes of building."""
+    folders = sorted(folder.name for folder in (ROOT / "Tests").glob("*Tests") if folder.name != SERVER_TARGET)
+    modules = [folder.removesuffix("Tests") for folder in folders]
+    names = folders + modules + [job.name for job in python_jobs(build)]
+    for target, prefix in [(SERVER_TARGET, ""), (SIMULATION_TARGET, f"{SIMULATION_TARGET}.")]:
+        for file in (ROOT / "Tests" / target).rglob("*.swift"):
+            names += [prefix + name for name in re.findall(r"@Suite\b.*?\b(?:struct|class|enum) ([A-Z]\w*)", file.read_text(), re.DOTALL)]
+    for word in words:
+        if any(word.lower() in name.lower() for name in names):
+            continue
+        nearest = difflib.get_close_matches(word, names, n=1, cutoff=0.8)
+        hint = f"; did you mean {nearest[0]}?" if nearest else "."
+        print(f"No tests have {word!r} in their name{hint}", file=sys.stderr)
+        print(f"Name suites or modules, with spaces between them. These modules have tests: {' '.join(modules)}", file=sys.stderr)
+        print("`make test-integration` runs all integration tests.", file=sys.stderr)
+        return 2
+    return 0
 
 
 def read_report(path: Path, result: Result) -> None:
@@ -207,8 +229,11 @@ def main() -> int:
     parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
     parser.add_argument("--build", type=Path, default=ROOT / ".build/debug", help="the folder with the program and the tests")
     parser.add_argument("--times", action="store_true", help="show the CPU time of each job")
+    parser.add_argument("--check", action="store_true", help="only check the words, which needs no build")
     options = parser.parse_args()
     build = options.build.resolve()
+    if options.check:
+        return check_words(options.words, build)
     if not (build / "mastergatePackageTests.xctest").exists():
         parser.error(f"there are no tests in {build}; `make test` builds and runs them")
     jobs = ([] if options.swift else python_jobs(build)) + swift_jobs(build, options.skip)
