@@ -62,10 +62,12 @@ struct SentinelRules {
     private func checkQuorum() {
         if !pool.topology.hasQuorum {
             list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
-        } else if pool.topology.failoverObstacle == SentinelReport.disarmed {
-            list.add(.sentinelsDisarmed, .warning, SentinelReport.disarmed, cure: "finish the migration, or run `mastergate migrate --abort`")
+        } else if pool.topology.failoverObstacle == .disarmed {
+            list.add(
+                .sentinelsDisarmed, .warning, FailoverObstacle.disarmed.description, cure: "finish the migration, or run `mastergate migrate --abort`"
+            )
         } else if let obstacle = pool.topology.failoverObstacle {
-            list.add(.noQuorum, .warning, obstacle, cure: "start the missing sentinels; \(Self.peerLoginCure)")
+            list.add(.noQuorum, .warning, obstacle.description, cure: "start the missing sentinels; \(Self.peerLoginCure)")
         } else {
             guard let first = reports.first, reports.allSatisfy({ $0.quorum > $0.peers.count + 1 }) else { return }
             // More sentinels may run than know each other. With a lower quorum, each part would promote a replica by itself.

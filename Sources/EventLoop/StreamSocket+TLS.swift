@@ -30,7 +30,7 @@ extension StreamSocket {
         case .wantsWrite:
             unwatchReadable()
             watchWritable()
-        case .ended: handshakeFailed(IOError("TLS handshake", detail: "closed by the peer"))
+        case .ended: handshakeFailed(IOError("TLS handshake", detail: "closed by the peer", tlsFault: .ended))
         case .failed(let error): handshakeFailed(error)
         }
     }

@@ -73,6 +73,16 @@ final class TLSConnection {
             }
         }
         ERR_clear_error()
-        return IOError(operation, detail: detail)
+        return IOError(operation, detail: detail, tlsFault: fault(ERR_GET_REASON(code)))
+    }
+
+    private static func fault(_ reason: Int32) -> IOError.TLSFault? {
+        switch reason {
+        case SSL_R_CERTIFICATE_VERIFY_FAILED: .untrustedCertificate
+        case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: .certificateRequired
+        case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE...SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, SSL_R_TLSV1_ALERT_UNKNOWN_CA: .certificateRejected
+        case SSL_R_WRONG_VERSION_NUMBER, SSL_R_PACKET_LENGTH_TOO_LONG, SSL_R_UNEXPECTED_MESSAGE: .plainText
+        default: nil
+        }
     }
 }

@@ -7,7 +7,7 @@ package struct MasterSightings: Sendable {
         let reachedAt: Int?
         let seesTrouble: Bool
         let isDown: Bool
-        let failoverObstacle: String?
+        let failoverObstacle: FailoverObstacle?
         let askedAt: Int
     }
 
@@ -27,9 +27,9 @@ package struct MasterSightings: Sendable {
     package func callDown(_ master: Endpoint, majority: Int) -> Bool { all.values.count { $0.master == master && $0.isDown } >= majority }
 
     /// Returns why none of the sentinels that have answered after `since` could lead a failover; nil if one could.
-    package func failoverObstacle(since: Int) -> String? {
+    package func failoverObstacle(since: Int) -> FailoverObstacle? {
         let obstacles = all.values.filter { $0.askedAt > since && $0.master != nil }.map(\.failoverObstacle)
-        if obstacles.contains(SentinelReport.disarmed) { return SentinelReport.disarmed }
+        if obstacles.contains(.disarmed) { return .disarmed }
         return obstacles.contains(nil) ? nil : obstacles.compactMap(\.self).min()
     }
 

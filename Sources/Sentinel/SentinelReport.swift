@@ -38,17 +38,13 @@ package struct SentinelReport: Sendable, Equatable {
     /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
     package var unansweredMilliseconds: [Endpoint: Int] = [:]
 
-    package static let disarmed =
-        "a migration has disarmed sentinels, so automatic failover is off; if none runs, undo that by `mastergate migrate --abort`"
-
     /// Why this sentinel could not be elected to lead a failover; nil if it could.
-    var failoverObstacle: String? {
-        if SentinelQuorum(quorum).isDisarmed { return Self.disarmed }
+    var failoverObstacle: FailoverObstacle? {
+        if SentinelQuorum(quorum).isDisarmed { return .disarmed }
         let known = peers.count + 1
         let needed = max(quorum, known / 2 + 1)
         guard lostPeerCount > 0, known - lostPeerCount < needed else { return nil }
-        return "the sentinels have no quorum or majority for a failover: \(known - lostPeerCount) of the \(known) that they know answer, "
-            + "and \(needed) are needed; start the others"
+        return .tooFewVotes(answering: known - lostPeerCount, known: known, needed: needed)
     }
 }
 

@@ -45,6 +45,16 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
         }
     }
 
+    /// The answer as a reason why the server cannot be used as a master.
+    package var failure: ServerFailure {
+        switch self {
+        case .refused(let text): ServerFailure(reply: text)
+        case .undisclosed: ServerFailure(.passwordRequired, description)
+        case .sentinel: .sentinelAsServer
+        case .master, .replica: ServerFailure(.other, description)
+        }
+    }
+
     /// Whether the server says that it runs no commands now.
     package var isUnusable: Bool {
         guard case .refused(let text) = self else { return false }

@@ -45,7 +45,7 @@ package struct Topology: Sendable, Equatable {
     /// What the observer of the master has concluded. For a Redis Cluster, see its shards.
     package var masterState = ServerState.unknown
     /// Why the sentinels could not replace the master; nil if they could.
-    package var failoverObstacle: String?
+    package var failoverObstacle: FailoverObstacle?
     /// Whether an operator has paused the service.
     package var isPaused = false
     /// How long commands wait for a master where that is longer than the default, in milliseconds; nil where it is not.

@@ -1,11 +1,12 @@
 import Bytes
 import Cluster
 import Observability
+import Sentinel
 
 /// The failovers of each shard, for the status page, the log and the metrics.
 extension ClusterWatch {
     /// Notes that a node has failed to answer, before it is marked so.
-    func recordSilence(of node: Node, _ reason: String) {
+    func recordSilence(of node: Node, _ reason: ServerFailure) {
         guard let id = node.id, isOwner(id), self.node(id) === node else { return }
         guard node.state.isAnswering else { return failovers.troubleLasts(shard: id) }
         failovers.noteTrouble("does not answer: \(reason)", from: "node \(node.endpoint)", master: "\(node.endpoint)", shard: id) {

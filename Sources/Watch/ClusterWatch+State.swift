@@ -41,7 +41,10 @@ extension ClusterWatch {
         var state = ClusterState(
             shards: shards, unownedSlots: slots[nil] ?? [], isComplete: nodes.values.allSatisfy { $0.isAnswering || $0.trouble != nil })
         state.nodeTimeoutMilliseconds = nodeTimeoutMilliseconds
-        let unreached = nodes.values.filter { $0.address == nil && $0.trouble?.hasSuffix(TroubleCause.announcedAddressCure) == true }
+        let unreached = nodes.values.filter { node in
+            guard node.address == nil, !seeds.contains(node.endpoint), let observer = node.interest?.observer else { return false }
+            return observer.failure?.isAboutReach ?? observer.isOverdue
+        }
         state.unreachedNode = unreached.map { "\(context.tried($0.endpoint)): \($0.trouble ?? "")" }.min()
         return state
     }

@@ -25,7 +25,7 @@ final class ClusterWatch: PoolWatch {
     private static let forgetMilliseconds = 60_000
 
     let context: WatchContext
-    private let seeds: [Endpoint]
+    let seeds: [Endpoint]
     let failovers: FailoverRecorder
     private(set) var nodes: [Endpoint: Node] = [:]
     private(set) var claims = SlotClaims()
@@ -174,7 +174,7 @@ final class ClusterWatch: PoolWatch {
     private func observed(_ event: ServerInterest.Event, _ node: Node) {
         switch event {
         case .answered(let answer, let address): answered(answer, node, address)
-        case .overdue: stalled(node, TroubleCause.silence)
+        case .overdue: stalled(node, .silence)
         case .lost(let reason): failed(node, reason)
         case .interrupted: return
         }
@@ -187,10 +187,10 @@ final class ClusterWatch: PoolWatch {
     }
 
     private func answered(_ answer: ServerReport, _ node: Node, _ address: SocketAddress) {
-        guard answer.identity?.isSentinel != true else { return failed(node, TroubleCause.sentinelAsServer, isStranger: true) }
+        guard answer.identity?.isSentinel != true else { return failed(node, .sentinelAsServer, isStranger: true) }
         guard let report = answer.clusterNodes?.text.flatMap({ ClusterReport($0) }) else {
-            let reason = answer.clusterNodes?.errorText ?? "unreadable answer to CLUSTER NODES"
-            return answer.condition == .busy ? stalled(node, reason) : failed(node, reason, isStranger: reason.contains("cluster support disabled"))
+            let reason = answer.clusterNodes?.failure ?? ServerFailure(.other, "unreadable answer to CLUSTER NODES")
+            return answer.condition == .busy ? stalled(node, reason) : failed(node, reason, isStranger: reason.kind == .clusterDisabled)
         }
         node.isAnswering = true
         node.report = report
@@ -211,14 +211,14 @@ final class ClusterWatch: PoolWatch {
     }
 
     /// A slow node keeps its links and its channels. Only the commands that can do without one master stop waiting for it.
-    private func stalled(_ node: Node, _ reason: String) {
+    private func stalled(_ node: Node, _ reason: ServerFailure) {
         if let id = node.id, nodes.values.contains(where: { $0.isAnswering && $0.suspects.contains(id) }) { node.interest?.observer.calledDown() }
         guard node.isAnswering, node.health == .slow else { return failed(node, reason) }
         recordSilence(of: node, reason)
         if exchange(&node.state.isAnswering, with: false), node.isEmptyMaster || node.id.map(isOwner) == true { ownersChanged() }
     }
 
-    private func failed(_ node: Node, _ reason: String, isStranger: Bool = false) {
+    private func failed(_ node: Node, _ reason: ServerFailure, isStranger: Bool = false) {
         recordSilence(of: node, reason)
         node.isAnswering = false
         node.report = nil
@@ -226,7 +226,7 @@ final class ClusterWatch: PoolWatch {
         if exchange(&node.state.isAnswering, with: false) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
         var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
         manner.isAddressTrusted = node.address != nil
-        let words = TroubleCause.words(reason, of: .redis, manner) ?? reason
+        let words = TroubleCause.words(reason, of: .redis, manner) ?? reason.description
         if isStranger { return shutOut(node, words) }
         noteTrouble(node, words)
         forgetIfGone(node)

@@ -136,7 +136,7 @@ final class FixedUpstream: PoolWatch {
     private func monitored(_ index: Int, _ event: ServerInterest.Event) {
         let server = servers[index]
         switch event {
-        case .answered(let report, _) where report.role.isUnusable: failed(index, "\(report.role)")
+        case .answered(let report, _) where report.role.isUnusable: failed(index, report.role.failure)
         case .answered(let report, let address):
             server.isDoubted = false
             server.role = report.role
@@ -147,7 +147,7 @@ final class FixedUpstream: PoolWatch {
             choose()
         case .overdue:
             server.isDoubted = false
-            if current == nil { noteTrouble(server, TroubleCause.silence) }
+            if current == nil { noteTrouble(server, .silence) }
             if servers.count > 1 { choose() }
         case .lost(let reason): failed(index, reason)
         case .interrupted: break
@@ -169,7 +169,7 @@ final class FixedUpstream: PoolWatch {
     private func noteUnlikelyRole(_ server: Candidate, _ role: ServerRole) {
         let words: String? =
             switch role {
-            case .sentinel: TroubleCause.sentinelAsServer
+            case .sentinel: role.failure.description
             case .replica: "this is a replica, which refuses writes"
             case .undisclosed: "Redis wants a password: without redis.password each client must send it with AUTH, which HTTP clients cannot"
             case .master, .refused: nil
@@ -183,24 +183,24 @@ final class FixedUpstream: PoolWatch {
     }
 
     /// Logs why a server cannot be used: once, and again if the reason changes or persists.
-    private func noteTrouble(_ server: Candidate, _ text: String) {
+    private func noteTrouble(_ server: Candidate, _ failure: ServerFailure) {
         let now = context.loop.nowMilliseconds
-        let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(server.address == nil))
-        let words = cause ?? text
+        let cause = TroubleCause.words(failure, of: .redis, context.mannerTowardsServers.unproven(server.address == nil))
+        let words = cause ?? failure.description
         guard words != server.trouble || now - server.troubleLoggedAt >= Self.reminderMilliseconds else { return }
         (server.trouble, server.troubleLoggedAt) = (words, now)
-        context.log.warning("upstream does not answer", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)", "words": "\(text)"])
+        context.log.warning("upstream does not answer", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)", "words": "\(failure)"])
         guard current == nil else { return }
         topology.availability = .unavailable("\(server.endpoint) cannot be used yet: \(words)")
         context.publish(topology)
     }
 
-    private func failed(_ index: Int, _ text: String) {
+    private func failed(_ index: Int, _ failure: ServerFailure) {
         let server = servers[index]
         server.role = nil
         server.isDoubted = false
         guard current == nil || current == index else { return }
-        noteTrouble(server, text)
+        noteTrouble(server, failure)
         choose()
     }
 
@@ -217,7 +217,7 @@ final class FixedUpstream: PoolWatch {
         }
         guard let index = masters.first(where: { $0 == current }) ?? masters.first, let role = servers[index].role else {
             if current == nil, let sentinel = servers.first(where: { if case .sentinel = $0.role { true } else { false } }) {
-                noteTrouble(sentinel, TroubleCause.sentinelAsServer)
+                noteTrouble(sentinel, ServerFailure.sentinelAsServer)
             }
             if let current, case .replica = servers[current].role { context.routes.hold(.unconfirmed) }
             return
@@ -253,7 +253,7 @@ final class FixedUpstream: PoolWatch {
         topology.master = MasterClaim(server.endpoint, epoch: 0)
         topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
         // Its own commands still get through, but nobody must take it for Redis.
-        topology.availability = if case .sentinel = role { .unavailable("\(server.endpoint): \(TroubleCause.sentinelAsServer)") } else { .serving }
+        topology.availability = if case .sentinel = role { .unavailable("\(server.endpoint): \(ServerFailure.sentinelAsServer)") } else { .serving }
         context.publish(topology)
         context.log.notice("upstream answers", metadata: ["upstream": "\(server.endpoint)", "address": "\(from)"])
     }

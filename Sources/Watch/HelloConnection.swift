@@ -59,9 +59,9 @@ final class HelloConnection: ReconnectingStreamDelegate {
             if refusal == nil { stream.succeeded() }
             for hello in hellos where self.stream != nil { helloReceived(hello) }
         } catch {
-            stream.fail("unreadable reply")
+            stream.fail(ServerFailure(.unreadable, "unreadable reply"))
         }
     }
 
-    func streamLost(_ stream: ReconnectingStream, _ reason: String) { pingTimer = nil }
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) { pingTimer = nil }
 }

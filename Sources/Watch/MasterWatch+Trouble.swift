@@ -3,9 +3,6 @@ import Sentinel
 
 /// Explains why there is no master, in the log and to clients.
 extension MasterWatch {
-    /// Why a candidate that discloses nothing without a password is adopted anyway.
-    static let passwordIsBrought = "the master requires a password, which clients must send"
-
     /// Returns what clients are told while the route is closed.
     func description(of refusal: HoldPolicy.Refusal) -> String {
         switch refusal {
@@ -19,27 +16,29 @@ extension MasterWatch {
     func troubleChanged() { if topology.master == nil { closeRoute(.noMaster) } }
 
     /// Logs why a candidate is not adopted, but only if the reason is new: it is asked many times.
-    func noteRefusal(_ claim: MasterClaim, _ text: String) {
+    ///
+    /// - Parameter isAdopted: whether the candidate discloses nothing without a password, and is adopted anyway.
+    func noteRefusal(_ claim: MasterClaim, _ failure: ServerFailure, isAdopted: Bool = false) {
         refusedCandidate = claim.endpoint
-        let refusal = "\(claim): \(text)"
+        let refusal = "\(claim): \(failure) \(isAdopted)"
         guard refusal != lastRefusal, refusalLines.takes(now: context.loop.nowMilliseconds) else { return }
         lastRefusal = refusal
-        if context.clientsBringPassword, text == Self.passwordIsBrought {
+        if isAdopted {
             return context.log.warning(
                 "Redis wants a password and redis.password is not set: clients must send it with AUTH",
                 metadata: ["master": "\(name)", "candidate": "\(claim)"])
         }
-        guard let cause = TroubleCause.words(text, of: .redis, context.mannerTowardsServers.unproven(topology.generation == 0, isAnnounced: true))
+        guard let cause = TroubleCause.words(failure, of: .redis, context.mannerTowardsServers.unproven(topology.generation == 0, isAnnounced: true))
         else {
             if topology.generation == 0, context.settings.redis.addressMap[claim.endpoint] != claim.endpoint {
-                candidateTrouble = "\(context.tried(claim.endpoint)): \(text)"
+                candidateTrouble = "\(context.tried(claim.endpoint)): \(failure)"
                 troubleChanged()
             }
-            return context.log.info("candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "answer": "\(text)"])
+            return context.log.info("candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "answer": "\(failure)"])
         }
         candidateTrouble = "\(context.tried(claim.endpoint)): \(cause)"
         context.log.warning(
-            "candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "error": "\(cause)", "words": "\(text)"])
+            "candidate not confirmed", metadata: ["master": "\(name)", "candidate": "\(claim)", "error": "\(cause)", "words": "\(failure)"])
         troubleChanged()
     }
 

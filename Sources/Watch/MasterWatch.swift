@@ -194,7 +194,7 @@ final class MasterWatch: PoolWatch {
             candidateAddress = address
             isMaster = isConfirmed(claim, by: report.role)
         case .lost(let reason): noteRefusal(claim, reason)
-        case .overdue: noteRefusal(claim, TroubleCause.silence)
+        case .overdue: noteRefusal(claim, .silence)
         case .interrupted: return
         }
         if probes[claim]?.isWaiting == false { probes.removeValue(forKey: claim)?.cancel() }
@@ -208,7 +208,7 @@ final class MasterWatch: PoolWatch {
             return true
         }
         let isTrusted = role == .undisclosed && context.clientsBringPassword && agreement.isNamedByMajority(claim, now: now)
-        noteRefusal(claim, isTrusted ? Self.passwordIsBrought : "\(role)")
+        noteRefusal(claim, role.failure, isAdopted: isTrusted)
         return isTrusted
     }
 
@@ -225,7 +225,7 @@ final class MasterWatch: PoolWatch {
             monitor?.topics = .role
             masterAnswered(report, from: address)
             planned?.catchUp?.masterAnswered(report.role, askedAt: report.askedAt)
-        case .overdue: masterStayedSilent(TroubleCause.silence)
+        case .overdue: masterStayedSilent(.silence)
         case .lost(let reason):
             hasMasterRole = false
             masterStayedSilent(reason)
@@ -254,7 +254,7 @@ final class MasterWatch: PoolWatch {
         }
     }
 
-    private func masterStayedSilent(_ reason: String) {
+    private func masterStayedSilent(_ reason: ServerFailure) {
         guard let silentSince else {
             silentSince = now
             failovers.noteTrouble("the master does not answer: \(reason)", master: topology.master?.endpoint.description)

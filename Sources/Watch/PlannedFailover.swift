@@ -36,10 +36,10 @@ package final class PlannedFailover {
     var isOver: Bool { done == nil }
 
     /// Records the sentinel's answer: nil if the failover has begun.
-    func answered(refusal: String?) {
+    func answered(refusal: ServerFailure?) {
         guard let refusal else { return }
-        // Both are usual for some seconds after a failover: it is not over, or the replicas are not known as such yet.
-        let isPassing = refusal.contains("INPROG") || refusal.contains("NOGOODSLAVE")
+        // This is usual for some seconds after a failover: it is not over, or the replicas are not known as such yet.
+        let isPassing = refusal.kind == .failoverImpossible
         end(
             .failed(
                 "the sentinel refuses: \(refusal)\(isPassing ? "; after a failover, try again in a few seconds, or else see `mastergate status`" : "")"

@@ -10,7 +10,7 @@ protocol ReconnectingStreamDelegate: AnyObject {
     /// Called with received bytes, which are valid only during the call.
     func stream(_ stream: ReconnectingStream, received bytes: UnsafeRawBufferPointer)
     /// Called when a connection was lost or could not be established. The stream is idle during the call.
-    func streamLost(_ stream: ReconnectingStream, _ reason: String)
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure)
     /// Returns limits for the pause before the next attempt, in milliseconds. They override those of the backoff.
     func pauseLimits(for stream: ReconnectingStream) -> (least: Int, most: Int)
 }
@@ -54,8 +54,6 @@ final class ReconnectingStream: StreamSocketDelegate {
 
     /// The server's address on the current or last connection.
     private(set) var address: SocketAddress?
-    /// Whether the last connection was lost because nothing came back.
-    private(set) var hasTimedOut = false
 
     /// - Parameters:
     ///   - peer: what to call the server when it closes the connection: `server` or `sentinel`.
@@ -91,8 +89,9 @@ final class ReconnectingStream: StreamSocketDelegate {
                 // If earlier lookups were abandoned, the first one to end is used, and only one.
                 guard let self, case .resolving = state else { return }
                 switch result {
-                case .success(let addresses): if let first = addresses.first { connect(to: first) } else { fail("no address") }
-                case .failure(let error): fail(error.description)
+                case .success(let addresses):
+                    if let first = addresses.first { connect(to: first) } else { fail(ServerFailure(.unresolved, "no address")) }
+                case .failure(let error): fail(ServerFailure(.unresolved, error.description))
                 }
             }
         }
@@ -112,14 +111,13 @@ final class ReconnectingStream: StreamSocketDelegate {
     /// Closes the connection as lost if the server has been silent for too long. Call it regularly while the server has reason to send
     /// something, if only the answer to a PING.
     func checkSilence() {
-        if isOpen, context.loop.nowMilliseconds - lastReceivedAt > silenceLimitMilliseconds { fail("silent for too long", isTimeout: true) }
+        if isOpen, context.loop.nowMilliseconds - lastReceivedAt > silenceLimitMilliseconds { fail(ServerFailure(.timedOut, "silent for too long")) }
     }
 
     /// Closes the connection as lost, because the server is unusable.
-    func fail(_ reason: String, isTimeout: Bool = false) {
-        hasTimedOut = isTimeout
+    func fail(_ failure: ServerFailure) {
         disconnect()
-        delegate?.streamLost(self, reason)
+        delegate?.streamLost(self, failure)
         guard case .idle = state, let limits = delegate?.pauseLimits(for: self),
             let pause = backoff?.next(random: context.random(), ceilingMilliseconds: limits.most)
         else { return }
@@ -176,13 +174,13 @@ final class ReconnectingStream: StreamSocketDelegate {
         delegate?.stream(self, received: bytes)
     }
 
-    func streamReachedEnd(_ socket: StreamSocket) { if isCurrent(socket) { fail("closed by the \(peer)") } }
+    func streamReachedEnd(_ socket: StreamSocket) { if isCurrent(socket) { fail(ServerFailure(.closed, "closed by the \(peer)")) } }
     func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         guard isCurrent(socket) else { return }
         switch reason {
-        case .connectFailed(let error), .failed(let error): fail(reason.description, isTimeout: error.isAboutSilence)
-        case .local: fail(reason.description)
+        case .connectFailed(let error), .failed(let error): fail(ServerFailure(error))
+        case .local: fail(ServerFailure(.other, reason.description))
         }
     }
 }

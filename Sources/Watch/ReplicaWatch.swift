@@ -160,7 +160,7 @@ final class ReplicaWatch {
         switch event {
         case .answered(let answer, let address):
             guard let report = answer.information.replication else {
-                return failed(endpoint, server, group, answer.information.refusal?.errorText ?? "unreadable answer to INFO")
+                return failed(endpoint, server, group, answer.information.refusal?.failure ?? ServerFailure(.other, "unreadable answer to INFO"))
             }
             server.isKnown = true
             server.interest?.observer.identified(asStranger: group.progress.isStranger(report))
@@ -174,21 +174,22 @@ final class ReplicaWatch {
     }
 
     /// Returns why a replica should answer no reads; nil if it may.
-    private func reasonToAvoid(_ server: Server, in group: Group) -> String? {
-        guard server.state == .slow else { return server.state.isServing ? nil : server.state.problem }
+    private func reasonToAvoid(_ server: Server, in group: Group) -> ServerFailure? {
+        let problem = server.state.problem.map { ServerFailure(.other, $0) }
+        guard server.state == .slow else { return server.state.isServing ? nil : problem }
         let replicas = group.progress.usable().filter(\.isConnected).map(\.endpoint)
         let hasSubstitute = group.servers.contains { endpoint, other in
             // When all become slow at once, those that were asked later still seem healthy.
             guard other.state == .healthy, other.provenAt > server.lateSince ?? Int.min else { return false }
             return endpoint == group.master ? reading.policy != .replica : replicas.contains(endpoint)
         }
-        return hasSubstitute ? server.state.problem : nil
+        return hasSubstitute ? problem : nil
     }
 
-    private func failed(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: String) {
+    private func failed(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: ServerFailure) {
         if !exchange(&server.isKnown, with: true) {
             let manner = context.mannerTowardsServers.unproven(true, isAnnounced: context.areReplicasAnnounced)
-            let words = TroubleCause.words(server.state == .unknown ? TroubleCause.silence : reason, of: .redis, manner) ?? reason
+            let words = TroubleCause.words(server.state == .unknown ? .silence : reason, of: .redis, manner) ?? reason.description
             context.log.warning("a replica cannot be used for reads", metadata: ["replica": "\(context.tried(endpoint))", "error": "\(words)"])
         }
         leave(endpoint, server, group, reason)
@@ -209,7 +210,7 @@ final class ReplicaWatch {
     }
 
     /// Cuts the links to a replica, so that the reads in flight run elsewhere.
-    private func leave(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: String) {
+    private func leave(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: ServerFailure) {
         group.progress.lost(endpoint)
         guard server.isOpen else { return }
         context.log.notice("a replica no longer gets reads", metadata: ["replica": "\(endpoint)", "error": "\(reason)"])

@@ -14,7 +14,7 @@ protocol SentinelConnectionDelegate: AnyObject {
     /// Called when it was connected, disconnected, subscribed or unsubscribed.
     func sentinelChanged(_ connection: SentinelConnection)
     /// Called when a connection was lost, could not be established, or was refused.
-    func sentinelFailed(_ connection: SentinelConnection, _ text: String)
+    func sentinelFailed(_ connection: SentinelConnection, _ failure: ServerFailure)
 }
 
 /// The two connections to one sentinel: one for queries and one for its events.
@@ -65,7 +65,7 @@ final class SentinelConnection {
     private var querySession: SentinelQuerySession
     private var subscriptionSession = SentinelSubscriptionSession()
     private var poll: LoopTimer?
-    private var failoverAnswered: ((String?) -> Void)?
+    private var failoverAnswered: ((ServerFailure?) -> Void)?
     private var fitnessWaiters: [(Bool) -> Void] = []
     /// What was shown on the last connection.
     private var login = ChangingLogin.Login(nil)
@@ -143,9 +143,9 @@ final class SentinelConnection {
     }
 
     /// Requests an immediate failover. `done` receives the sentinel's refusal, or nil if the failover has begun.
-    func failOver(_ masterName: String, _ done: @escaping (String?) -> Void) {
-        guard let query, query.isOpen else { return done("the sentinel is not connected") }
-        failoverAnswered?("another failover was asked for")
+    func failOver(_ masterName: String, _ done: @escaping (ServerFailure?) -> Void) {
+        guard let query, query.isOpen else { return done(ServerFailure(.closed, "the sentinel is not connected")) }
+        failoverAnswered?(ServerFailure(.other, "another failover was asked for"))
         failoverAnswered = done
         query.send(querySession.failOver(masterName))
     }
@@ -159,7 +159,7 @@ final class SentinelConnection {
 
     private func fitnessChecked(_ isFit: Bool) { for done in exchange(&fitnessWaiters, with: []) { done(isFit) } }
 
-    private func failoverEnded(_ refusal: String?) {
+    private func failoverEnded(_ refusal: ServerFailure?) {
         let done = failoverAnswered
         failoverAnswered = nil
         done?(refusal)
@@ -196,13 +196,13 @@ final class SentinelConnection {
         case .refused(let text):
             if context.sentinelRefused(login, text) { return subscription?.reconnect() ?? () }
             isRefusing = true
-            delegate.sentinelFailed(self, text)
+            delegate.sentinelFailed(self, ServerFailure(reply: text))
         }
     }
 
     private func received(_ answer: SentinelQuerySession.Answer) {
         switch answer {
-        case .failoverAnswered(let refusal): return failoverEnded(refusal)
+        case .failoverAnswered(let refusal): return failoverEnded(refusal.map { ServerFailure(reply: $0) })
         case .tiltAnswered(let isInTilt):
             self.isInTilt = querySession.isTiltWithheld ? nil : isInTilt
             return fitnessChecked(!isInTilt)
@@ -245,13 +245,13 @@ extension SentinelConnection: ReconnectingStreamDelegate {
             } else {
                 for notice in try subscriptionSession.received(bytes) where stream.isOpen { received(notice) }
             }
-        } catch { stream.fail("unreadable reply: \(error.kind)") }
+        } catch { stream.fail(ServerFailure(.unreadable, "unreadable reply: \(error.kind)")) }
     }
 
-    func streamLost(_ stream: ReconnectingStream, _ reason: String) {
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
         if stream === query { fitnessChecked(false) }
-        if stream === query { failoverEnded("the sentinel was lost before it answered") } else { isSubscribed = false }
-        delegate.sentinelFailed(self, reason)
+        if stream === query { failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered")) } else { isSubscribed = false }
+        delegate.sentinelFailed(self, failure)
         delegate.sentinelChanged(self)
     }
 

@@ -25,12 +25,12 @@ struct SentinelTroubles {
     private var pace = LinePace(linesMax: 10, milliseconds: 10_000)
 
     /// Records why a sentinel cannot be used. Returns whether a new problem was logged.
-    mutating func note(_ sentinel: SentinelConnection, _ text: String, _ context: WatchContext) -> Bool {
+    mutating func note(_ sentinel: SentinelConnection, _ failure: ServerFailure, _ context: WatchContext) -> Bool {
         let (address, now) = (sentinel.address, context.loop.nowMilliseconds)
         let cause = TroubleCause.words(
-            text, of: .sentinel, context.mannerTowardsSentinels.unproven(!sentinel.hasAnswered, isAnnounced: !sentinel.isSeed))
-        let words = String((cause ?? text).prefix(Self.textMax))
-        if var trouble = standing[address], trouble.words == words || (trouble.isCause && (cause == nil || TroubleCause.isConsequence(text))) {
+            failure, of: .sentinel, context.mannerTowardsSentinels.unproven(!sentinel.hasAnswered, isAnnounced: !sentinel.isSeed))
+        let words = String((cause ?? failure.description).prefix(Self.textMax))
+        if var trouble = standing[address], trouble.words == words || (trouble.isCause && (cause == nil || failure.isConsequence)) {
             trouble.repetitions += 1
             if now - trouble.loggedAt >= Self.reminderMilliseconds {
                 context.log.warning(
@@ -43,7 +43,7 @@ struct SentinelTroubles {
         standing[address] = Trouble(words: words, isCause: cause != nil, loggedAt: now)
         guard pace.takes(now: now) else { return false }
         var metadata: Logger.Metadata = ["sentinel": "\(address)", "error": "\(words)"]
-        if cause != nil, !TroubleCause.isConsequence(text) { metadata["words"] = "\(text.prefix(Self.textMax))" }
+        if cause != nil, !failure.isConsequence { metadata["words"] = "\(failure.description.prefix(Self.textMax))" }
         context.log.warning("sentinel not usable", metadata: metadata)
         return true
     }
@@ -57,7 +57,8 @@ struct SentinelTroubles {
 
     /// Records that a sentinel's name could not be resolved.
     mutating func unresolved(_ endpoint: Endpoint, _ text: String, isSeed: Bool, _ context: WatchContext) {
-        let words = TroubleCause.words(text, of: .sentinel, context.mannerTowardsSentinels.unproven(true, isAnnounced: !isSeed)) ?? text
+        let manner = context.mannerTowardsSentinels.unproven(true, isAnnounced: !isSeed)
+        let words = TroubleCause.words(ServerFailure(.unresolved, text), of: .sentinel, manner) ?? text
         unresolvedWords = "\(endpoint): \(words)"
         context.log.warning("sentinel name not resolved", metadata: ["sentinel": "\(endpoint)", "error": "\(words)", "words": "\(text)"])
     }

@@ -70,14 +70,18 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     /// Its events must be subscribed: it announces the promotion in advance, so that commands can wait from then on.
     ///
     /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
-    func failOver(_ masterName: String, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (String?) -> Void) {
+    func failOver(
+        _ masterName: String, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (ServerFailure?) -> Void
+    ) {
         let usable = connections.values.filter { $0.isConnected && $0.isSubscribed && $0.claims[masterName] != nil }
         let newest = usable.compactMap { $0.claims[masterName]?.epoch }.max()
         let informed = usable.filter { $0.claims[masterName]?.epoch == newest && mayLead($0) }
-        guard !informed.isEmpty else { return done("no sentinel of that master is connected") }
+        guard !informed.isEmpty else { return done(ServerFailure(.other, "no sentinel of that master is connected")) }
         LeaderChoice(among: informed) { leader in
-            guard let leader else { return done("every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then") }
-            guard mayLead(leader) else { return done("the sentinels already name another master") }
+            guard let leader else {
+                return done(ServerFailure(.other, "every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then"))
+            }
+            guard mayLead(leader) else { return done(ServerFailure(.other, "the sentinels already name another master")) }
             leader.failOver(masterName, done)
         }.start(context.loop)
     }
@@ -238,7 +242,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
             }
             identified(connection, runID)
         case .refused(let text):
-            noteFailure(connection, text)
+            noteFailure(connection, ServerFailure(reply: text))
         case .failoverAnswered, .tiltAnswered: break
         case .monitors(let names):
             for name in connection.unmonitored { troubles.unknownMaster(name, known: names, context) }
@@ -282,8 +286,8 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         for master in masters { master.publishIfChanged() }
     }
 
-    func sentinelFailed(_ connection: SentinelConnection, _ text: String) {
-        noteFailure(connection, text)
+    func sentinelFailed(_ connection: SentinelConnection, _ failure: ServerFailure) {
+        noteFailure(connection, failure)
         lookUpAgain(connection)
         // A duplicate may be a second address of the lost sentinel and still reach it.
         for twin in connections.values where twin.isDuplicate {
@@ -292,8 +296,8 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         }
     }
 
-    private func noteFailure(_ connection: SentinelConnection, _ text: String) {
-        if troubles.note(connection, text, context) { for master in masters { master.troubleChanged() } }
+    private func noteFailure(_ connection: SentinelConnection, _ failure: ServerFailure) {
+        if troubles.note(connection, failure, context) { for master in masters { master.troubleChanged() } }
     }
 
     /// The configured sentinels whose names lead to no address.

@@ -12,7 +12,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         /// - Parameter askedAt: when the round began, in monotonic milliseconds.
         case found(Questions.Finding, from: SocketAddress, askedAt: Int)
         /// The connection was lost, or the server has not answered within ``WatchContext/patienceMilliseconds``.
-        case lost(String, isTimeout: Bool)
+        case lost(ServerFailure)
     }
 
     private enum Awaited {
@@ -64,7 +64,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         askedAt = context.loop.nowMilliseconds
         deadline = LoopTimer(context.loop, milliseconds: context.patienceMilliseconds) { [weak self] in
             // If this timer is the first to notice a sleep, the connection may be gone by now.
-            self?.stream?.fail(TroubleCause.silence, isTimeout: true)
+            self?.stream?.fail(.silence)
         }
         sendRenewalIfDue()
         if stream.isOpen { send(questions.begin(isConnectionNew: false)) } else { stream.connect() }
@@ -145,7 +145,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         } else if context.servesDespiteRefusedPassword {
             context.noteLoginTrouble("Redis refuses the password: \(ErrorText.withoutArguments(text))", of: endpoint)
         } else {
-            stream?.fail(ErrorText.withoutArguments(text))
+            stream?.fail(ServerFailure(reply: text))
         }
     }
 
@@ -171,7 +171,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         do {
             while let reply = try replies.next() {
                 // This error answers no question, and the server closes the connection after it.
-                if let text = reply.errorText, text.hasPrefix(TroubleCause.tooManyClients) { return stream.fail(text) }
+                if let failure = reply.failure, failure.kind == .tooManyClients { return stream.fail(failure) }
                 guard !awaited.isEmpty else { continue }
                 switch awaited.removeFirst() {
                 case .login: loginAnswered(reply)
@@ -181,12 +181,12 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
                 if !stream.isOpen { return }
             }
         } catch {
-            stream.fail("unreadable reply")
+            stream.fail(ServerFailure(.unreadable, "unreadable reply"))
         }
     }
 
-    func streamLost(_ stream: ReconnectingStream, _ reason: String) {
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
         endRound()
-        answered?(.lost(reason, isTimeout: stream.hasTimedOut))
+        answered?(.lost(failure))
     }
 }

@@ -150,9 +150,9 @@ struct Fault: Sendable, CustomTestStringConvertible {
 
     private static let ofSentinels: [Fault] = [
         Fault(.noQuorum, .warning, "no majority of sentinels answers") { $0.pool.topology.hasQuorum = false },
-        Fault(.noQuorum, .warning, "1 of the 3") { $0.pool.topology.failoverObstacle = "1 of the 3 that they know answer" },
+        Fault(.noQuorum, .warning, "1 of the 3") { $0.pool.topology.failoverObstacle = .tooFewVotes(answering: 1, known: 3, needed: 2) },
         Fault(.noQuorum, .warning, "the quorum is 4, but the sentinels number only 3") { $0.changeReports { $0.quorum = 4 } },
-        Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = SentinelReport.disarmed },
+        Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = .disarmed },
         Fault(.sentinelDown, .warning, "s3:26379 does not answer") { $0.reports[2] = nil },
         Fault(.deadSentinels, .warning, "gone for good, run `SENTINEL RESET mymaster`") { $0.reports[0]?.lostPeerCount = 1 },
         Fault(.sentinelTilt, .warning, "TILT mode") { $0.isInTilt = true },

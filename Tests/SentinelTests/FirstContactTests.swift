@@ -7,18 +7,18 @@ struct FirstContactTests {
     @Test(
         "each names its cure",
         arguments: [
-            ("read: Connection reset by peer", false, "may require TLS"), ("tlsv13 alert certificate required", true, "set redis.tls_cert"),
-            ("tlsv1 alert unknown ca", true, "see redis.tls_cert"), ("certificate verify failed", true, "is not trusted"),
-            ("connect: Connection refused", false, "redis.address_map"), ("no answer in time", false, "announce-ip"),
+            (ServerFailure.Kind.closed, false, "may require TLS"), (.certificateRequired, true, "set redis.tls_cert"),
+            (.certificateRejected, true, "see redis.tls_cert"), (.untrustedCertificate, true, "is not trusted"),
+            (.refused, false, "redis.address_map"), (.timedOut, false, "announce-ip"),
         ])
-    func cure(error: String, speaksTLS: Bool, words: String) {
+    func cure(kind: ServerFailure.Kind, speaksTLS: Bool, words: String) {
         let manner = TroubleCause.Manner(showsPassword: false, speaksTLS: speaksTLS).unproven(true, isAnnounced: true)
-        #expect(TroubleCause.words(error, of: .redis, manner)?.contains(words) == true)
+        #expect(TroubleCause.words(ServerFailure(kind, ""), of: .redis, manner)?.contains(words) == true)
     }
 
-    @Test("a server that has answered before is not suspected of them", arguments: ["read: Connection reset by peer", "no answer in time"])
-    func provenServer(error: String) {
+    @Test("a server that has answered before is not suspected of them", arguments: [ServerFailure.Kind.closed, .timedOut])
+    func provenServer(kind: ServerFailure.Kind) {
         let manner = TroubleCause.Manner(showsPassword: false, speaksTLS: false).unproven(false, isAnnounced: true)
-        #expect(TroubleCause.words(error, of: .redis, manner) == nil)
+        #expect(TroubleCause.words(ServerFailure(kind, ""), of: .redis, manner) == nil)
     }
 }

@@ -22,15 +22,25 @@ import Testing
                 "does not let GROUP.user do what is needed (NOPERM User x has no permissions to run the 'role' command)"
             ),
             ("DENIED Redis is running in protected mode because …", plain, "is in protected mode"),
-            ("TLS: certificate verify failed", encrypted, "is not trusted: see GROUP.tls_ca"),
-            ("TLS: wrong version number", encrypted, "does not speak TLS at this port: see GROUP.tls"),
-            ("connect to 10.0.0.1:6379: Connection timed out", encrypted, "see GROUP.tls"),
-            ("connect: Connection refused", plain, "nobody listens there: see ADDRESSES"),
-            ("resolve nosuch.invalid: Name or service not known", plain, "the name is not known here: see ADDRESSES"),
         ])
     func named(text: String, manner: TroubleCause.Manner, expected: String) throws {
+        try check(ServerFailure(reply: text), manner, expected)
+    }
+
+    @Test(
+        "a failed connection is explained by its kind, whatever its words",
+        arguments: [
+            (ServerFailure.Kind.untrustedCertificate, encrypted, "is not trusted: see GROUP.tls_ca"),
+            (.plainText, encrypted, "does not speak TLS at this port: see GROUP.tls"), (.timedOut, encrypted, "see GROUP.tls"),
+            (.refused, plain, "nobody listens there: see ADDRESSES"), (.unresolved, plain, "the name is not known here: see ADDRESSES"),
+        ])
+    func connection(kind: ServerFailure.Kind, manner: TroubleCause.Manner, expected: String) throws {
+        try check(ServerFailure(kind, "certificate refused"), manner, expected)
+    }
+
+    private func check(_ failure: ServerFailure, _ manner: TroubleCause.Manner, _ expected: String) throws {
         for (peer, group, addresses) in [(TroubleCause.Peer.sentinel, "sentinel", "sentinel.addresses"), (.redis, "redis", "the setting upstream")] {
-            let words = try #require(TroubleCause.words(text, of: peer, manner))
+            let words = try #require(TroubleCause.words(failure, of: peer, manner))
             #expect(words.contains(expected.replacing("GROUP", with: group).replacing("ADDRESSES", with: addresses)), "\(words)")
         }
     }
@@ -40,22 +50,23 @@ import Testing
         let manner = TroubleCause.Manner(
             showsPassword: true, speaksTLS: false, credentials: "sentinel.redis_user and sentinel.redis_password", isAddressTrusted: true)
         #expect(
-            TroubleCause.words("WRONGPASS no", of: .redis, manner)
+            TroubleCause.words(ServerFailure(reply: "WRONGPASS no"), of: .redis, manner)
                 == "Redis refuses the password: see sentinel.redis_user and sentinel.redis_password")
-        #expect(TroubleCause.words("connect: Connection refused", of: .redis, manner) == "nobody listens there: does Redis run?")
+        #expect(TroubleCause.words(ServerFailure(.refused, ""), of: .redis, manner) == "nobody listens there: does Redis run?")
     }
 
     @Test(
         "an error with many possible causes has no explanation",
-        arguments: ["closed by the server", "connect: Network is unreachable", "ERR anything", ""])
-    func unknown(text: String) {
-        #expect(TroubleCause.words(text, of: .redis, Self.plain) == nil)
+        arguments: [ServerFailure(.closed, ""), .silence, ServerFailure(reply: "ERR anything"), ServerFailure(reply: "")])
+    func unknown(failure: ServerFailure) {
+        #expect(TroubleCause.words(failure, of: .redis, Self.plain) == nil)
     }
 
     @Test("a Redis server configured as a sentinel is recognised; missing commands mean nothing elsewhere")
     func notASentinel() {
-        #expect(TroubleCause.words("ERR unknown command 'SENTINEL'", of: .sentinel, Self.plain)?.contains("not a sentinel") == true)
-        #expect(TroubleCause.words("ERR unknown command 'ROLE'", of: .redis, Self.plain) == nil)
+        #expect(
+            TroubleCause.words(ServerFailure(reply: "ERR unknown command 'SENTINEL'"), of: .sentinel, Self.plain)?.contains("not a sentinel") == true)
+        #expect(TroubleCause.words(ServerFailure(reply: "ERR unknown command 'ROLE'"), of: .redis, Self.plain) == nil)
     }
 
     @Test("the error for an unknown master lists the known ones, up to a limit")

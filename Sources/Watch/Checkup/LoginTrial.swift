@@ -3,6 +3,7 @@ import Bytes
 import EventLoop
 import Forwarding
 import RESP
+import Sentinel
 
 /// Tries one login at one server, and then commands as that user.
 ///
@@ -60,5 +61,5 @@ final class LoginTrial: ReconnectingStreamDelegate {
         }
     }
 
-    func streamLost(_ stream: ReconnectingStream, _ reason: String) { deadline = nil }
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) { deadline = nil }
 }

@@ -99,14 +99,14 @@ final class ServerCheckup {
             if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { lastAudit = nil }
             known.hasEverAnswered = true
             known.trouble = nil
-            known.demandsPassword = report.information.refusal?.errorText?.hasPrefix("NOAUTH") == true
+            known.demandsPassword = report.information.refusal?.failure?.kind == .passwordRequired
             read(report.information)
             if report.condition == .busy { runningAudit = nil }
             continueAudit()
         case .interrupted:
             if runningAudit != nil { runningAudit = ServerAudit(accounts, after: nil) }
-        case .lost(let reason):
-            known.trouble = TroubleCause.refusal(reason, context.mannerTowardsServers)
+        case .lost(let failure):
+            known.trouble = failure.isRejection ? TroubleCause.words(failure, of: .redis, context.mannerTowardsServers) : nil
             runningAudit = nil
             known.vitals = nil
             hasResult = true

@@ -16,7 +16,7 @@ final class RepeatedQuestion {
         }
         connection = ServerConnection(context, server, questions) { [weak self] answer in
             guard let self else { return }
-            if case .lost(let reason, _) = answer { reply = .error(reason) }
+            if case .lost(let failure) = answer { reply = .error(failure.description) }
             // The receiver may ask again or close the connection, which must not happen within its callback.
             context.loop.atTurnEnd { [self, reply, isAwaited = answered != nil] in if isAwaited { answered.take()?(reply) } }
         }

@@ -1,4 +1,5 @@
 import EventLoop
+import Sentinel
 
 /// What one part of the watch wants to know of a server, and how often. It lasts until ``cancel()``.
 final class ServerInterest {
@@ -10,7 +11,7 @@ final class ServerInterest {
         /// The connection has ended, and the observer asks again on a new one.
         case interrupted
         /// The server is unreachable, for this reason.
-        case lost(String)
+        case lost(ServerFailure)
     }
 
     let observer: ServerObserver

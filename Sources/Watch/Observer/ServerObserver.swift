@@ -29,6 +29,8 @@ final class ServerObserver {
     private var interruptedAt = 0
     /// When the server last answered, in monotonic milliseconds.
     private(set) var answeredAt = 0
+    /// Why the server is unreachable; nil if it has answered since.
+    private(set) var failure: ServerFailure?
     /// The names for which the server's certificate is accepted, in the order in which they are tried.
     private var serverNames: [String]
     private var loggedState = ServerState.healthy
@@ -132,19 +134,19 @@ final class ServerObserver {
         case .found(let report, let address, _):
             refusalBackoff.succeeded()
             answeredAt = now
+            failure = nil
             health.answered(report.condition, now: now)
             deliver(.answered(report, from: address))
-        case .lost(let reason, isTimeout: true):
+        case .lost(let failure) where failure.kind == .timedOut:
             pausedUntil = now + Self.retryMilliseconds
             let action = health.connectionTimedOut(gapMilliseconds: context.gapMilliseconds, now: now)
-            deliver(action == .retry ? .interrupted : .lost(reason))
-        case .lost(let reason, isTimeout: false):
-            let isAboutCertificate = reason.contains("certificate")
-            if isAboutCertificate, takeNextServerName() { return schedule() }
+            deliver(action == .retry ? .interrupted : .lost(failure))
+        case .lost(let failure):
+            if failure.kind == .untrustedCertificate, takeNextServerName() { return schedule() }
             let action = health.connectionClosed()
             if action == .retry { pausedUntil = exchange(&interruptedAt, with: now) + Self.retryMilliseconds }
-            if isAboutCertificate || ErrorText.refusesPassword(reason) { pausedUntil = now + refusalBackoff.next(random: context.random()) }
-            deliver(action == .retry ? .interrupted : .lost(reason))
+            if failure.isAboutCertificate || failure.isAboutPassword { pausedUntil = now + refusalBackoff.next(random: context.random()) }
+            deliver(action == .retry ? .interrupted : .lost(failure))
         }
     }
 
@@ -156,6 +158,7 @@ final class ServerObserver {
     }
 
     private func deliver(_ event: ServerInterest.Event) {
+        if case .lost(let reason) = event { failure = reason }
         isDelivering = true
         for interest in interests { interest.deliver(event, now: now) }
         isDelivering = false

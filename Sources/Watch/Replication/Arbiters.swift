@@ -51,11 +51,11 @@ extension FixedUpstream: FailoverArbiter {
 extension ClusterWatch: FailoverArbiter {
     func backing(ofMasterAt links: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing {
         guard let id = id(of: links) else { return .lacking }
-        // Masters hear from each other only every few seconds. A replica whose process is gone is not being promoted.
-        if let gone = nodes[replica], !gone.isAnswering, gone.trouble?.contains("refused") == true { return .reached }
         let others = claims.owners.filter { $0.id != id }.compactMap { node($0.id) }
         let sightings = others.compactMap { $0.sightings[id] }
         guard !sightings.contains(where: \.isSuspected) else { return .lacking }
+        // Masters hear from each other only every few seconds. A replica whose process is gone is not being promoted.
+        if node(announcedAs: replica, at: links)?.interest?.observer.failure?.kind == .refused { return .reached }
         let othersNeeded = claims.owners.count / 2
         if sightings.count(where: { $0.reachedAt > since }) >= othersNeeded { return .reached }
         return others.count { $0.askedAt > since && $0.sightings[id] != nil } >= othersNeeded ? .untroubled : .lacking
@@ -77,6 +77,11 @@ extension ClusterWatch: FailoverArbiter {
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)
         failovers.lost(loss, shard: id(of: links) ?? "")
+    }
+
+    /// The watch may know that node by a name, or by another of its addresses.
+    private func node(announcedAs replica: Endpoint, at links: WatchContext) -> Node? {
+        report(of: links)?.nodes.first { $0.host == replica.host && $0.port == replica.port }.flatMap { node($0.id) } ?? nodes[replica]
     }
 
     private func report(of links: WatchContext) -> ClusterReport? { nodes.values.first { $0.links === links }?.report }

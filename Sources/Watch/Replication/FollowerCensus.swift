@@ -90,7 +90,7 @@ final class FollowerCensus {
         case .answered(let report, _) where report.information.isReplica:
             standings[follower] = report.information.mayBePromoted ? .promotable : .barred
         case .answered(let report, _) where report.information.refusal != nil: noteSecretiveServer(follower)
-        case .lost(let reason) where reason.contains("certificate") || ErrorText.refusesPassword(reason): noteSecretiveServer(follower)
+        case .lost(let failure) where failure.isAboutCertificate || failure.isAboutPassword: noteSecretiveServer(follower)
         case .answered, .lost, .overdue: if standings[follower] == .asked { standings[follower] = .unproven }
         }
     }

@@ -203,7 +203,7 @@ package final class ReplicationWatch {
             wakeTimer = nil
             switch answer {
             case .found(_, _, let askedAt): roundEnded(beganAt: askedAt)
-            case .lost(_, let isTimeout): lost(isTimeout: isTimeout)
+            case .lost(let failure): lost(isTimeout: failure.kind == .timedOut)
             }
         }
         connection?.ask()

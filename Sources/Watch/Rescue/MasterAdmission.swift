@@ -179,7 +179,7 @@ final class MasterAdmission {
         replacer.replace(master.endpoint, byOneOf: holders) { [weak self] refusal in
             guard let self, let refusal else { return }
             nextRequestAt = 0
-            if refusal.hasPrefix("NOPERM") || refusal.lowercased().hasPrefix("err unknown") { rescue.failoverForbidden(refusal) }
+            if refusal.kind == .forbidden || refusal.kind == .unknownCommand { rescue.failoverForbidden(refusal.description) }
         }
     }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import RESP
+import Sentinel
 
 /// An arbiter that can be asked to replace a master.
 protocol MasterReplacer: FailoverArbiter {
@@ -8,13 +9,13 @@ protocol MasterReplacer: FailoverArbiter {
     /// Asks for a failover to one of `successors`, the best first, if one could succeed now.
     ///
     /// - Parameter done: gets why no failover has begun; nil if one has.
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (String?) -> Void)
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void)
 }
 
 extension MasterWatch: MasterReplacer {
     func servers(beside master: Endpoint) -> Set<Endpoint> { prospects.servers(beside: master).filter(agreement.knows) }
 
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (String?) -> Void) {
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
         let mayLead = { [weak self] (sentinel: SentinelConnection) in
             guard let self, let claim = topology.master, claim.endpoint == master else { return false }
@@ -38,10 +39,12 @@ extension ClusterWatch: MasterReplacer {
     }
 
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (String?) -> Void) {
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         let successor = successors.first(where: servers(beside: master).contains).flatMap { nodes[$0] }
-        guard let successor, successor.isAnswering, let interest = successor.interest else { return done("no replica of it answers") }
-        interest.commands = [ScriptedQuestions.line("CLUSTER", "FAILOVER", "FORCE") { done($0.errorText) }]
+        guard let successor, successor.isAnswering, let interest = successor.interest else {
+            return done(ServerFailure(.other, "no replica of it answers"))
+        }
+        interest.commands = [ScriptedQuestions.line("CLUSTER", "FAILOVER", "FORCE") { done($0.failure) }]
         interest.askAfresh()
         askArbiters()
     }

@@ -1,0 +1,20 @@
+import EventLoop
+import Sentinel
+
+extension ServerFailure {
+    init(_ error: IOError) {
+        let kind: Kind =
+            switch error.tlsFault {
+            case .untrustedCertificate: .untrustedCertificate
+            case .certificateRequired: .certificateRequired
+            case .certificateRejected: .certificateRejected
+            case .plainText: .plainText
+            case .ended: .closed
+            case nil where error.isRefusal: .refused
+            case nil where error.isReset: .closed
+            case nil where error.isAboutSilence: .timedOut
+            case nil: .other
+            }
+        self.init(kind, error.description)
+    }
+}
