@@ -43,11 +43,13 @@ public struct ReplicaProgress: Sendable {
             lineage = (lineage + [report.formerHistoryID, report.historyID].compactMap(\.self)).suffix(Self.lineageMax)
             for endpoint in replicas.keys { replicas[endpoint]?.coveredUntil = 0 }
         }
-        if let last = marks.last, last.offset >= report.offset {
+        // Without these two, nothing can show that a replica has a write.
+        guard let offset = report.offset, !historyID.isEmpty else { return marks.removeAll() }
+        if let last = marks.last, last.offset >= offset {
             // Nothing was written since.
-            if last.offset == report.offset { marks[marks.count - 1].askedAt = max(last.askedAt, askedAt) }
+            if last.offset == offset { marks[marks.count - 1].askedAt = max(last.askedAt, askedAt) }
         } else {
-            marks.append(Mark(askedAt: askedAt, offset: report.offset))
+            marks.append(Mark(askedAt: askedAt, offset: offset))
         }
         guard marks.count > Self.marksMax else { return }
         marks = marks.indices.filter { $0 == 0 || $0 % 2 == (marks.count - 1) % 2 }.map { marks[$0] }
@@ -66,7 +68,7 @@ public struct ReplicaProgress: Sendable {
             replica.coveredUntil = 0
             // Whichever server it follows, it does not get this master's writes.
             if !lineage.isEmpty { replica.report.isConnected = false }
-        } else if let mark = marks.last(where: { $0.offset <= report.offset }) {
+        } else if let offset = report.offset, let mark = marks.last(where: { $0.offset <= offset }) {
             // A replica that starts again from an old copy of the data has less than before.
             replica.coveredUntil = mark.askedAt
         } else {
@@ -100,12 +102,12 @@ public struct ReplicaProgress: Sendable {
             .filter { $0.value.report.hasFollowed || $0.value.report.historyID == historyID }
             .filter { bytesMax == 0 || !$0.value.report.isConnected || isWithin(bytesMax, $0.value.report) }
             .map { State(endpoint: $0.key, isConnected: $0.value.report.isConnected, coveredUntil: $0.value.coveredUntil) }
-            .filter { lagMax == 0 || !$0.isConnected || newest - $0.coveredUntil <= lagMax }
+            .filter { lagMax == 0 || !$0.isConnected || lineage.isEmpty || !marks.isEmpty && newest - $0.coveredUntil <= lagMax }
             .sorted { "\($0.endpoint)" < "\($1.endpoint)" }
     }
 
     private func isWithin(_ bytes: Int, _ report: ReplicationReport) -> Bool {
-        let newest = marks.last?.offset ?? 0
-        return report.historyID == historyID && (newest <= report.offset || newest - report.offset <= UInt64(bytes))
+        guard let newest = marks.last?.offset, let offset = report.offset else { return false }
+        return report.historyID == historyID && (newest <= offset || newest - offset <= UInt64(bytes))
     }
 }

@@ -12,8 +12,8 @@ package struct ReplicationReport: Sendable, Equatable {
     package var historyID: String
     /// The history that it continues; nil for none.
     package var formerHistoryID: String?
-    /// How much of the history the server has run.
-    package var offset: UInt64
+    /// How much of the history the server has run; nil if it does not tell.
+    package var offset: UInt64?
     /// Whether a replica follows its master.
     package var isConnected: Bool
     /// Whether a replica has ever followed its present master, since it started.
@@ -46,7 +46,7 @@ package struct ReplicationReport: Sendable, Equatable {
         isConnected = isMaster || (fields["master_link_status"] == "up" && fields["master_sync_in_progress"] != "1")
         hasFollowed = isConnected || fields["master_link_down_since_seconds"].map { $0 != "-1" } ?? true
         let own = isMaster ? nil : fields["slave_repl_offset"] ?? fields["replica_repl_offset"]
-        offset = (own ?? fields["master_repl_offset"]).flatMap { UInt64($0) } ?? 0
+        offset = (own ?? fields["master_repl_offset"]).flatMap { UInt64($0) }
     }
 
     /// Parses `ip=10.0.0.2,port=6379,state=online,…`.

@@ -55,8 +55,8 @@ package struct ReplicaState: Sendable, Equatable {
     package var flags: [String]
     /// Whether its replication link to the master is up.
     package var isLinkUp: Bool
-    /// Offset in the replication stream that it has reached.
-    package var offset: UInt64
+    /// Offset in the replication stream that it has reached; nil if the sentinel does not tell.
+    package var offset: UInt64?
     /// False if its `replica-priority` is 0.
     package var mayBePromoted = true
     package var priority = 100
@@ -105,7 +105,7 @@ extension SentinelReport {
             self.replicas.append(
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
-                    offset: fields["slave-repl-offset"].flatMap(UInt64.init) ?? 0, mayBePromoted: fields["slave-priority"] != "0",
+                    offset: fields["slave-repl-offset"].flatMap(UInt64.init), mayBePromoted: fields["slave-priority"] != "0",
                     priority: fields["slave-priority"].flatMap(Int.init) ?? 100, isIdentified: fields["runid"] != ""))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {

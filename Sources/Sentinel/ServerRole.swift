@@ -3,8 +3,8 @@ import RESP
 
 /// The role that a server reports. Source: https://redis.io/docs/latest/commands/role/
 package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
-    /// A master with its replication offset, and its connected replicas with the offset that each has acknowledged.
-    case master(offset: UInt64, replicas: [Endpoint: UInt64])
+    /// A master with its replication offset if it tells one, and its connected replicas with the offset that each has acknowledged.
+    case master(offset: UInt64?, replicas: [Endpoint: UInt64])
     case replica(of: Endpoint?)
     case sentinel
     /// The server answers, but discloses nothing without a password.
@@ -28,7 +28,7 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
     /// Parses the reply to `HELLO`, which includes the role; nil if it does not.
     package init?(greeting reply: ReplyValue) {
         switch reply.fields?["role"] {
-        case "master": self = .master(offset: 0, replicas: [:])
+        case "master": self = .master(offset: nil, replicas: [:])
         case "replica", "slave": self = .replica(of: nil)
         default: return nil
         }
@@ -61,6 +61,12 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
         return text.hasPrefix("LOADING") || text.hasPrefix("MASTERDOWN")
     }
 
+    /// The offset that each replica of a master has acknowledged.
+    package var replicaOffsets: [Endpoint: UInt64] { if case .master(_, let replicas) = self { replicas } else { [:] } }
+
+    /// A master's own offset; nil if it tells none.
+    package var offset: UInt64? { if case .master(let offset, _) = self { offset } else { nil } }
+
     package var isMaster: Bool {
         if case .master = self { return true }
         return false
@@ -69,8 +75,8 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
     private static func role(_ kind: String, _ parts: [ReplyValue]) -> ServerRole {
         switch kind {
         case "master":
-            var offset: UInt64 = 0
-            if parts.count > 1, case .integer(let value) = parts[1] { offset = UInt64(clamping: value) }
+            var offset: UInt64?
+            if parts.count > 1, case .integer(let value) = parts[1] { offset = UInt64(exactly: value) }
             var replicas: [Endpoint: UInt64] = [:]
             for entry in (parts.count > 2 ? parts[2].elements : nil) ?? [] {
                 guard let fields = entry.elements, fields.count == 3, let host = fields[0].text,
@@ -94,7 +100,7 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
             fields[line[..<colon]] = line[line.index(after: colon)...]
         }
         switch fields["role"] {
-        case "master": return .master(offset: fields["master_repl_offset"].flatMap { UInt64($0) } ?? 0, replicas: [:])
+        case "master": return .master(offset: fields["master_repl_offset"].flatMap { UInt64($0) }, replicas: [:])
         case "slave": return .replica(of: nil)
         default: return .refused("no role in INFO replication")
         }

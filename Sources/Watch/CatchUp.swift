@@ -9,6 +9,14 @@ import Sentinel
 ///
 /// If the master stays silent, its last known offset counts: the silence may be the reason for the failover.
 final class CatchUp {
+    enum Outcome {
+        case complete
+        /// This replica has not shown that it has the last writes.
+        case late(Endpoint)
+        /// The master tells no offset.
+        case unknown
+    }
+
     /// The longest wait. Replicas that cannot be asked tell the master their offset once a second.
     static let limitMilliseconds = 2000
     /// The part of it that commands in flight may take.
@@ -18,7 +26,7 @@ final class CatchUp {
     private unowned let watch: MasterWatch
     private let context: WatchContext
     private let beganAt: Int
-    private var done: ((_ late: Endpoint?) -> Void)?
+    private var done: ((Outcome) -> Void)?
     private var timer: LoopTimer?
     private var hasCutLinks = false
     /// Nil until nothing of this process is in flight.
@@ -27,23 +35,21 @@ final class CatchUp {
     private var quietSince: Int?
     /// The master's offset after that. If it could not be paused, its other clients write on, so it is taken once.
     private var goal: UInt64?
-    /// The offsets of the replicas that could be promoted.
-    private var offsets: [Endpoint: UInt64] = [:]
+    private var master: ServerInterest?
+    /// The replicas that could be promoted.
+    private let replicas: [Endpoint]
     private var interests: [Endpoint: ServerInterest] = [:]
 
-    /// - Parameter done: receives a replica that has stayed behind, or nil. Never called before this has returned.
-    init(_ watch: MasterWatch, _ done: @escaping (_ late: Endpoint?) -> Void) {
+    /// - Parameter done: never called before this has returned.
+    init(_ watch: MasterWatch, master endpoint: Endpoint, _ done: @escaping (Outcome) -> Void) {
         (self.watch, context, self.done, beganAt) = (watch, watch.context, done, watch.context.loop.nowMilliseconds)
         let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
-        let unlisted = Set(watch.offsets.replicas.keys).subtracting(watch.replicas.map(\.endpoint)).filter { $0.port != 0 }
-        for replica in candidates + unlisted { offsets[replica] = watch.offsets.replicas[replica] ?? 0 }
-        for replica in candidates {
-            interests[replica] = context.observers.observe(replica, .replication) { [weak self] event in
-                guard case .answered(let answer, _) = event, let report = answer.information.replication else { return }
-                if !report.isMaster, report.hasFollowed { self?.reached([replica: report.offset]) }
-            }
-        }
+        let followers = context.observers[endpoint]?.record.role?.replicaOffsets ?? [:]
+        replicas = candidates + Set(followers.keys).subtracting(watch.replicas.map(\.endpoint)).filter { $0.port != 0 }
+        // Some servers tell their offset in only one of ROLE and INFO.
+        master = context.observers.observe(endpoint, [.role, .replication]) { [weak self] _ in self?.compare() }
+        for replica in candidates { interests[replica] = context.observers.observe(replica, .replication) { [weak self] _ in self?.compare() } }
         timer = LoopTimer(context.loop, milliseconds: Self.intervalMilliseconds, repeating: true) { [weak self] in self?.ask() }
     }
 
@@ -53,30 +59,19 @@ final class CatchUp {
     /// Ends the wait without a result.
     func cancel() {
         (done, timer) = (nil, nil)
+        master?.cancel()
         for interest in interests.values { interest.cancel() }
-    }
-
-    /// Notes what the master has answered to a question from `askedAt`, in monotonic milliseconds.
-    func masterAnswered(_ role: ServerRole, askedAt: Int) {
-        guard let quietSince, askedAt > quietSince else { return }
-        switch role {
-        case .master(0, _), .undisclosed: endUnchecked()
-        case .master(let offset, let replicas):
-            goal = goal ?? offset
-            reached(replicas)
-        case .replica, .sentinel, .refused: break
-        }
     }
 
     private func ask() {
         let waited = context.loop.nowMilliseconds - beganAt
         if waited > Self.limitMilliseconds {
-            guard let late = late(for: goal ?? watch.offsets.master) else { return endUnchecked() }
-            return end(late: late)
+            guard let goal = goal ?? master?.observer.record.report(on: .role).flatMap(offset) else { return end(.unknown) }
+            return end(replicas.first { !hasReached(goal, $0) }.map(Outcome.late) ?? .complete)
         }
         guard quietSince != nil else { return awaitQuiet(isOverdue: waited > Self.inFlightLimitMilliseconds) }
-        watch.askMaster()
-        for (replica, interest) in interests where offsets[replica, default: 0] < goal ?? .max { interest.ask() }
+        master?.ask()
+        for (replica, interest) in interests where !hasReached(goal ?? .max, replica) { interest.ask() }
     }
 
     private func awaitQuiet(isOverdue: Bool) {
@@ -94,23 +89,29 @@ final class CatchUp {
         }
     }
 
-    private func reached(_ told: [Endpoint: UInt64]) {
-        for (replica, offset) in told { offsets[replica] = offsets[replica].map { max($0, offset) } }
-        if let goal, late(for: goal) == nil { end(late: nil) }
+    private func compare() {
+        guard let quietSince, let report = master?.record?.report(on: .role, askedAfter: quietSince), report.topics.contains(.replication),
+            report.role.isMaster || report.role == .undisclosed
+        else { return }
+        goal = goal ?? offset(in: report)
+        guard let goal else { return end(.unknown) }
+        if replicas.allSatisfy({ hasReached(goal, $0) }) { end(.complete) }
     }
 
-    private func late(for goal: UInt64) -> Endpoint? { offsets.first { $0.value < goal }?.key }
-
-    private func endUnchecked() {
-        guard done != nil else { return }
-        context.log.warning(
-            "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(watch.name)"])
-        end(late: nil)
+    /// The sentinels' hellos alone move an offset, so one of 0 is not kept by this server.
+    private func offset(in report: ServerReport) -> UInt64? {
+        [report.role.offset, report.information.replication?.offset].compactMap(\.self).first { $0 > 0 }
     }
 
-    private func end(late: Endpoint?) {
+    private func hasReached(_ goal: UInt64, _ replica: Endpoint) -> Bool {
+        if let acknowledged = master?.observer.record.role?.replicaOffsets[replica], acknowledged >= goal { return true }
+        guard let own = interests[replica]?.record?.report(on: .replication)?.information.replication, let offset = own.offset else { return false }
+        return !own.isMaster && own.hasFollowed && offset >= goal
+    }
+
+    private func end(_ outcome: Outcome) {
         let done = done
         cancel()
-        done?(late)
+        done?(outcome)
     }
 }

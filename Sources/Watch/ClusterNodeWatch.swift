@@ -19,5 +19,5 @@ package final class ClusterNodeWatch: PoolWatch {
     package func masterDoubted(_ reason: String) { cluster?.masterDoubted(reason) }
     package func linkFailed() { cluster?.linkFailed() }
     package func pause(_ isPaused: Bool) {}
-    package func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) { done(.failed("this is a node of a cluster")) }
+    package func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) { done(.failed("this is a node of a cluster")) }
 }

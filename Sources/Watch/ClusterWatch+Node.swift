@@ -12,12 +12,12 @@ extension ClusterWatch {
         var isShared = false
         var id: String?
         var interest: ServerInterest?
+        /// Whether the server there is no node of this cluster.
+        var isShutOut = false
+        var record: ServerRecord? { interest?.observer.record }
         /// Its last report; nil while it does not answer, or is a stranger.
-        var report: ClusterReport?
-        /// The ids of the nodes that have failed or are suspected in that report.
-        var suspects: Set<String> = []
-        var processID = ""
-        var nodeTimeoutMilliseconds: Int?
+        var report: ClusterReport? { isAnswering && !isShutOut ? record?.cluster : nil }
+        var suspects: Set<String> { record?.suspects ?? [] }
         var health: ServerState { interest?.observer.state ?? .unknown }
         /// The name by which TLS has checked it.
         var serverName = ""
@@ -25,16 +25,16 @@ extension ClusterWatch {
         var links: WatchContext?
         /// The same while it is a replica; see ``NodeRole/standby``.
         var standbyLinks: WatchContext?
+        /// Where it was last found to belong to this cluster.
         var address: SocketAddress?
         /// Whether it tells the map, if only slowly.
-        var isAnswering = false
+        var isAnswering: Bool { interest?.observer.isAnswering == true && record?.cluster != nil }
         /// The id of its master, if it is a replica.
         var masterID: String?
         /// The id of the master that has taken its slots.
         var successorID: String?
         /// The route to the master whose slots it has taken, until its own is open.
         var predecessor: WatchContext?
-        var epoch: UInt64 = 0
         /// Whether it is a master without slots, which may be given keys at any moment.
         var isEmptyMaster = false
         /// What it said of itself last.
@@ -45,8 +45,6 @@ extension ClusterWatch {
         var givesSlotsUntil = 0
         /// The number of slots in its last report.
         var slotCount = 0
-        /// The slots that have no owner in its own report.
-        var unassignedSlots: [ClosedRange<Int>] = []
         /// The ids of the masters that have slots in its report.
         var namedOwners: Set<String> = []
         /// The id that it had before a stranger took its address.

@@ -21,7 +21,7 @@ extension ClusterWatch {
         let present = presentNodes
         // An owner's claim outlasts its word, so that no slot is without one while it changes hands.
         var served = claims
-        for node in present { if let id = node.id { served.withdraw(node.unassignedSlots, of: id) } }
+        for node in present { if let id = node.id { served.withdraw(node.record?.cluster?.unassignedSlots ?? [], of: id) } }
         let ranges = served.ranges
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in
@@ -33,7 +33,7 @@ extension ClusterWatch {
             var shard = ClusterState.Shard(
                 address: (master ?? nodes.values.first { $0.displacedID == id })?.endpoint.description ?? id, slots: slots[id] ?? [],
                 isAnswering: master?.isAnswering == true && master?.health.isServing == true,
-                replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.epoch ?? 0))
+                replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.state.epoch ?? 0))
             shard.state = (master?.health ?? .unknown).name
             shard.stateProblem = master?.health.problem
             return shard

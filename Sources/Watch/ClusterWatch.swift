@@ -155,7 +155,7 @@ final class ClusterWatch: PoolWatch {
         context.publishPause(topology)
     }
 
-    func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         done(.failed("a cluster has many masters: send CLUSTER FAILOVER to the replica that shall take over"))
     }
 
@@ -188,15 +188,11 @@ final class ClusterWatch: PoolWatch {
 
     private func answered(_ answer: ServerReport, _ node: Node, _ address: SocketAddress) {
         guard answer.identity?.isSentinel != true else { return failed(node, .sentinelAsServer, isStranger: true) }
-        guard let report = answer.clusterNodes?.text.flatMap({ ClusterReport($0) }) else {
+        guard let report = answer.cluster else {
             let reason = answer.clusterNodes?.failure ?? ServerFailure(.other, "unreadable answer to CLUSTER NODES")
             return answer.condition == .busy ? stalled(node, reason) : failed(node, reason, isStranger: reason.kind == .clusterDisabled)
         }
-        node.isAnswering = true
-        node.report = report
-        node.suspects = Set(report.nodes.filter { $0.isSuspected || $0.hasFailed }.map(\.id))
-        node.processID = answer.identity?.processID ?? ""
-        node.nodeTimeoutMilliseconds = answer.nodeTimeoutMilliseconds
+        node.isShutOut = false
         node.serverName = node.interest?.observer.serverName ?? node.endpoint.host
         if node.id == nil { node.interest?.observer.identified(asStranger: false) }
         if context.settings.redis.writes.areConfirmed { node.noteSightings(report, askedAt: answer.askedAt, now: now) }
@@ -220,8 +216,6 @@ final class ClusterWatch: PoolWatch {
 
     private func failed(_ node: Node, _ reason: ServerFailure, isStranger: Bool = false) {
         recordSilence(of: node, reason)
-        node.isAnswering = false
-        node.report = nil
         let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
         if exchange(&node.state.isAnswering, with: false) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
         var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
@@ -293,7 +287,6 @@ final class ClusterWatch: PoolWatch {
         }
         let hasMoved = node.address != address
         node.address = address
-        (node.epoch, node.unassignedSlots) = (myself.epoch, report.unassignedSlots)
         let wasOwner = isOwner(myself.id)
         let losers = claims.heard(myself) ?? claims.heardAgreement(on: myself, in: nodes.values.compactMap(\.report))
         if losers != nil { pace.changeNoticed(now: now) }
@@ -312,7 +305,7 @@ final class ClusterWatch: PoolWatch {
     private func noteState(of node: Node, _ myself: ClusterReport.Node, isAlone: Bool) -> Bool {
         guard !node.isShared else { return false }
         var state = ClusterMap.MasterState()
-        state.identity = myself.id + node.processID
+        state.identity = myself.id + (node.record?.id ?? "")
         (state.epoch, state.migrating, state.importing) = (myself.epoch, myself.migrating, myself.importing)
         // Most slots move between two questions, so only their number shows it.
         let slotCount = myself.slots.reduce(0) { $0 + $1.count }
@@ -339,7 +332,7 @@ final class ClusterWatch: PoolWatch {
     /// Sends nothing more to a server that is no node of this cluster, and believes nothing that it says.
     private func shutOut(_ node: Node, _ reason: String) {
         node.interest?.observer.identified(asStranger: true)
-        node.report = nil
+        node.isShutOut = true
         node.displacedID = node.id ?? node.displacedID
         (node.id, node.masterID, node.hostname) = (nil, nil, nil)
         node.links?.routes.close()
@@ -423,7 +416,7 @@ final class ClusterWatch: PoolWatch {
         }
     }
 
-    var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap(\.nodeTimeoutMilliseconds).max() }
+    var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap { $0.record?.report(on: .clusterNodes)?.nodeTimeoutMilliseconds }.max() }
 
     /// How long a failover may take: a master is suspected, declared failed and replaced after each other.
     private var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }

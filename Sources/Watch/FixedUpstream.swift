@@ -15,47 +15,29 @@ final class FixedUpstream: PoolWatch {
     private static let lookupMilliseconds = 5000
     /// The longest wait for another master at a numeric address; see ``patienceMilliseconds(with:)``.
     private static let addressPatienceMilliseconds = 2000
-    /// How often a persistent problem is logged.
-    private static let reminderMilliseconds = 10_000
-
-    /// One of the servers, and its last answer.
-    private final class Candidate {
-        let endpoint: Endpoint
-        var monitor: ServerInterest?
-        var role: ServerRole?
-        var address: SocketAddress?
-        /// Whether it was doubted and has not answered since. Until it does, no other server is chosen.
-        var isDoubted = false
-        /// Whether it has been a replica since it was last in use, so that the role of master means a promotion.
-        var wasReplica = false
-        /// Whether it was logged that the server does not disclose its role.
-        var isUnknownRoleLogged = false
-        /// The last warning about its role.
-        var roleWarning: String?
-        /// Why it cannot be used, as last logged, and when.
-        var trouble: String?
-        var troubleLoggedAt = 0
-
-        var state: ServerState { monitor?.observer.state ?? .unknown }
-
-        init(_ endpoint: Endpoint) { self.endpoint = endpoint }
-    }
 
     private let context: WatchContext
-    private let servers: [Candidate]
-    /// The index of the server in use.
-    private var current: Int?
+    private let servers: [Endpoint]
+    private var monitors: [Endpoint: ServerInterest] = [:]
+    private var log: UpstreamLog
+    /// The server in use.
+    private var current: Endpoint?
+    /// Whether the server in use was doubted and has not answered since. Until it does, no other server is chosen.
+    private var isDoubted = false
+    /// The servers that have been replicas since they were last in use, so that the role of master means a promotion.
+    private var formerReplicas: Set<Endpoint> = []
     private var lookupTimer: LoopTimer?
     /// Whether the server in use has reported being a master.
     private var wasMaster = false
     /// Since when it has reported being a replica instead.
     private var replicaSince: Int?
     private(set) var topology: Topology
-    var isAnswering: Bool { current.map { servers[$0].state.isServing && (servers[$0].role != nil || servers[$0].isDoubted) } ?? false }
+    var isAnswering: Bool { current.map { state(of: $0).isServing && (role(of: $0) != nil || isDoubted) } ?? false }
 
     init(_ context: WatchContext, _ endpoints: [Endpoint], name: String) {
         self.context = context
-        servers = endpoints.map(Candidate.init)
+        servers = endpoints
+        log = UpstreamLog(context)
         topology = Topology(masterName: name)
         let names = endpoints.map(\.description).joined(separator: ", ")
         topology.availability = .unavailable(endpoints.count > 1 ? "none of \(names) is a master that answers" : "\(names) has not answered yet")
@@ -66,28 +48,36 @@ final class FixedUpstream: PoolWatch {
         context.replication.follow(self)
         context.publish(topology)
         let interval = context.settings.redis.probeIntervalMilliseconds
-        for (index, server) in servers.enumerated() {
-            server.monitor = context.observers.observe(server.endpoint, .role, every: interval) { [unowned self] in monitored(index, $0) }
+        for server in servers where monitors[server] == nil {
+            monitors[server] = context.observers.observe(server, .role, every: interval) { [unowned self] in monitored(server, $0) }
         }
         ask()
-        guard servers.contains(where: { $0.endpoint.address == nil && $0.endpoint.unixPath == nil }) else { return }
+        guard servers.contains(where: { $0.address == nil && $0.unixPath == nil }) else { return }
         lookupTimer = LoopTimer(context.loop, milliseconds: Self.lookupMilliseconds, repeating: true) { [unowned self] in lookUp() }
     }
 
-    private func ask() { for server in servers { server.monitor?.ask() } }
+    private func ask() { for server in servers { monitors[server]?.ask() } }
+
+    private func state(of server: Endpoint) -> ServerState { monitors[server]?.observer.state ?? .unknown }
+
+    /// Returns nil for a server that runs no commands now.
+    private func role(of server: Endpoint) -> ServerRole? {
+        guard let monitor = monitors[server], monitor.observer.failure == nil, let role = monitor.record?.role else { return nil }
+        return role.isUnusable ? nil : role
+    }
 
     /// Returns how long to wait for another master at the name or address of `server`, which has become a replica.
     ///
     /// This is less than commands wait, so that waiting clients finally get the server's own error. A numeric address rarely leads to
     /// another server: only if another machine takes it over.
-    private func patienceMilliseconds(with server: Candidate) -> Int {
+    private func patienceMilliseconds(with server: Endpoint) -> Int {
         let hold = context.settings.failover.holdMilliseconds
-        let isName = server.endpoint.address == nil && server.endpoint.unixPath == nil
+        let isName = server.address == nil && server.unixPath == nil
         return isName ? hold / 4 * 3 : min(hold / 2, Self.addressPatienceMilliseconds)
     }
 
     /// Reconnects to servers whose names have new addresses.
-    private func lookUp() { for server in servers { server.monitor?.observer.checkAddress() } }
+    private func lookUp() { for server in servers { monitors[server]?.observer.checkAddress() } }
 
     func pause(_ isPaused: Bool) {
         topology.isPaused = isPaused
@@ -98,9 +88,9 @@ final class FixedUpstream: PoolWatch {
     func masterDoubted(_ reason: String) {
         context.routes.hold(.unconfirmed)
         if let current {
-            (servers[current].role, servers[current].isDoubted) = (nil, true)
-            servers[current].monitor?.observer.renewConnection()
-            servers[current].monitor?.askAfresh()
+            isDoubted = true
+            monitors[current]?.observer.renewConnection()
+            monitors[current]?.askAfresh()
         }
         ask()
     }
@@ -114,147 +104,101 @@ final class FixedUpstream: PoolWatch {
 
     var knownReplicas: [StatusFacts.Replica]? {
         guard servers.count > 1 else { return nil }
-        return servers.indices.filter { $0 != current }.map { index in
-            let isOnline = if case .replica = servers[index].role { servers[index].state.isServing } else { false }
-            return StatusFacts.Replica(address: "\(servers[index].endpoint)", isOnline: isOnline, lagBytes: nil)
+        return servers.filter { $0 != current }.map { server in
+            let isOnline = if case .replica = role(of: server) { state(of: server).isServing } else { false }
+            return StatusFacts.Replica(address: "\(server)", isOnline: isOnline, lagBytes: nil)
         }
     }
 
-    var replicaGroups: [ReplicaGroup] {
-        let master = current.map { servers[$0].endpoint }
-        return [ReplicaGroup(pool: context.pool, master: master, replicas: servers.map(\.endpoint).filter { $0 != master })]
-    }
+    var replicaGroups: [ReplicaGroup] { [ReplicaGroup(pool: context.pool, master: current, replicas: servers.filter { $0 != current })] }
 
-    func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) { done(.failed("the upstream is fixed, so there is nothing to fail over to")) }
+    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+        done(.failed("the upstream is fixed, so there is nothing to fail over to"))
+    }
 
     func stop() {
         context.replication.follow(nil)
         lookupTimer = nil
-        for server in servers { server.monitor?.cancel() }
+        for server in servers { monitors[server]?.cancel() }
     }
 
-    private func monitored(_ index: Int, _ event: ServerInterest.Event) {
-        let server = servers[index]
+    private func monitored(_ server: Endpoint, _ event: ServerInterest.Event) {
+        if case .interrupted = event { return }
+        if server == current { isDoubted = false }
         switch event {
-        case .answered(let report, _) where report.role.isUnusable: failed(index, report.role.failure)
-        case .answered(let report, let address):
-            server.isDoubted = false
-            server.role = report.role
-            server.address = address
-            if report.role != .sentinel { server.trouble = nil }
-            if case .replica = report.role { server.wasReplica = true }
-            if case .refused(let text) = report.role, report.condition != .busy { noteUnknownRole(server, text) }
+        case .answered(let report, _) where report.role.isUnusable: failed(server, report.role.failure)
+        case .answered(let report, _):
+            if report.role != .sentinel { log.troubleEnded(of: server) }
+            if case .replica = report.role { formerReplicas.insert(server) }
+            if case .refused(let error) = report.role, report.condition != .busy {
+                log.noteUnknownRole(of: server, error, isTaken: servers.count == 1)
+            }
             choose()
         case .overdue:
-            server.isDoubted = false
             if current == nil { noteTrouble(server, .silence) }
             if servers.count > 1 { choose() }
-        case .lost(let reason): failed(index, reason)
+        case .lost(let failure): failed(server, failure)
         case .interrupted: break
         }
-        guard let current, topology.masterState != servers[current].state else { return }
-        topology.masterState = servers[current].state
+        guard let current, topology.masterState != state(of: current) else { return }
+        topology.masterState = state(of: current)
         context.publish(topology)
     }
 
-    private func noteUnknownRole(_ server: Candidate, _ text: String) {
-        guard !server.isUnknownRoleLogged else { return }
-        server.isUnknownRoleLogged = true
-        context.log.warning(
-            "the upstream does not report its role; let redis.user call ROLE, INFO or HELLO",
-            metadata: ["upstream": "\(server.endpoint)", "error": "\(text)", "taken": servers.count > 1 ? "no" : "as it is"])
-    }
-
-    /// Logs a warning about a server that is used although its role is unexpected.
-    private func noteUnlikelyRole(_ server: Candidate, _ role: ServerRole) {
-        let words: String? =
-            switch role {
-            case .sentinel: role.failure.description
-            case .replica: "this is a replica, which refuses writes"
-            case .undisclosed: "Redis wants a password: without redis.password each client must send it with AUTH, which HTTP clients cannot"
-            case .master, .refused: nil
-            }
-        guard words != server.roleWarning else { return }
-        server.roleWarning = words
-        if let words {
-            context.log.warning(
-                "the upstream is used although its role is not confirmed", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)"])
-        }
-    }
-
-    /// Logs why a server cannot be used: once, and again if the reason changes or persists.
-    private func noteTrouble(_ server: Candidate, _ failure: ServerFailure) {
-        let now = context.loop.nowMilliseconds
-        let cause = TroubleCause.words(failure, of: .redis, context.mannerTowardsServers.unproven(server.address == nil))
-        let words = cause ?? failure.description
-        guard words != server.trouble || now - server.troubleLoggedAt >= Self.reminderMilliseconds else { return }
-        (server.trouble, server.troubleLoggedAt) = (words, now)
-        context.log.warning("upstream does not answer", metadata: ["upstream": "\(server.endpoint)", "error": "\(words)", "words": "\(failure)"])
-        guard current == nil else { return }
-        topology.availability = .unavailable("\(server.endpoint) cannot be used yet: \(words)")
+    private func noteTrouble(_ server: Endpoint, _ failure: ServerFailure) {
+        guard let words = log.noteTrouble(of: server, failure), current == nil else { return }
+        topology.availability = .unavailable("\(server) cannot be used yet: \(words)")
         context.publish(topology)
     }
 
-    private func failed(_ index: Int, _ failure: ServerFailure) {
-        let server = servers[index]
-        server.role = nil
-        server.isDoubted = false
-        guard current == nil || current == index else { return }
+    private func failed(_ server: Endpoint, _ failure: ServerFailure) {
+        guard current == nil || current == server else { return }
         noteTrouble(server, failure)
         choose()
     }
 
     private func choose() {
-        guard servers.count > 1 else {
-            if let role = servers[0].role { take(0, role) }
-            return
-        }
-        if let current, servers[current].isDoubted { return }
-        var masters = servers.indices.filter { servers[$0].role?.isMaster == true && servers[$0].monitor?.observer.isOverdue == false }
-        if let current, servers[current].state == .slow, !masters.contains(current), !servers[current].wasReplica {
+        guard servers.count > 1 else { return take(servers[0]) }
+        guard !isDoubted else { return }
+        var masters = servers.filter { role(of: $0)?.isMaster == true && monitors[$0]?.observer.isOverdue == false }
+        if let current, state(of: current) == .slow, !masters.contains(current), !formerReplicas.contains(current) {
             // Slowness alone is no reason to move to a server that has been a master all along.
-            masters.removeAll { !servers[$0].wasReplica }
+            masters = masters.filter(formerReplicas.contains)
         }
-        guard let index = masters.first(where: { $0 == current }) ?? masters.first, let role = servers[index].role else {
-            if current == nil, let sentinel = servers.first(where: { if case .sentinel = $0.role { true } else { false } }) {
-                noteTrouble(sentinel, ServerFailure.sentinelAsServer)
-            }
-            if let current, case .replica = servers[current].role { context.routes.hold(.unconfirmed) }
-            return
-        }
-        take(index, role)
+        if let master = masters.first(where: { $0 == current }) ?? masters.first { return take(master) }
+        if current == nil, let sentinel = servers.first(where: { role(of: $0) == .sentinel }) { noteTrouble(sentinel, .sentinelAsServer) }
+        if let current, case .replica = role(of: current) { context.routes.hold(.unconfirmed) }
     }
 
-    private func take(_ index: Int, _ role: ServerRole) {
-        let server = servers[index]
-        guard let from = server.address else { return }
-        if case .replica = role, wasMaster, index == current {
+    private func take(_ server: Endpoint) {
+        guard let role = role(of: server), let from = monitors[server]?.observer.address else { return }
+        if case .replica = role, wasMaster, server == current {
             // The name may soon lead to the new master.
             let since = replicaSince ?? context.loop.nowMilliseconds
             replicaSince = since
             context.routes.hold(.unconfirmed)
             guard context.loop.nowMilliseconds - since > patienceMilliseconds(with: server) else {
-                return server.monitor?.observer.renewConnection() ?? ()
+                return monitors[server]?.observer.renewConnection() ?? ()
             }
-            context.log.warning("the upstream has become a replica, and its name leads to no master", metadata: ["upstream": "\(server.endpoint)"])
+            context.log.warning("the upstream has become a replica, and its name leads to no master", metadata: ["upstream": "\(server)"])
         }
         replicaSince = nil
         wasMaster = role.isMaster
-        current = index
-        server.wasReplica = false
-        context.replication.master = server.endpoint
-        noteUnlikelyRole(server, role)
+        current = server
+        formerReplicas.remove(server)
+        context.replication.master = server
+        log.noteUse(of: server, as: role)
         // What has no port only reads the stream, as `redis-cli --rdb` does.
-        if case .master(_, let replicas) = role, replicas.keys.contains(where: { $0.port != 0 }) { context.replication.expectsReplicas = true }
-        let generation = context.routes.open(from, serverName: server.endpoint.host)
+        if role.replicaOffsets.keys.contains(where: { $0.port != 0 }) { context.replication.expectsReplicas = true }
+        let generation = context.routes.open(from, serverName: server.host)
         context.routes.releaseAll()
         guard topology.generation != generation else { return }
         topology.generation = generation
-        topology.master = MasterClaim(server.endpoint, epoch: 0)
+        topology.master = MasterClaim(server, epoch: 0)
         topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
         // Its own commands still get through, but nobody must take it for Redis.
-        topology.availability = if case .sentinel = role { .unavailable("\(server.endpoint): \(ServerFailure.sentinelAsServer)") } else { .serving }
+        topology.availability = if case .sentinel = role { .unavailable("\(server): \(ServerFailure.sentinelAsServer)") } else { .serving }
         context.publish(topology)
-        context.log.notice("upstream answers", metadata: ["upstream": "\(server.endpoint)", "address": "\(from)"])
+        context.log.notice("upstream answers", metadata: ["upstream": "\(server)", "address": "\(from)"])
     }
 }

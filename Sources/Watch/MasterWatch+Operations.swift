@@ -3,7 +3,7 @@ import Sentinel
 /// The operator's commands.
 extension MasterWatch {
     /// Makes a sentinel move the master to a replica, and passes the outcome to `done`.
-    func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         guard !topology.isPaused else { return done(.failed("Mastergate is paused: resume first")) }
         guard planned?.isOver ?? true else { return done(.failed("a failover is already in progress")) }
         guard let master = topology.master, context.routes.isOpen else { return done(.failed("there is no master in use at the moment")) }
@@ -27,8 +27,16 @@ extension MasterWatch {
         self.planned = planned
         guard context.settings.failover.earlyHoldMilliseconds > 0 else { return askSentinel(for: planned) }
         expectFailover(true)
-        planned.catchUp = CatchUp(self) { [unowned self, unowned planned] late in
-            if let late { planned.found(late: late) } else { askSentinel(for: planned) }
+        planned.catchUp = CatchUp(self, master: master.endpoint) { [unowned self, unowned planned] outcome in
+            switch outcome {
+            case .complete: askSentinel(for: planned)
+            case .late(let replica): planned.found(late: replica)
+            case .unknown where isForced:
+                context.log.warning(
+                    "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(name)"])
+                askSentinel(for: planned)
+            case .unknown: planned.foundNoOffset()
+            }
         }
     }
 

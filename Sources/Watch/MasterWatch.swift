@@ -23,8 +23,6 @@ final class MasterWatch: PoolWatch {
     private var monitor: ServerInterest?
     /// The address at which the adopted master last said that it is a master.
     private var address: SocketAddress?
-    /// The same for the candidate that answered last, which may never be adopted.
-    private var candidateAddress: SocketAddress?
     var topology: Topology
     private var published: Topology?
     /// Why the candidate is not adopted, in words.
@@ -35,12 +33,10 @@ final class MasterWatch: PoolWatch {
     /// Limits how many hellos per second trigger queries, because anyone who may publish on a server can forge them.
     private var helloPace = LinePace(linesMax: 10, milliseconds: 1000)
     var refusalLines = LinePace(linesMax: 50, milliseconds: 10_000)
-    /// Whether the master reported that role when it last answered.
-    private var hasMasterRole = false
     private var masterState: ServerState { monitor?.observer.state ?? .unknown }
-    var isAnswering: Bool { hasMasterRole && masterState.isServing }
-    /// Since when the master has not answered.
-    private var silentSince: Int?
+    var isAnswering: Bool { masterState.isServing && monitor?.observer.record.report(on: .role).map(mayBeMaster) == true }
+    /// Whether the present silence of the master has been recorded.
+    private var isSilenceRecorded = false
     var replicas: [ReplicaState] = []
     /// Whether they are still those of the former master.
     var hasFormerReplicas = false
@@ -57,7 +53,6 @@ final class MasterWatch: PoolWatch {
     var holdTime = HoldTime()
     /// Runs while the route that a reload has left open may be used, although this watch has not found its master yet.
     private var inheritance: LoopTimer?
-    private(set) var offsets: (master: UInt64, replicas: [Endpoint: UInt64]) = (0, [:])
 
     init(_ context: WatchContext, _ sentinels: SentinelWatcher, masterName: String, poolName: String) {
         self.context = context
@@ -90,7 +85,7 @@ final class MasterWatch: PoolWatch {
         }
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
-            if !isAnswering || silentSince != nil { failovers.troubleLasts(shard: "") }
+            if !isAnswering || isSilenceRecorded { failovers.troubleLasts(shard: "") }
             failovers.timePassed()
         }
     }
@@ -190,9 +185,7 @@ final class MasterWatch: PoolWatch {
     private func candidateObserved(_ claim: MasterClaim, _ event: ServerInterest.Event) {
         var isMaster = false
         switch event {
-        case .answered(let report, let address):
-            candidateAddress = address
-            isMaster = isConfirmed(claim, by: report.role)
+        case .answered(let report, _): isMaster = isConfirmed(claim, by: report)
         case .lost(let reason): noteRefusal(claim, reason)
         case .overdue: noteRefusal(claim, .silence)
         case .interrupted: return
@@ -201,15 +194,25 @@ final class MasterWatch: PoolWatch {
         follow(agreement.roleAnswered(claim, isMaster: isMaster, now: now))
     }
 
-    private func isConfirmed(_ claim: MasterClaim, by role: ServerRole) -> Bool {
-        if case .master(let offset, let replicas) = role {
-            offsets = (offset, replicas)
+    private func isConfirmed(_ claim: MasterClaim, by report: ServerReport) -> Bool {
+        if report.role.isMaster {
             lastRefusal = nil
             return true
         }
-        let isTrusted = role == .undisclosed && context.clientsBringPassword && agreement.isNamedByMajority(claim, now: now)
-        noteRefusal(claim, role.failure, isAdopted: isTrusted)
+        let isTrusted = mayBeMaster(report) && agreement.isNamedByMajority(claim, now: now)
+        if !isTrusted || report.role == .undisclosed { noteRefusal(claim, report.role.failure, isAdopted: isTrusted) }
         return isTrusted
+    }
+
+    /// Returns whether a server is a master, or cannot tell although clients need it: for their own password, or for SCRIPT KILL.
+    /// Then the sentinels' word counts.
+    private func mayBeMaster(_ report: ServerReport) -> Bool {
+        switch report.role {
+        case .master: true
+        case .undisclosed: context.clientsBringPassword
+        case .refused: report.condition == .busy
+        case .replica, .sentinel: false
+        }
     }
 
     private func startMonitor(_ endpoint: Endpoint) {
@@ -219,53 +222,46 @@ final class MasterWatch: PoolWatch {
     }
 
     private func masterObserved(_ event: ServerInterest.Event) {
-        let hadMasterRole = hasMasterRole
+        let hasStoppedServing = topology.masterState.isServing && !masterState.isServing
         switch event {
         case .answered(let report, let address):
             monitor?.topics = .role
-            masterAnswered(report, from: address)
-            planned?.catchUp?.masterAnswered(report.role, askedAt: report.askedAt)
+            masterAnswered(monitor?.observer.record.report(on: .role) ?? report, from: address)
         case .overdue: masterStayedSilent(.silence)
         case .lost(let reason):
-            hasMasterRole = false
             masterStayedSilent(reason)
-            if hadMasterRole { context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(reason)"]) }
+            if hasStoppedServing { context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(reason)"]) }
         case .interrupted: break
         }
-        if hadMasterRole, !hasMasterRole { sentinels.askAll() }
+        if hasStoppedServing { sentinels.askAll() }
         publishIfChanged()
     }
 
     private func masterAnswered(_ report: ServerReport, from address: SocketAddress) {
+        if mayBeMaster(report) { return masterConfirmedRole(address) }
         switch report.role {
-        case .master(let offset, let replicas):
-            offsets = (offset, replicas)
-            masterConfirmedRole(address)
-        case .undisclosed where context.clientsBringPassword: masterConfirmedRole(address)
-        case .refused, .undisclosed:
-            if report.condition != .busy { hasMasterRole = false }
+        case .replica, .sentinel:
+            let doubt = policy.masterDeniedRole("its role is \(report.role)")
+            if !doubt.isEmpty { monitor?.observer.renewConnection() }
+            apply(doubt)
+            follow(agreement.masterAnswered(isMaster: false, now: now))
+        default:
             policy.masterWithheldRole()
             // A master that has restarted at a new address must be replaced before its load ends.
             if report.condition == .loading, context.settings.redis.writes.replacesEmptyMaster { followAddress(address) }
-        case .replica, .sentinel:
-            if exchange(&hasMasterRole, with: false) { monitor?.observer.renewConnection() }
-            apply(policy.masterDeniedRole("its role is \(report.role)"))
-            follow(agreement.masterAnswered(isMaster: false, now: now))
         }
     }
 
     private func masterStayedSilent(_ reason: ServerFailure) {
-        guard let silentSince else {
-            silentSince = now
+        guard exchange(&isSilenceRecorded, with: true) else {
             failovers.noteTrouble("the master does not answer: \(reason)", master: topology.master?.endpoint.description)
             return sentinels.askAll()
         }
-        if now - silentSince > Self.silenceMilliseconds { follow(agreement.masterAnswered(isMaster: false, now: now)) }
+        if let monitor, now - monitor.observer.answeredAt > Self.silenceMilliseconds { follow(agreement.masterAnswered(isMaster: false, now: now)) }
     }
 
     private func masterConfirmedRole(_ from: SocketAddress) {
-        hasMasterRole = true
-        silentSince = nil
+        isSilenceRecorded = false
         // The route must lead to the new address before a hold ends, or the old address would be used once more.
         followAddress(from)
         policy.masterConfirmedRole(now: now)
@@ -275,8 +271,6 @@ final class MasterWatch: PoolWatch {
     private func followAddress(_ current: SocketAddress) {
         if exchange(&address, with: current) != current, topology.availability == .serving { openRoute() }
     }
-
-    func askMaster() { monitor?.ask() }
 
     func linkFailed() { sentinels.askAll() }
 
@@ -328,7 +322,7 @@ final class MasterWatch: PoolWatch {
         refusedCandidate = nil
         let old = topology.master
         topology.master = claim
-        address = candidateAddress
+        address = context.observers[claim.endpoint]?.address
         if let old, old.endpoint != claim.endpoint {
             failovers.noteTrouble("decided for \(claim), which says that it is a master", master: old.endpoint.description)
             failovers.switched(to: claim.endpoint.description)
@@ -343,8 +337,7 @@ final class MasterWatch: PoolWatch {
                 "master adopted",
                 metadata: ["master": "\(name)", "old": "\(old.map { "\($0)" } ?? "none")", "new": "\(claim)"])
         }
-        hasMasterRole = true
-        silentSince = nil
+        isSilenceRecorded = false
         startMonitor(claim.endpoint)
         hellos.follow(claim.endpoint, replicas)
     }
@@ -412,10 +405,11 @@ final class MasterWatch: PoolWatch {
             return state
         }
         topology.downAfterMilliseconds = noticing.milliseconds
+        let role = monitor?.observer.record.role
         // Until a sentinel lists the new master's replicas, the list is that of the old one.
         topology.replicas = replicas.filter { $0.endpoint != topology.master?.endpoint }.map { replica in
             var replica = replica
-            replica.lagBytes = offsets.replicas[replica.endpoint].map { offsets.master > $0 ? offsets.master - $0 : 0 }
+            if let ahead = role?.offset, let offset = role?.replicaOffsets[replica.endpoint] { replica.lagBytes = ahead - min(ahead, offset) }
             return replica
         }
         guard topology != published else { return }

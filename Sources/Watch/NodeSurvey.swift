@@ -11,24 +11,8 @@ package final class NodeSurvey {
     private static let freshMilliseconds = 100
     private static let idleMilliseconds = 30_000
 
-    private final class Node {
-        var interest: ServerInterest?
-        var information = ServerInformation()
-        var tellsSlowLog = false
-        /// When the last report came, in milliseconds since 1970.
-        var answeredAt = 0
-        var hasEverAnswered = false
-
-        /// The latest time at which it can have started, since it tells whole seconds; nil if it does not tell.
-        var startedAt: Int? {
-            information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? answeredAt - max(0, $0 - 1) * 1000 : nil }
-        }
-        /// How many milliseconds our clock is ahead of the server's.
-        var clockShift: Int { information.number("server_time_usec:").map { answeredAt - $0 / 1000 } ?? 0 }
-    }
-
     private let context: WatchContext
-    private var nodes: [Endpoint: Node] = [:]
+    private var nodes: [Endpoint: ServerInterest] = [:]
     private var waiters: [() -> Void] = []
     private var timer: LoopTimer?
     package private(set) var slowLog = SlowLogArchive()
@@ -39,11 +23,11 @@ package final class NodeSurvey {
     package func ask(_ pool: WatchedPool, _ done: @escaping ([NodeFacts]) -> Void) {
         let (groups, name, now) = (pool.watch.replicaGroups, pool.name, MonotonicClock.wallMilliseconds())
         let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.replicas })
-        for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.interest?.cancel() }
-        for endpoint in endpoints where now - (nodes[endpoint]?.answeredAt ?? 0) > Self.freshMilliseconds { node(endpoint).interest?.ask() }
+        for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.cancel() }
+        for endpoint in endpoints where now - (report(of: endpoint)?.receivedAt ?? 0) > Self.freshMilliseconds { node(endpoint).ask() }
         waiters.append { [self, failovers = pool.failovers] in
             let masters = groups.compactMap(\.master)
-            let readAt = masters.map { nodes[$0]?.answeredAt ?? 0 }.min() ?? 0
+            let readAt = masters.map { report(of: $0)?.receivedAt ?? 0 }.min() ?? 0
             slowLog.surveyed(readAt: readAt, lostAt: lastLossOfLog(masters: masters, failovers))
             done(groups.flatMap { facts(of: $0, pool: name) })
         }
@@ -54,24 +38,21 @@ package final class NodeSurvey {
     /// Returns when a master last started or died, in milliseconds since 1970.
     private func lastLossOfLog(masters: [Endpoint], _ failovers: [FailoverRecord]) -> Int? {
         let deaths = failovers.filter { record in
-            guard let old = nodes.first(where: { $0.key.description == record.oldMaster })?.value else { return true }
-            return old.answeredAt < record.beganAtMilliseconds || old.startedAt ?? 0 > record.beganAtMilliseconds
+            guard let old = nodes.keys.first(where: { $0.description == record.oldMaster }).flatMap(report) else { return true }
+            return old.receivedAt < record.beganAtMilliseconds || old.startedAt ?? 0 > record.beganAtMilliseconds
         }
-        return (deaths.map(\.beganAtMilliseconds) + masters.compactMap { nodes[$0]?.startedAt }).max()
+        return (deaths.map(\.beganAtMilliseconds) + masters.compactMap { report(of: $0)?.startedAt }).max()
     }
 
-    private func node(_ endpoint: Endpoint) -> Node {
+    /// Returns the server's answer to the last survey.
+    private func report(of server: Endpoint) -> ServerReport? { nodes[server]?.record?.report(on: .slowLog) }
+
+    private func node(_ endpoint: Endpoint) -> ServerInterest {
         if let known = nodes[endpoint] { return known }
-        let node = Node()
-        node.interest = context.observers.observe(endpoint, [.information, .slowLog]) { [unowned self, unowned node] event in
+        let node = context.observers.observe(endpoint, [.information, .slowLog]) { [unowned self] event in
             if case .answered(let report, let address) = event {
-                node.answeredAt = MonotonicClock.wallMilliseconds()
-                node.hasEverAnswered = true
-                node.information = report.information
-                let entries = report.slowLog?.elements
-                node.tellsSlowLog = entries != nil
-                let shift = node.clockShift
-                slowLog.add((entries ?? []).compactMap { Self.incident($0, at: address, shift: shift) })
+                let shift = report.clockShift
+                slowLog.add((report.slowLog?.elements ?? []).compactMap { Self.incident($0, at: address, shift: shift) })
             }
             finishIfAnswered()
         }
@@ -79,9 +60,9 @@ package final class NodeSurvey {
         return node
     }
 
-    func stop() { for node in exchange(&nodes, with: [:]).values { node.interest?.cancel() } }
+    func stop() { for node in exchange(&nodes, with: [:]).values { node.cancel() } }
 
-    private func finishIfAnswered() { if !waiters.isEmpty, nodes.values.allSatisfy({ $0.interest?.isWaiting != true }) { finish() } }
+    private func finishIfAnswered() { if !waiters.isEmpty, nodes.values.allSatisfy({ !$0.isWaiting }) { finish() } }
 
     private func finish() {
         timer = LoopTimer(context.loop, milliseconds: Self.idleMilliseconds) { [self] in
@@ -96,7 +77,7 @@ package final class NodeSurvey {
         let replicas = group.replicas.filter { $0 != group.master }.map { endpoint in
             var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
             if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
-            if context.areReplicasAnnounced, nodes[endpoint]?.hasEverAnswered == false, !replica.isAnswering {
+            if context.areReplicasAnnounced, nodes[endpoint]?.observer.address == nil {
                 replica.problem = "does not answer; \(TroubleCause.announcedAddressCure)"
             }
             return replica
@@ -107,11 +88,11 @@ package final class NodeSurvey {
     private func facts(_ endpoint: Endpoint, pool: String, master: String?) -> NodeFacts {
         var facts = NodeFacts(pool: pool, address: "\(endpoint)", master: master)
         guard let node = nodes[endpoint] else { return facts }
-        let information = node.information
+        let information = report(of: endpoint)?.information ?? ServerInformation()
         let size = { (name: StaticString) in information.number(name).flatMap { (0..<1 << 60).contains($0) ? $0 : nil } }
-        facts.tellsSlowLog = node.tellsSlowLog
-        let state = node.interest?.observer.state ?? .unknown
-        let isLate = node.interest?.isWaiting == true
+        facts.tellsSlowLog = report(of: endpoint)?.slowLog?.elements != nil
+        let state = node.observer.state
+        let isLate = node.isWaiting
         facts.problem = state.problem ?? (isLate ? ServerState.slow.problem : information.refusal.map { _ in "refuses INFO" })
         facts.isAnswering = state.isServing
         guard state.isServing, !isLate else { return facts }
@@ -136,4 +117,14 @@ package final class NodeSurvey {
         incident.server = "\(server)"
         return (SlowLogArchive.EntryID(server: "\(server)", number: Int(number), second: Int(second)), incident)
     }
+}
+
+extension ServerReport {
+    /// The latest time at which the server can have started, since it tells whole seconds; nil if it does not tell.
+    fileprivate var startedAt: Int? {
+        information.number("uptime_in_seconds:").flatMap { (0..<1 << 40).contains($0) ? receivedAt - max(0, $0 - 1) * 1000 : nil }
+    }
+
+    /// How many milliseconds our clock is ahead of the server's.
+    fileprivate var clockShift: Int { information.number("server_time_usec:").map { receivedAt - $0 / 1000 } ?? 0 }
 }

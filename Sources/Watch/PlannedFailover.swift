@@ -50,6 +50,11 @@ package final class PlannedFailover {
         end(.failed("\(replica) lacks the latest writes, and could be promoted without them; try again, or set its replica-priority to 0"))
     }
 
+    func foundNoOffset() {
+        let cause = "\(old.endpoint) tells no replication offset, so nothing shows that the replicas have its last writes"
+        end(.failed("\(cause); let Mastergate's user call ROLE or INFO; `mastergate failover --force` moves the master anyway"))
+    }
+
     func watchEnded() { end(.failed("this master is no longer watched")) }
 
     func aborted() { end(.failed("the sentinel has aborted the failover")) }

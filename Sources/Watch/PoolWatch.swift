@@ -36,7 +36,9 @@ package protocol PoolWatch: AnyObject {
     /// Holds all commands for a failover that another process is about to ask for, or ends that hold.
     func expectFailover(_ isExpected: Bool)
     /// Moves the master to a replica. `done` is called once.
-    func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void)
+    ///
+    /// - Parameter isForced: whether to go on if nothing shows that the replicas have the last writes.
+    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void)
 }
 
 extension PoolWatch {

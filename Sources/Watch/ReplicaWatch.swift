@@ -26,21 +26,6 @@ final class ReplicaWatch {
     /// How long to wait for the first answers before there are no replicas, in milliseconds.
     private static let introductionMilliseconds = 2000
 
-    private final class Server {
-        var interest: ServerInterest?
-        /// Whether it has answered or failed to.
-        var isKnown = false
-        var state: ServerState { interest?.observer.state ?? .unknown }
-        /// The route of the loops' links to it; nil until it has answered as a replica.
-        var links: WatchContext?
-        var isOpen = false
-        var isNear = true
-        /// When it was asked the last question that it has answered, in monotonic milliseconds.
-        var provenAt = 0
-        /// The middle of the wait that has made it slow; nil if none has.
-        var lateSince: Int?
-    }
-
     private final class Group {
         /// The index of the master's pool.
         let pool: Int
@@ -49,7 +34,11 @@ final class ReplicaWatch {
         var master: Endpoint?
         /// The replicas that the master names itself.
         var named: [Endpoint] = []
-        var servers: [Endpoint: Server] = [:]
+        var servers: [Endpoint: ServerInterest] = [:]
+        /// The routes of the loops' links to the replicas that get reads.
+        var links: [Endpoint: WatchContext] = [:]
+        /// The servers that have neither answered nor failed yet.
+        var awaited: Set<Endpoint> = []
         var published: ReadServers?
 
         init(_ pool: Int, now: Int) { (self.pool, since) = (pool, now) }
@@ -81,16 +70,19 @@ final class ReplicaWatch {
     func stop() {
         timer = nil
         for (pool, group) in groups {
-            for server in group.servers.values { end(server) }
+            for server in group.servers.keys { remove(server, from: group) }
             context.events.readServersChanged(nil, ofPool: pool)
         }
         groups = [:]
     }
 
-    private func end(_ server: Server) {
-        server.interest?.observer.identified(asStranger: false)
-        server.interest?.cancel()
-        server.links?.routes.close()
+    private func remove(_ endpoint: Endpoint, from group: Group) {
+        let server = group.servers.removeValue(forKey: endpoint)
+        server?.observer.identified(asStranger: false)
+        server?.cancel()
+        group.links.removeValue(forKey: endpoint)?.routes.close()
+        group.awaited.remove(endpoint)
+        group.progress.lost(endpoint)
     }
 
     /// Observes all servers that the watch knows now.
@@ -104,69 +96,56 @@ final class ReplicaWatch {
             // The watch and the master may know the same replica by different names.
             let endpoints = Set((place.replicas.isEmpty ? group.named : place.replicas) + (place.master.map { [$0] } ?? []))
             for endpoint in endpoints where group.servers[endpoint] == nil { add(endpoint, to: group) }
-            for (endpoint, server) in group.servers where !endpoints.contains(endpoint) {
-                end(server)
-                group.servers[endpoint] = nil
-                group.progress.lost(endpoint)
-            }
+            for endpoint in group.servers.keys where !endpoints.contains(endpoint) { remove(endpoint, from: group) }
             let master = place.master.flatMap { group.servers[$0] }
             if hasOtherMaster {
-                master?.interest?.observer.identified(asStranger: false)
-                master?.interest?.ask()
+                master?.observer.identified(asStranger: false)
+                master?.ask()
             }
             // The master's first report tells its replicas from strangers.
-            for server in group.servers.values where server === master || master?.isKnown != false {
+            for (endpoint, server) in group.servers where server === master || place.master.map(group.awaited.contains) != true {
                 // Usually the replicas are asked sooner, when the master has answered.
-                server.interest?.intervalMilliseconds = (server === master ? 1 : 2) * Self.intervalMilliseconds
-                if !server.isKnown { server.interest?.ask() }
+                server.intervalMilliseconds = (server === master ? 1 : 2) * Self.intervalMilliseconds
+                if group.awaited.contains(endpoint) { server.ask() }
             }
             publish(group)
         }
         for (pool, group) in groups where !known.contains(where: { $0.pool == pool }) {
-            for server in group.servers.values { end(server) }
+            for server in group.servers.keys { remove(server, from: group) }
             groups[pool] = nil
             context.events.readServersChanged(nil, ofPool: pool)
         }
     }
 
     private func add(_ endpoint: Endpoint, to group: Group) {
-        let server = Server()
-        group.servers[endpoint] = server
-        server.interest = context.observers.observe(endpoint, .replication) { [unowned self, unowned group, unowned server] event in
-            noteTimes(of: event, server)
-            if endpoint == group.master { masterObserved(event, server, group) } else { replicaObserved(event, endpoint, server, group) }
+        group.awaited.insert(endpoint)
+        group.servers[endpoint] = context.observers.observe(endpoint, .replication) { [unowned self, unowned group] event in
+            guard let server = group.servers[endpoint] else { return }
+            if endpoint == group.master { masterObserved(event, endpoint, server, group) } else { replicaObserved(event, endpoint, server, group) }
         }
     }
 
-    private func noteTimes(of event: ServerInterest.Event, _ server: Server) {
-        if case .answered(let answer, _) = event { server.provenAt = answer.askedAt }
-        if case .overdue = event { server.lateSince = server.lateSince ?? now - context.settings.redis.probeTimeoutMilliseconds / 2 }
-        if server.state != .slow { server.lateSince = nil }
-    }
-
-    private func masterObserved(_ event: ServerInterest.Event, _ server: Server, _ group: Group) {
-        if case .lost = event { server.isKnown = true }
-        guard case .answered(let answer, let address) = event else { return publish(group) }
-        server.isNear = isNear(address, zone: answer.identity?.zone)
-        server.isKnown = true
+    private func masterObserved(_ event: ServerInterest.Event, _ endpoint: Endpoint, _ server: ServerInterest, _ group: Group) {
+        if server.hasOutcome { group.awaited.remove(endpoint) }
+        guard case .answered(let answer, _) = event else { return publish(group) }
         guard let report = answer.information.replication, report.isMaster else { return }
         group.named = report.replicas
         group.progress.masterAnswered(report, askedAt: answer.askedAt)
-        for replica in group.servers.values where replica !== server { replica.interest?.ask() }
+        for replica in group.servers.values where replica !== server { replica.ask() }
     }
 
-    private func replicaObserved(_ event: ServerInterest.Event, _ endpoint: Endpoint, _ server: Server, _ group: Group) {
+    private func replicaObserved(_ event: ServerInterest.Event, _ endpoint: Endpoint, _ server: ServerInterest, _ group: Group) {
         defer { publish(group) }
         switch event {
         case .answered(let answer, let address):
             guard let report = answer.information.replication else {
                 return failed(endpoint, server, group, answer.information.refusal?.failure ?? ServerFailure(.other, "unreadable answer to INFO"))
             }
-            server.isKnown = true
-            server.interest?.observer.identified(asStranger: group.progress.isStranger(report))
-            if let reason = reasonToAvoid(server, in: group) { return leave(endpoint, server, group, reason) }
+            group.awaited.remove(endpoint)
+            server.observer.identified(asStranger: group.progress.isStranger(report))
+            if let reason = reasonToAvoid(server, in: group) { return leave(endpoint, group, reason) }
             group.progress.replicaAnswered(endpoint, report)
-            if !report.isMaster { open(endpoint, server, address, zone: answer.identity?.zone) }
+            if !report.isMaster { open(endpoint, server, group, at: address) }
         case .overdue: if let reason = reasonToAvoid(server, in: group) { failed(endpoint, server, group, reason) }
         case .interrupted: group.progress.interrupted(endpoint)
         case .lost(let reason): failed(endpoint, server, group, reason)
@@ -174,55 +153,53 @@ final class ReplicaWatch {
     }
 
     /// Returns why a replica should answer no reads; nil if it may.
-    private func reasonToAvoid(_ server: Server, in group: Group) -> ServerFailure? {
-        let problem = server.state.problem.map { ServerFailure(.other, $0) }
-        guard server.state == .slow else { return server.state.isServing ? nil : problem }
+    private func reasonToAvoid(_ server: ServerInterest, in group: Group) -> ServerFailure? {
+        let problem = server.observer.state.problem.map { ServerFailure(.other, $0) }
+        guard server.observer.state == .slow else { return server.observer.state.isServing ? nil : problem }
         let replicas = group.progress.usable().filter(\.isConnected).map(\.endpoint)
         let hasSubstitute = group.servers.contains { endpoint, other in
             // When all become slow at once, those that were asked later still seem healthy.
-            guard other.state == .healthy, other.provenAt > server.lateSince ?? Int.min else { return false }
+            guard other.observer.state == .healthy,
+                other.record?.report(on: .replication, askedAfter: server.observer.lateSince ?? .min) != nil
+            else { return false }
             return endpoint == group.master ? reading.policy != .replica : replicas.contains(endpoint)
         }
         return hasSubstitute ? problem : nil
     }
 
-    private func failed(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: ServerFailure) {
-        if !exchange(&server.isKnown, with: true) {
+    private func failed(_ endpoint: Endpoint, _ server: ServerInterest, _ group: Group, _ reason: ServerFailure) {
+        if group.awaited.remove(endpoint) != nil {
             let manner = context.mannerTowardsServers.unproven(true, isAnnounced: context.areReplicasAnnounced)
-            let words = TroubleCause.words(server.state == .unknown ? .silence : reason, of: .redis, manner) ?? reason.description
+            let words = TroubleCause.words(server.observer.state == .unknown ? .silence : reason, of: .redis, manner) ?? reason.description
             context.log.warning("a replica cannot be used for reads", metadata: ["replica": "\(context.tried(endpoint))", "error": "\(words)"])
         }
-        leave(endpoint, server, group, reason)
+        leave(endpoint, group, reason)
     }
 
-    private func open(_ endpoint: Endpoint, _ server: Server, _ address: SocketAddress, zone: String?) {
-        let links = server.links ?? context.events.makeNode(ofPool: context.pool, named: "\(endpoint)", as: .replica)
-        server.links = links
-        server.isNear = isNear(address, zone: zone)
-        _ = links.routes.open(address, serverName: server.interest?.observer.serverName ?? endpoint.host)
-        server.isOpen = true
+    private func open(_ endpoint: Endpoint, _ server: ServerInterest, _ group: Group, at address: SocketAddress) {
+        let links = group.links[endpoint] ?? context.events.makeNode(ofPool: context.pool, named: "\(endpoint)", as: .replica)
+        group.links[endpoint] = links
+        _ = links.routes.open(address, serverName: server.observer.serverName)
     }
 
-    private func isNear(_ address: SocketAddress, zone: String?) -> Bool {
-        guard !reading.zone.isEmpty else { return true }
-        if let range = try? CIDRRange(parsing: reading.zone), let ip = address.ip { return range.contains(ip) }
-        return zone == reading.zone
+    private func isNear(_ server: ServerObserver?) -> Bool {
+        guard !reading.zone.isEmpty, let server, let report = server.record.report(on: .replication) else { return true }
+        if let range = try? CIDRRange(parsing: reading.zone), let ip = server.address?.ip { return range.contains(ip) }
+        return report.identity?.zone == reading.zone
     }
 
     /// Cuts the links to a replica, so that the reads in flight run elsewhere.
-    private func leave(_ endpoint: Endpoint, _ server: Server, _ group: Group, _ reason: ServerFailure) {
+    private func leave(_ endpoint: Endpoint, _ group: Group, _ reason: ServerFailure) {
         group.progress.lost(endpoint)
-        guard server.isOpen else { return }
+        guard let links = group.links.removeValue(forKey: endpoint) else { return }
         context.log.notice("a replica no longer gets reads", metadata: ["replica": "\(endpoint)", "error": "\(reason)"])
-        server.isOpen = false
-        server.links?.routes.close()
+        links.routes.close()
     }
 
     /// Returns whether every replica that the master knows has answered, or has had time to.
     private func isComplete(_ group: Group) -> Bool {
         if now - group.since > Self.introductionMilliseconds { return true }
-        guard let master = group.master.flatMap({ group.servers[$0] }), master.isKnown else { return false }
-        return group.servers.count > group.named.count && group.servers.values.allSatisfy(\.isKnown)
+        return group.master != nil && group.servers.count > group.named.count && group.awaited.isEmpty
     }
 
     private func publish(_ group: Group) {
@@ -233,20 +210,21 @@ final class ReplicaWatch {
             case .bytes(let most): group.progress.usable(bytesMax: most)
             }
         let replicas = states.compactMap { state -> ReadServers.Replica? in
-            guard let server = group.servers[state.endpoint], server.isOpen, let links = server.links, state.endpoint != group.master
+            guard let server = group.servers[state.endpoint], let links = group.links[state.endpoint], state.endpoint != group.master
             else { return nil }
-            return ReadServers.Replica(node: links.pool, isConnected: state.isConnected, coveredUntil: state.coveredUntil, isNear: server.isNear)
+            return ReadServers.Replica(
+                node: links.pool, isConnected: state.isConnected, coveredUntil: state.coveredUntil, isNear: isNear(server.observer))
         }
         // The loops notice by themselves when a master closes or refuses connections.
-        let master = group.master.flatMap { group.servers[$0]?.interest?.observer }
+        let master = group.master.flatMap { group.servers[$0]?.observer }
         let isMasterSilent = master?.state == .unreachable && master?.isOverdue == true && !replicas.isEmpty
         let isComplete = isComplete(group)
         var servers = ReadServers(
             named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,
             isComplete: isComplete)
-        servers.isMasterNear = group.master.flatMap { group.servers[$0]?.isNear } ?? true
+        servers.isMasterNear = isNear(master)
         servers.isMasterSlow =
-            master?.state == .slow && states.contains { $0.isConnected && group.servers[$0.endpoint]?.interest?.observer.state == .healthy }
+            master?.state == .slow && states.contains { $0.isConnected && group.servers[$0.endpoint]?.observer.state == .healthy }
         guard servers != group.published else { return }
         if servers.replicas.map(\.node) != group.published?.replicas.map(\.node) {
             let names = states.map { "\($0.endpoint)" }.joined(separator: ", ")

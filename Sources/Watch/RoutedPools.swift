@@ -50,7 +50,7 @@ final class RoutedPools: PoolWatch {
         context.publishPause(topology)
     }
 
-    func failOver(_ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         done(.failed("this service routes to several pools: name one of them"))
     }
 }

@@ -109,7 +109,7 @@ struct Scene {
         report.quorum = 2
         report.peers = sentinelHosts.filter { $0 != host }.map { SentinelPeer(endpoint: .init(host: $0, port: 26379), runID: $0) }
         report.replicas = ["replica1", "replica2"].map {
-            ReplicaState(endpoint: .init(host: $0, port: 6379), flags: ["slave"], isLinkUp: true, offset: 0)
+            ReplicaState(endpoint: .init(host: $0, port: 6379), flags: ["slave"], isLinkUp: true)
         }
         return report
     }

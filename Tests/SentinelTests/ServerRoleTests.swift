@@ -12,8 +12,8 @@ import Testing
         #expect(
             try role(wire) == .master(offset: 4376, replicas: [Endpoint(host: "127.0.0.1", port: 17380): 4108, Endpoint(host: "::1", port: 6380): 0]))
         #expect(try role("*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n").isMaster)
-        #expect(try role("*1\r\n$6\r\nmaster\r\n") == .master(offset: 0, replicas: [:]))
-        #expect(try role("*3\r\n$6\r\nmaster\r\n:-1\r\n*2\r\n*1\r\n$1\r\nx\r\n:5\r\n") == .master(offset: 0, replicas: [:]))
+        #expect(try role("*1\r\n$6\r\nmaster\r\n") == .master(offset: nil, replicas: [:]))
+        #expect(try role("*3\r\n$6\r\nmaster\r\n:-1\r\n*2\r\n*1\r\n$1\r\nx\r\n:5\r\n") == .master(offset: nil, replicas: [:]))
     }
 
     @Test("a replica reports its master")
@@ -45,6 +45,6 @@ import Testing
             "# Replication\r\nrole:master\r\nconnected_slaves:1\r\nslave0:ip=127.0.0.1,port=17380,state=online,offset=4108,lag=0\r\nmaster_repl_offset:4376\r\n"
         #expect(try role(bulk(master)) == .master(offset: 4376, replicas: [:]))
         #expect(try role(bulk("# Replication\r\nrole:slave\r\nmaster_host:10.0.0.1\r\n")) == .replica(of: nil))
-        #expect(try role(bulk("# Replication\r\nrole:master\r\nmaster_repl_offset:x\r\n")) == .master(offset: 0, replicas: [:]))
+        #expect(try role(bulk("# Replication\r\nrole:master\r\nmaster_repl_offset:x\r\n")) == .master(offset: nil, replicas: [:]))
     }
 }

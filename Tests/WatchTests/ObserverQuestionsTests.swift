@@ -44,9 +44,9 @@ import Testing
 
     private let server = Dialogue()
 
-    @Test("a healthy server gets a PING once a second") func ping() {
+    @Test("a healthy server is asked once who it is, and gets a PING once a second") func ping() {
         for now in [0, 500, 1000] { #expect(server.round(.role, at: now)?.role.isMaster == true) }
-        #expect(server.sent == ["ROLE", "PING", "ROLE", "ROLE", "PING"])
+        #expect(server.sent == ["ROLE", "PING", "INFO", "ROLE", "ROLE", "PING"])
     }
 
     @Test(
@@ -70,9 +70,9 @@ import Testing
     }
 
     @Test("a server that wants a password is probed by a command that needs none") func locked() {
-        server.errors = ["ROLE": "NOAUTH", "PING": "NOAUTH"]
+        server.errors = ["ROLE": "NOAUTH", "PING": "NOAUTH", "INFO": "NOAUTH"]
         for now in [0, 250] { #expect(server.round(.role, at: now)?.role == .undisclosed) }
-        #expect(server.sent == ["ROLE", "PING", "RESET"])
+        #expect(server.sent == ["ROLE", "PING", "INFO", "RESET"])
     }
 
     @Test("one INFO tells all sections", arguments: [("7.0.0", "INFO REPLICATION PERSISTENCE"), ("6.2.0", "INFO")])

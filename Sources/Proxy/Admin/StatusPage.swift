@@ -89,7 +89,8 @@ enum StatusPage {
         output.append(utf8: ",\"replicas\":[")
         for (index, replica) in topology.replicas.enumerated() {
             output.append(utf8: index > 0 ? ",{" : "{")
-            output.append(utf8: "\"online\":\(replica.isOnline),\"answering\":\(replica.isAnswering),\"offset\":\(replica.offset)")
+            output.append(
+                utf8: "\"online\":\(replica.isOnline),\"answering\":\(replica.isAnswering),\"offset\":\(replica.offset?.description ?? "null")")
             output.append(utf8: ",\"lag_bytes\":\(replica.lagBytes.map(String.init) ?? "null")")
             member("address", replica.endpoint.description)
             member("flags", replica.flags.joined(separator: ","))

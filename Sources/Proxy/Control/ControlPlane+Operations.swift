@@ -22,7 +22,7 @@ extension ControlPlane {
         }
         let begin = { [self] in
             former.give(.hold, pool: pool.name) { answer in
-                if let problem = answer.problem { end(.failed(problem)) } else { pool.watch.failOver(end) }
+                if let problem = answer.problem { end(.failed(problem)) } else { pool.watch.failOver(isForced: isForced, end) }
             }
         }
         guard !isForced, pool.settings.source == .sentinels else { return begin() }

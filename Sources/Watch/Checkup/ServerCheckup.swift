@@ -38,6 +38,10 @@ final class ServerCheckup {
         var evidence = known
         evidence.state = interest?.observer.state ?? .unknown
         evidence.silentMilliseconds = context.loop.nowMilliseconds - (interest?.observer.answeredAt ?? 0)
+        evidence.hasEverAnswered = interest?.observer.address != nil
+        if let failure = interest?.observer.failure, failure.isRejection {
+            evidence.trouble = TroubleCause.words(failure, of: .redis, context.mannerTowardsServers)
+        }
         evidence.access = accessAudit?.evidence
         let usesFormer = context.redisLogin.shown != context.redisLogin.configured
         evidence.refusedLogins = refusedLogins.sorted().map { .init(settings: $0, hasWorked: usesFormer || onceAcceptedLogins.contains($0)) }
@@ -97,16 +101,13 @@ final class ServerCheckup {
         case .answered(let report, _):
             // A restarted server may have another configuration.
             if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { lastAudit = nil }
-            known.hasEverAnswered = true
-            known.trouble = nil
             known.demandsPassword = report.information.refusal?.failure?.kind == .passwordRequired
             read(report.information)
             if report.condition == .busy { runningAudit = nil }
             continueAudit()
         case .interrupted:
             if runningAudit != nil { runningAudit = ServerAudit(accounts, after: nil) }
-        case .lost(let failure):
-            known.trouble = failure.isRejection ? TroubleCause.words(failure, of: .redis, context.mannerTowardsServers) : nil
+        case .lost:
             runningAudit = nil
             known.vitals = nil
             hasResult = true

@@ -18,7 +18,7 @@ package final class MoveWatch {
     private let target: WatchedPool
     private let moved: () -> Void
     private lazy var records = TargetRecords(target, MoveRecord(identity: move.identity)) { [unowned self] in decide() }
-    private var roles: [Endpoint: RepeatedQuestion] = [:]
+    private var roles: [Endpoint: ServerInterest] = [:]
     private var fenced: Set<Endpoint> = []
     private var lostMaster: Endpoint?
     private var timer: LoopTimer?
@@ -49,7 +49,7 @@ package final class MoveWatch {
     package func stop() {
         timer = nil
         records.close()
-        for question in roles.values { question.close() }
+        for question in roles.values { question.cancel() }
         for source in sources { source.context.routes.willOpen = nil }
     }
 
@@ -60,11 +60,11 @@ package final class MoveWatch {
         let topology = source.watch.topology
         let claims = topology.master.map { [$0] } ?? topology.sentinels.compactMap(\.claim)
         let servers = Set(source.settings.source.servers + claims.map(\.endpoint))
-        for server in roles.keys where !servers.contains(server) { roles.removeValue(forKey: server)?.close() }
+        for server in roles.keys where !servers.contains(server) { roles.removeValue(forKey: server)?.cancel() }
         fenced.formIntersection(servers)
         for server in servers {
-            if roles[server] == nil { roles[server] = RepeatedQuestion(source.context, server) }
-            roles[server]?.ask(["ROLE"]) { [unowned self] in roleAnswered($0, by: server) }
+            roles[server] = roles[server] ?? source.context.observers.observe(server, .role) { [unowned self] in observed(server, $0) }
+            roles[server]?.ask()
         }
     }
 
@@ -72,13 +72,19 @@ package final class MoveWatch {
         MoveVerdict(isSourceFenced: !fenced.isEmpty, records: records.states, haveAllAnswered: records.haveAllAnswered)
     }
 
-    private func roleAnswered(_ reply: ReplyValue, by server: Endpoint) {
-        if let error = reply.errorText {
+    private func observed(_ server: Endpoint, _ event: ServerInterest.Event) {
+        switch event {
+        case .answered(let report, _):
+            if let reply = report.roleReply, reply.errorText == nil { roleAnswered(reply, by: server) }
+        case .interrupted, .lost:
             // A master that restarts from a fresh configuration file has no fence.
             let isInUse = sources.first?.context.replication.master == server
-            if isInUse, !error.hasPrefix("BUSY"), exchange(&lostMaster, with: server) != server { holdUntilTargetAnswers() }
-            return
+            if isInUse, exchange(&lostMaster, with: server) != server { holdUntilTargetAnswers() }
+        case .overdue: break
         }
+    }
+
+    private func roleAnswered(_ reply: ReplyValue, by server: Endpoint) {
         if lostMaster == server { lostMaster = nil }
         if !SourceFence.isShown(byRole: reply) {
             fenced.remove(server)

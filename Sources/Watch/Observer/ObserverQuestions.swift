@@ -1,3 +1,4 @@
+import Cluster
 import Forwarding
 import RESP
 import Sentinel
@@ -33,6 +34,7 @@ struct ObserverQuestions: ServerQuestions {
     private struct Session {
         var refused = RefusedCommands()
         var identity: ServerInformation.Identity?
+        var isIdentityWithheld = false
         /// Whether INFO takes several sections, as it does from Redis 7 on.
         var takesSections = false
         var nodeTimeout: ReplyValue?
@@ -94,7 +96,7 @@ struct ObserverQuestions: ServerQuestions {
         // Where ROLE is forbidden or renamed, INFO tells the role, and else HELLO.
         let lacksRole = isWithheld(.role) && !needsPassword
         if lacksRole, !report.topics.isDisjoint(with: [.role, .replication]) { report.topics.formUnion([.role, .replication]) }
-        let needsIdentity = report.topics.contains(.clusterNodes) && session.identity == nil
+        let needsIdentity = session.identity == nil && (!session.isIdentityWithheld || report.topics.contains(.clusterNodes))
         if needsIdentity || report.topics.contains(.replication) && !session.takesSections { report.topics.formUnion(.information) }
         let topics = report.topics
         // A server that is loading reports its role all the same, and a change of role may have made it load.
@@ -147,11 +149,14 @@ struct ObserverQuestions: ServerQuestions {
             session.identity = report.information.identity
             session.takesSections = report.information.majorVersion >= 7
         }
+        if isWithheld(.info) { session.isIdentityWithheld = true }
+        report.roleReply = reply(to: .role)
         if let role = replies[.role] { session.wasMaster = ServerRole(role).isMaster }
         if report.topics.contains(.role) { report.role = role }
         report.condition = condition
         report.slowLog = reply(to: .slowLog)
         report.clusterNodes = reply(to: .clusterNodes)
+        report.cluster = report.clusterNodes?.text.flatMap { ClusterReport($0) }
         report.identity = session.identity
         report.nodeTimeoutMilliseconds = session.nodeTimeout?.elements?.last?.text.flatMap { Int($0) }
         return report

@@ -8,7 +8,7 @@ import Sentinel
 /// Source: https://redis.io/docs/latest/commands/info/
 struct ServerInformation {
     struct Identity {
-        let processID: String
+        let processID: String?
         /// Valkey names its availability zone.
         let zone: String?
         let isSentinel: Bool
@@ -37,7 +37,9 @@ struct ServerInformation {
     /// Needs the section `server`.
     var identity: Identity {
         let mode = self["redis_mode:"] ?? self["server_mode:"]
-        return Identity(processID: self["run_id:"] ?? "", zone: self["availability_zone:"], isSentinel: mode == "sentinel")
+        // A row of zeros stands for none.
+        let processID = self["run_id:"].flatMap { $0.allSatisfy { $0 == "0" } ? nil : $0 }
+        return Identity(processID: processID, zone: self["availability_zone:"], isSentinel: mode == "sentinel")
     }
 
     var replication: ReplicationReport? { ReplicationReport(String(decoding: text, as: UTF8.self)) }

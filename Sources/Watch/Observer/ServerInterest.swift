@@ -22,6 +22,8 @@ final class ServerInterest {
     var commands: ScriptedQuestions.Script = []
     /// Whether the round in flight was begun for this interest.
     private(set) var isAsked = false
+    /// Whether the server has answered since this interest began, or since the last ``askAfresh()``.
+    private var isServed = false
     private var isRequested = false
     /// Whether the round in flight is recent enough.
     private var acceptsRound = false
@@ -37,11 +39,22 @@ final class ServerInterest {
 
     var isWaiting: Bool { isAsked || isRequested }
 
+    /// The server's record; nil until the server has answered this interest.
+    var record: ServerRecord? { isServed ? observer.record : nil }
+
+    /// Whether the server has answered or failed to.
+    var hasOutcome: Bool { isServed || observer.failure != nil }
+
     /// Requests a report, unless one is on its way. The handler is never called before this has returned.
-    func ask() { if !isWaiting { askAfresh() } }
+    func ask() { if !isWaiting { request() } }
 
     /// Requests a report, and ignores the answers to questions that have been sent already.
     func askAfresh() {
+        isServed = false
+        request()
+    }
+
+    private func request() {
         acceptsRound = false
         isAsked = false
         isRequested = true
@@ -72,6 +85,7 @@ final class ServerInterest {
         case .answered(let report, _):
             guard acceptsRound, report.topics.contains(topics), isAsked || !topics.isEmpty else { return }
             isAsked = false
+            isServed = true
             servedAt = report.askedAt
         case .lost:
             isAsked = false

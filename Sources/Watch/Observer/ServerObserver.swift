@@ -5,7 +5,8 @@ import Logs
 import RESP
 import Sentinel
 
-/// Asks one server, on one connection, what all parts of the watch want to know, and feeds its ``ServerHealth``.
+/// Asks the server behind one address or name, on one connection, what all parts of the watch want to know. The answers go into that server's
+/// ``ServerRecord``. The observer keeps what belongs to the way there: the ``ServerHealth`` and the last failure.
 ///
 /// One round is in flight at a time, so a slow server gets fewer questions. A late reply is awaited on the same connection.
 final class ServerObserver {
@@ -27,8 +28,14 @@ final class ServerObserver {
     private var refusalBackoff = ReconnectBackoff(minMilliseconds: 250, maxMilliseconds: 5000)
     private var pausedUntil = 0
     private var interruptedAt = 0
+    private var connectionNumber = 0
     /// When the server last answered, in monotonic milliseconds.
     private(set) var answeredAt = 0
+    /// The server that has answered last, and at which address.
+    private(set) var record = ServerRecord(id: nil)
+    private(set) var address: SocketAddress?
+    /// The middle of the wait that has made the server slow; nil if none has.
+    private(set) var lateSince: Int?
     /// Why the server is unreachable; nil if it has answered since.
     private(set) var failure: ServerFailure?
     /// The names for which the server's certificate is accepted, in the order in which they are tried.
@@ -48,6 +55,8 @@ final class ServerObserver {
 
     var state: ServerState { health.state }
     var isOverdue: Bool { health.isOverdue }
+    /// Whether the server answers, if only slowly or with errors.
+    var isAnswering: Bool { address != nil && failure == nil && (!isOverdue || state == .slow) }
     var isUnused: Bool { interests.isEmpty }
     /// The name by which TLS checks the server.
     var serverName: String { connection?.serverName ?? endpoint.host }
@@ -124,6 +133,7 @@ final class ServerObserver {
     private func replyBecameOverdue() {
         guard connection?.askedAt != nil else { return }
         health.replyBecameOverdue()
+        lateSince = lateSince ?? now - context.settings.redis.probeTimeoutMilliseconds / 2
         checkAddress()
         deliver(.overdue)
     }
@@ -131,7 +141,9 @@ final class ServerObserver {
     private func roundEnded(_ answer: ServerConnection<ObserverQuestions>.Answer) {
         overdueTimer = nil
         switch answer {
-        case .found(let report, let address, _):
+        case .found(var report, let address, _):
+            report.receivedAt = MonotonicClock.wallMilliseconds()
+            remember(report, from: address)
             refusalBackoff.succeeded()
             answeredAt = now
             failure = nil
@@ -150,6 +162,14 @@ final class ServerObserver {
         }
     }
 
+    private func remember(_ report: ServerReport, from address: SocketAddress) {
+        let isConnectionNew = exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber
+        let id = report.identity?.processID ?? report.cluster?.myself?.id ?? (isConnectionNew ? nil : record.id)
+        if id != record.id { record = context.observers.record(of: id) }
+        record.note(report, from: address)
+        self.address = address
+    }
+
     /// Returns false if all names have been tried, so that the first one is next.
     private func takeNextServerName() -> Bool {
         let next = serverNames.drop { $0 != serverName }.dropFirst().first
@@ -159,6 +179,7 @@ final class ServerObserver {
 
     private func deliver(_ event: ServerInterest.Event) {
         if case .lost(let reason) = event { failure = reason }
+        if state != .slow { lateSince = nil }
         isDelivering = true
         for interest in interests { interest.deliver(event, now: now) }
         isDelivering = false

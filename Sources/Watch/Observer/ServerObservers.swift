@@ -1,6 +1,6 @@
 import Bytes
 
-/// The observers of one pool's servers. A server has one for as long as any part of the watch is interested in it.
+/// The observers of one pool's servers. An address or name has one for as long as any part of the watch is interested in it.
 final class ServerObservers {
     private unowned let context: WatchContext
     private var observers: [Endpoint: ServerObserver] = [:]
@@ -18,6 +18,11 @@ final class ServerObservers {
         interest.intervalMilliseconds = milliseconds
         return interest
     }
+
+    subscript(server: Endpoint) -> ServerObserver? { observers[server] }
+
+    /// Returns the record of the server with `id`. A record lasts as long as some address leads to its server.
+    func record(of id: String?) -> ServerRecord { observers.values.first { id != nil && $0.record.id == id }?.record ?? ServerRecord(id: id) }
 
     /// Returns the name that the certificate of an observed server must carry.
     func serverName(of server: Endpoint) -> String? { observers[server]?.serverName }

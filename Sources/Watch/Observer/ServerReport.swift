@@ -1,9 +1,10 @@
+import Cluster
 import RESP
 import Sentinel
 
 /// What a server has answered in one round of its observer. Only the fields of the round's topics are filled.
 struct ServerReport {
-    struct Topics: OptionSet {
+    struct Topics: OptionSet, Hashable {
         let rawValue: Int
 
         static let role = Topics(rawValue: 1 << 0)
@@ -20,13 +21,18 @@ struct ServerReport {
     var topics: Topics = []
     /// When the round began, in monotonic milliseconds.
     var askedAt = 0
+    /// When the round ended, in milliseconds since 1970.
+    var receivedAt = 0
     /// Reports with the same number come from the same connection, and so from the same process.
     var connectionNumber = 0
     var condition = ServerHealth.Condition.working
     var role = ServerRole.refused("no answer")
+    /// The reply to ROLE itself, which a server gives even if it runs no other commands.
+    var roleReply: ReplyValue?
     var information = ServerInformation()
     var slowLog: ReplyValue?
     var clusterNodes: ReplyValue?
+    var cluster: ClusterReport?
     /// What stays the same on a connection; nil if the server does not tell.
     var identity: ServerInformation.Identity?
     var nodeTimeoutMilliseconds: Int?

@@ -9,7 +9,7 @@ final class ReplicaRoster {
     private(set) var inStep = ReplicasInStep()
     let census: FollowerCensus
     /// Ask silent replicas whether they have been promoted.
-    private var probes: [Endpoint: (interest: ServerInterest, isMaster: Bool)] = [:]
+    private var probes: [Endpoint: ServerInterest] = [:]
     /// A slow replica may be dropped at each of its slow queries.
     private var logPace = LinePace(linesMax: 6, milliseconds: 60_000)
 
@@ -29,7 +29,7 @@ final class ReplicaRoster {
     }
 
     func closeProbes() {
-        for probe in exchange(&probes, with: [:]).values { probe.interest.cancel() }
+        for probe in exchange(&probes, with: [:]).values { probe.cancel() }
         census.closeProbes()
     }
 
@@ -46,32 +46,21 @@ final class ReplicaRoster {
 
     private func dropSilent(_ arbiter: any FailoverArbiter, limit: Int) {
         let suspects = inStep.suspects(now: now)
-        for replica in probes.keys where !suspects.contains(replica) { probes.removeValue(forKey: replica)?.interest.cancel() }
+        for replica in probes.keys where !suspects.contains(replica) { probes.removeValue(forKey: replica)?.cancel() }
         guard !suspects.isEmpty else { return }
         arbiter.askArbiters()
         for replica in suspects {
-            probes[replica] = probes[replica] ?? (probe(replica), false)
-            probes[replica]?.interest.ask()
+            probes[replica] = probes[replica] ?? context.observers.observe(replica, .role) { _ in }
+            probes[replica]?.ask()
         }
         let dropped = inStep.dropSilent(now: now, limit: limit) { replica, since in
             if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, backing: .reached) }
             let backing = arbiter.backing(ofMasterAt: context, since: since, against: replica)
-            return ReplicasInStep.Evidence(callsItselfMaster: probes[replica]?.isMaster == true, backing: backing)
+            return ReplicasInStep.Evidence(callsItselfMaster: probes[replica]?.record?.role?.isMaster == true, backing: backing)
         }
         for replica in dropped where logPace.takes(now: now) {
             context.log.warning(
                 "writes no longer wait for a replica that has fallen behind", metadata: ["replica": "\(replica)", "in_step": "\(inStep.count)"])
-        }
-    }
-
-    private func probe(_ replica: Endpoint) -> ServerInterest {
-        context.observers.observe(replica, .role) { [weak self] event in
-            guard case .answered(let report, _) = event else { return }
-            switch report.role {
-            case .master: self?.probes[replica]?.isMaster = true
-            case .replica: self?.probes[replica]?.isMaster = false
-            case .sentinel, .undisclosed, .refused: break
-            }
         }
     }
 }
