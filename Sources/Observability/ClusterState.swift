@@ -31,16 +31,6 @@ package struct ClusterState: Sendable, Equatable {
         package var slotCount: Int { slots.reduce(0) { $0 + $1.count } }
     }
 
-    package struct Replica: Sendable, Equatable {
-        package var address: String
-        package var isAnswering: Bool
-
-        package init(address: String, isAnswering: Bool) {
-            self.address = address
-            self.isAnswering = isAnswering
-        }
-    }
-
     /// In the order of their first slots.
     package var shards: [Shard]
     /// The slots that no master owns.

@@ -55,23 +55,6 @@ package struct StatusFacts: Sendable {
         }
     }
 
-    package struct Replica: Sendable {
-        package var address: String
-        package var isOnline: Bool
-        /// Whether it answers, but has no link to a master.
-        package var awaitsMaster: Bool
-        package var lagBytes: Int?
-
-        package var state: String { isOnline ? "online" : awaitsMaster ? "answers, but is not connected to a master" : "offline" }
-
-        package init(address: String, isOnline: Bool, awaitsMaster: Bool = false, lagBytes: Int?) {
-            self.awaitsMaster = awaitsMaster && !isOnline
-            self.address = address
-            self.isOnline = isOnline
-            self.lagBytes = lagBytes
-        }
-    }
-
     package var version = ""
     /// The machine's name, to tell several instances apart.
     package var machine = ""

@@ -16,6 +16,11 @@ package struct PromotionProspects: Sendable {
         return entries.isEmpty ? nil : entries.contains(where: \.mayBePromoted)
     }
 
+    /// Returns the replicas of `master` by the sentinel that knows most of them.
+    package func replicas(of master: Endpoint) -> [ReplicaState] {
+        reports.values.filter { $0.report.claim?.endpoint == master }.map(\.report.replicas).max { $0.count < $1.count } ?? []
+    }
+
     /// Returns the other servers of the group of `master`, its predecessor among them.
     package func servers(beside master: Endpoint) -> Set<Endpoint> {
         let informed = reports.values.map(\.report).filter { $0.claim?.endpoint == master }

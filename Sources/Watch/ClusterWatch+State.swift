@@ -1,3 +1,4 @@
+import Bytes
 import Observability
 import Sentinel
 
@@ -5,16 +6,40 @@ extension ClusterWatch {
     /// Each node once, without the addresses that it had before.
     private var presentNodes: [Node] { Dictionary(grouping: nodes.values, by: \.id).compactMap { $0 == nil ? nil : $1.max(by: Node.isWorse) } }
 
-    var replicaGroups: [ReplicaGroup] {
+    var shards: [Shard] {
         let present = presentNodes
-        return claims.owners.compactMap { id, _ in
-            guard let master = node(id), let pool = master.links?.pool else { return nil }
-            return ReplicaGroup(pool: pool, master: master.endpoint, replicas: present.filter { $0.masterID == id }.map(\.endpoint))
-        }
+        return claims.owners.compactMap { id, _ in node(id).flatMap { shard(of: $0, among: present) } }
     }
 
-    var knownReplicas: [StatusFacts.Replica]? {
-        cluster?.shards.flatMap(\.replicas).map { StatusFacts.Replica(address: $0.address, isOnline: $0.isAnswering, lagBytes: nil) }
+    func shard(at links: WatchContext) -> Shard? { nodes.values.first { $0.links === links }.flatMap { shard(of: $0, among: presentNodes) } }
+
+    var candidates: [Endpoint] {
+        guard topology.master == nil || cluster?.unservedSlotCount != 0 else { return [] }
+        return nodes.values.filter { $0.id == nil && $0.trouble != nil }.map(\.endpoint)
+    }
+
+    private func shard(of master: Node, among present: [Node]) -> Shard? {
+        guard let id = master.id, isOwner(id), let pool = master.links?.pool else { return nil }
+        return Shard(pool: pool, master: master.endpoint, replicas: replicas(of: id, among: present), source: .deciders)
+    }
+
+    private func replicas(of id: String, among present: [Node]) -> [Replica] {
+        let listed = node(id)?.report?.nodes.filter { $0.masterID == id && $0.mayFailOver && !$0.hasFailed } ?? []
+        // A master that has failed returns as a replica of its successor.
+        let heard = present.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map { node in
+            var replica = Replica(node.endpoint, isOnline: node.isAnswering)
+            replica.isFormerMaster = node.masterID == nil
+            replica.isCandidate = !replica.isFormerMaster && node.report?.myself?.mayFailOver != false
+            replica.successorAddress = listed.first { $0.id == node.id }.map { Endpoint(host: $0.host, port: $0.port) }
+            return replica
+        }
+        let unheard = listed.filter { $0.isReachable && node($0.id) == nil }.map { entry in
+            var replica = Replica(Endpoint(host: entry.host, port: port(of: entry)), isOnline: false)
+            replica.isCandidate = nodes[replica.endpoint] != nil
+            replica.successorAddress = Endpoint(host: entry.host, port: entry.port)
+            return replica
+        }
+        return (heard + unheard).sorted { $0.address < $1.address }
     }
 
     var cluster: ClusterState? {
@@ -26,14 +51,10 @@ extension ClusterWatch {
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in
             let master = node(id)
-            // A master that has failed returns as a replica of its successor.
-            let replicas = present.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map {
-                ClusterState.Replica(address: "\($0.endpoint)", isAnswering: $0.isAnswering)
-            }
             var shard = ClusterState.Shard(
                 address: (master ?? nodes.values.first { $0.displacedID == id })?.endpoint.description ?? id, slots: slots[id] ?? [],
                 isAnswering: master?.isAnswering == true && master?.health.isServing == true,
-                replicas: replicas.sorted { $0.address < $1.address }, pool: master?.links?.pool, epoch: Int(clamping: master?.state.epoch ?? 0))
+                replicas: replicas(of: id, among: present), pool: master?.links?.pool, epoch: Int(clamping: master?.state.epoch ?? 0))
             shard.state = (master?.health ?? .unknown).name
             shard.stateProblem = master?.health.problem
             return shard

@@ -380,7 +380,7 @@ final class ClusterWatch: PoolWatch {
                 for other in nodes.values where other.id == id && other !== node {
                     if let former = other.links?.replication { replication.nodeMoved(from: former) }
                 }
-                (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), adaptedHold())
+                (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), holdMilliseconds)
             }
             node.closesAt = nil
             node.links?.routes.release(.succession)
@@ -421,8 +421,8 @@ final class ClusterWatch: PoolWatch {
     /// How long a failover may take: a master is suspected, declared failed and replaced after each other.
     private var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }
 
-    /// Returns how long commands wait for the next master of some slots; nil if the configured time applies.
-    func adaptedHold() -> Int? {
+    /// How long commands wait for the next master of some slots; nil if the configured time applies.
+    var holdMilliseconds: Int? {
         let timeout = nodeTimeoutMilliseconds
         return holdTime.adapted(to: failoverMilliseconds, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
     }
@@ -449,7 +449,7 @@ final class ClusterWatch: PoolWatch {
             owners: slotOwners, states: states,
             replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
             addresses: addresses,
-            channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: adaptedHold(),
+            channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: holdMilliseconds,
             hasReplicas: context.settings.redis.reading.policy != .master, lacksMaster: slotOwners.contains(nil) && named.contains { node($0) == nil }
         )
         context.events.clusterChanged(map, ofPool: context.pool)

@@ -102,15 +102,18 @@ final class FixedUpstream: PoolWatch {
 
     var recorder: FailoverRecorder? { nil }
 
-    var knownReplicas: [StatusFacts.Replica]? {
-        guard servers.count > 1 else { return nil }
-        return servers.filter { $0 != current }.map { server in
-            let isOnline = if case .replica = role(of: server) { state(of: server).isServing } else { false }
-            return StatusFacts.Replica(address: "\(server)", isOnline: isOnline, lagBytes: nil)
+    var shards: [Shard] {
+        // One server may be listed by its name and by its address.
+        var seen = Set([current.flatMap { monitors[$0]?.record?.id }])
+        let replicas = servers.filter { $0 != current }.compactMap { server -> Replica? in
+            if let id = monitors[server]?.record?.id, state(of: server).isServing, !seen.insert(id).inserted { return nil }
+            guard case .replica = role(of: server) else { return Replica(server, isOnline: false) }
+            return Replica(server, isOnline: state(of: server).isServing)
         }
+        return [Shard(pool: context.pool, master: current, replicas: replicas, source: servers.count > 1 ? .configuration : .nowhere)]
     }
 
-    var replicaGroups: [ReplicaGroup] { [ReplicaGroup(pool: context.pool, master: current, replicas: servers.filter { $0 != current })] }
+    var candidates: [Endpoint] { current == nil ? servers : [] }
 
     func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         done(.failed("the upstream is fixed, so there is nothing to fail over to"))

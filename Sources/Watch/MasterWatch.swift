@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Logging
 import Logs
+import Observability
 import Sentinel
 
 /// Watches one monitored master. Passes what sentinels and servers say to the ``MasterAgreement`` and the ``HoldPolicy``, and
@@ -42,9 +43,6 @@ final class MasterWatch: PoolWatch {
     var hasFormerReplicas = false
     let failovers: FailoverRecorder
     var recorder: FailoverRecorder? { failovers }
-    var replicaGroups: [ReplicaGroup] {
-        [ReplicaGroup(pool: context.pool, master: topology.master?.endpoint, replicas: replicas.map(\.endpoint))]
-    }
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
     var planned: PlannedFailover?
     var noticing = NoticingTime()
@@ -71,6 +69,23 @@ final class MasterWatch: PoolWatch {
     }
 
     private var now: Int { context.loop.nowMilliseconds }
+
+    var shards: [Shard] {
+        let master = topology.master?.endpoint
+        let successors: Set<Endpoint> = master.map { prospects.servers(beside: $0).filter(agreement.knows) } ?? []
+        var replicas = topology.replicas.map { state in
+            var replica = Replica(state.endpoint, isOnline: state.isOnline, lagBytes: state.lagBytes.map { Int(clamping: $0) })
+            replica.awaitsMaster = state.isAnswering && !state.isOnline
+            replica.successorAddress = state.isOnline && state.mayBePromoted ? state.endpoint : nil
+            return replica
+        }
+        // The leader of a failover lists the former master only when the failover is over.
+        replicas += successors.subtracting(replicas.map(\.endpoint)).map { Replica($0, isOnline: false) }.sorted { $0.address < $1.address }
+        for index in replicas.indices { replicas[index].isCandidate = successors.contains(replicas[index].endpoint) }
+        return [Shard(pool: context.pool, master: master, replicas: replicas, source: .deciders)]
+    }
+
+    var candidates: [Endpoint] { topology.master == nil ? refusedCandidate.map { [$0] } ?? [] : [] }
 
     func start() {
         context.replication.expectsReplicas = true
@@ -322,6 +337,7 @@ final class MasterWatch: PoolWatch {
         refusedCandidate = nil
         let old = topology.master
         topology.master = claim
+        if old == nil { replicas = prospects.replicas(of: claim.endpoint).filter { agreement.knows($0.endpoint) } }
         address = context.observers[claim.endpoint]?.address
         if let old, old.endpoint != claim.endpoint {
             failovers.noteTrouble("decided for \(claim), which says that it is a master", master: old.endpoint.description)

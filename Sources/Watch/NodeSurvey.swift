@@ -21,8 +21,8 @@ package final class NodeSurvey {
 
     /// Passes the facts of all servers of `pool` to `done`, soon even if some do not answer.
     package func ask(_ pool: WatchedPool, _ done: @escaping ([NodeFacts]) -> Void) {
-        let (groups, name, now) = (pool.watch.replicaGroups, pool.name, MonotonicClock.wallMilliseconds())
-        let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.replicas })
+        let (groups, name, now) = (pool.watch.shards, pool.name, MonotonicClock.wallMilliseconds())
+        let endpoints = Set(groups.flatMap { [$0.master].compactMap(\.self) + $0.followers })
         for endpoint in Set(nodes.keys).subtracting(endpoints) { nodes.removeValue(forKey: endpoint)?.cancel() }
         for endpoint in endpoints where now - (report(of: endpoint)?.receivedAt ?? 0) > Self.freshMilliseconds { node(endpoint).ask() }
         waiters.append { [self, failovers = pool.failovers] in
@@ -72,9 +72,9 @@ package final class NodeSurvey {
         for waiter in exchange(&waiters, with: []) { waiter() }
     }
 
-    private func facts(of group: ReplicaGroup, pool: String) -> [NodeFacts] {
+    private func facts(of group: Shard, pool: String) -> [NodeFacts] {
         let master = group.master.map { facts($0, pool: pool, master: nil) }
-        let replicas = group.replicas.filter { $0 != group.master }.map { endpoint in
+        let replicas = group.followers.filter { $0 != group.master }.map { endpoint in
             var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
             if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
             if context.areReplicasAnnounced, nodes[endpoint]?.observer.address == nil {

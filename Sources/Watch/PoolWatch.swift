@@ -1,3 +1,4 @@
+import Bytes
 import Observability
 import Routing
 import Sentinel
@@ -13,10 +14,13 @@ package protocol PoolWatch: AnyObject {
     var cluster: ClusterState? { get }
     /// The routes and faults in force; nil for a pool with servers of its own.
     var routing: RoutingRules? { get }
-    /// The masters whose replicas may answer reads.
-    var replicaGroups: [ReplicaGroup] { get }
-    /// The servers that could take over; nil if the watch cannot know them.
-    var knownReplicas: [StatusFacts.Replica]? { get }
+    var shards: [Shard] { get }
+    /// The servers at which a master is sought in vain. A server that only some sentinel names is none: it must not get the passwords.
+    var candidates: [Endpoint] { get }
+    /// How long commands wait for a master, in milliseconds; nil if the configured time applies.
+    var holdMilliseconds: Int? { get }
+    /// What weakens confirmed writes here.
+    var concerns: [WriteConcern] { get }
     func start()
     /// Ends the watch without further callbacks. The route stays as it is.
     func stop()
@@ -49,15 +53,7 @@ extension PoolWatch {
     }
     package var cluster: ClusterState? { nil }
     package var routing: RoutingRules? { nil }
-    package var replicaGroups: [ReplicaGroup] { [] }
-    package var knownReplicas: [StatusFacts.Replica]? {
-        guard recorder != nil else { return nil }
-        return topology.replicas.map {
-            StatusFacts.Replica(
-                address: $0.endpoint.description, isOnline: $0.isOnline, awaitsMaster: $0.isAnswering, lagBytes: $0.lagBytes.map { Int(clamping: $0) }
-            )
-        }
-    }
+    package var holdMilliseconds: Int? { topology.holdMilliseconds }
     package func injectFaults(_ isOn: Bool) -> Bool { false }
     package func expectFailover(_ isExpected: Bool) {}
     package func checkMap(_ done: @escaping () -> Void) { done() }

@@ -6,14 +6,6 @@ import Routing
 import Sentinel
 import Settings
 
-/// A master and its replicas, as far as its watch knows them.
-package struct ReplicaGroup {
-    /// The index of the master's pool.
-    let pool: Int
-    let master: Endpoint?
-    let replicas: [Endpoint]
-}
-
 /// Learns from the observers how much of the master's data each replica has, and tells every loop which of them may answer reads.
 ///
 ///     master answers ──▶ its replicas are asked ──▶ ``ReplicaProgress`` ──▶ every loop gets ``ReadServers``
@@ -88,13 +80,13 @@ final class ReplicaWatch {
     /// Observes all servers that the watch knows now.
     private func follow() {
         followedAt = now
-        let known = watch?.replicaGroups ?? []
+        let known = watch?.shards ?? []
         for place in known {
             let group = groups[place.pool] ?? Group(place.pool, now: now)
             groups[place.pool] = group
             let hasOtherMaster = exchange(&group.master, with: place.master) != place.master
             // The watch and the master may know the same replica by different names.
-            let endpoints = Set((place.replicas.isEmpty ? group.named : place.replicas) + (place.master.map { [$0] } ?? []))
+            let endpoints = Set((place.followers.isEmpty ? group.named : place.followers) + (place.master.map { [$0] } ?? []))
             for endpoint in endpoints where group.servers[endpoint] == nil { add(endpoint, to: group) }
             for endpoint in group.servers.keys where !endpoints.contains(endpoint) { remove(endpoint, from: group) }
             let master = place.master.flatMap { group.servers[$0] }

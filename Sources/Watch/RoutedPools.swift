@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Observability
 import Routing
 import Sentinel
 import Settings
@@ -13,6 +14,9 @@ final class RoutedPools: PoolWatch {
     private(set) var topology: Topology
     var isAnswering: Bool { true }
     var recorder: FailoverRecorder? { nil }
+    var shards: [Shard] { [] }
+    var candidates: [Endpoint] { [] }
+    var concerns: [WriteConcern] { [] }
 
     /// - Parameter pools: the index of each pool by its name.
     init(_ context: WatchContext, _ routes: [Settings.Route], _ faults: [Settings.Fault], name: String, pools: [String: Int]) {

@@ -11,7 +11,10 @@ package final class WatchedPool {
     package let context: WatchContext
     /// The pool's settings.
     package fileprivate(set) var settings: Settings.Pool
-    package fileprivate(set) var watch: any PoolWatch
+    /// Nil for a node, and until the indices of all pools are known.
+    fileprivate var ownWatch: (any PoolWatch)?
+    /// The pool that this is a node of.
+    private unowned let parent: WatchedPool?
     package private(set) lazy var survey = NodeSurvey(context)
     package private(set) lazy var checkup = Checkup(self)
     /// Nil if only the master answers reads.
@@ -21,20 +24,24 @@ package final class WatchedPool {
     /// Nil without sentinels. Shared by all pools that are not described under `pools`.
     fileprivate(set) var sentinels: SentinelWatcher?
     /// The index of the cluster that this is a node of; nil for a pool of the configuration.
-    package let cluster: Int?
+    package var cluster: Int? { parent?.context.pool }
     private var linkRefusals = LinkRefusals()
     private var linkFailureReportedAt = 0
     /// Whether it is no longer in the configuration. It keeps its last settings.
     package fileprivate(set) var isGone = false
 
-    fileprivate init(_ settings: Settings.Pool, _ context: WatchContext, nodeOf cluster: Int? = nil, role: NodeRole = .master) {
+    fileprivate init(_ settings: Settings.Pool, _ context: WatchContext, nodeOf parent: WatchedPool? = nil, role: NodeRole = .master) {
         self.role = role
-        self.cluster = cluster
+        self.parent = parent
         name = settings.name
         self.settings = settings
         self.context = context
-        // Does nothing. The real watch needs the indices of all pools, which are not known yet.
-        watch = ClusterNodeWatch(nil, name: settings.name)
+    }
+
+    /// A node shares the watch of its pool.
+    package var watch: any PoolWatch {
+        guard let watch = (parent ?? self).ownWatch else { preconditionFailure("Cannot use a pool before it has a watch") }
+        return watch
     }
 
     fileprivate func configure(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) {
@@ -76,9 +83,12 @@ package final class WatchedPool {
         linkRefusals.refused(name, context.linkCredentials, words, context.log, now: context.loop.nowMilliseconds)
     }
 
+    /// Reports that a worker loop has got a reply which no usable master gives. A replica's reply says nothing about its master.
+    package func masterDoubted(_ reason: String) { if role == .master { watch.masterDoubted(reason) } }
+
     /// Reports a failed link to the watch, but not each of many that fail together.
     package func linkFailed() {
-        guard !isGone, context.loop.nowMilliseconds - linkFailureReportedAt >= Self.linkFailureMilliseconds else { return }
+        guard !isGone, role == .master, context.loop.nowMilliseconds - linkFailureReportedAt >= Self.linkFailureMilliseconds else { return }
         linkFailureReportedAt = context.loop.nowMilliseconds
         watch.linkFailed()
     }
@@ -226,9 +236,9 @@ package final class WatchedPools {
         var shared: SentinelWatcher?
         for pool in pools {
             switch pool.settings.source {
-            case .routes(let routes, let faults): pool.watch = RoutedPools(pool.context, routes, faults, name: pool.name, pools: indices)
-            case .fixed(let servers): pool.watch = FixedUpstream(pool.context, servers, name: pool.name)
-            case .cluster(let seeds): pool.watch = ClusterWatch(pool.context, seeds, name: pool.name)
+            case .routes(let routes, let faults): pool.ownWatch = RoutedPools(pool.context, routes, faults, name: pool.name, pools: indices)
+            case .fixed(let servers): pool.ownWatch = FixedUpstream(pool.context, servers, name: pool.name)
+            case .cluster(let seeds): pool.ownWatch = ClusterWatch(pool.context, seeds, name: pool.name)
             case .sentinels:
                 let sentinels = (pool.settings.isDescribed ? nil : shared) ?? SentinelWatcher(pool.context)
                 if !pool.settings.isDescribed { shared = sentinels }
@@ -236,7 +246,7 @@ package final class WatchedPools {
                 let watch = MasterWatch(pool.context, sentinels, masterName: pool.settings.masterName, poolName: pool.name)
                 sentinels.masters.append(watch)
                 pool.sentinels = sentinels
-                pool.watch = watch
+                pool.ownWatch = watch
             }
         }
         return watchers
@@ -263,11 +273,10 @@ package final class WatchedPools {
         if index == all.count {
             let context = makeContext(index, cluster.settings, cluster.context.settings, cluster.context.tls)
             context.observers = cluster.context.observers
-            all.append(WatchedPool(settings, context, nodeOf: pool, role: role))
+            all.append(WatchedPool(settings, context, nodeOf: cluster, role: role))
         }
         let node = all[index]
         node.configure(asNodeOf: cluster)
-        node.watch = ClusterNodeWatch(role == .master ? cluster.watch : nil, name: settings.name)
         return node.context
     }
 }

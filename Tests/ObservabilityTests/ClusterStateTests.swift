@@ -1,10 +1,11 @@
+import Bytes
 import Testing
 
 @testable import Observability
 
 @Suite("The state of a cluster") struct ClusterStateTests {
     private let whole = ClusterState(shards: [
-        .init(address: "a:1", slots: [0...5460, 7000...7000], isAnswering: true, replicas: [.init(address: "b:1", isAnswering: false)]),
+        .init(address: "a:1", slots: [0...5460, 7000...7000], isAnswering: true, replicas: [Replica(Endpoint(host: "b", port: 1), isOnline: false)]),
         .init(address: "a:2", slots: [5461...6999, 7001...16383], isAnswering: true),
     ])
 

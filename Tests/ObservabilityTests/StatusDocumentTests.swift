@@ -1,3 +1,4 @@
+import Bytes
 import Foundation
 import Observability
 import Testing
@@ -20,7 +21,7 @@ import Testing
                 address: "s2:26379", isAnswering: true, isSubscribed: true, claim: "10.0.0.2:6379", epoch: 6, agrees: false, lastEvent: nil),
             StatusFacts.Sentinel(address: "s3:26379", isAnswering: false, isSubscribed: false, claim: nil, epoch: nil, agrees: false, lastEvent: nil),
         ]
-        master.replicas = [StatusFacts.Replica(address: "10.0.0.2:6379", isOnline: true, lagBytes: 42)]
+        master.replicas = [Replica(Endpoint(host: "10.0.0.2", port: 6379), isOnline: true, lagBytes: 42)]
         var timeline = FailoverTimeline()
         _ = timeline.sign("+sdown \"x\" & y", from: "sentinel s1", master: "10.0.0.3:6379", now: 1000, wallMilliseconds: 5)
         timeline.note("commands wait", from: "mastergate", now: 1100)

@@ -78,7 +78,7 @@ struct PoolSection {
         return sentinel.isSubscribed ? Markup.mark(.good, "agrees") : Markup.mark(.warn, "Pub/Sub connection down")
     }
 
-    private static func row(_ replica: StatusFacts.Replica) -> [String] {
+    private static func row(_ replica: Replica) -> [String] {
         let state = Markup.mark(replica.isOnline ? .good : .warn, replica.awaitsMaster ? "not connected to a master" : replica.state)
         return ["<code class=\"whole\">\(HTMLText.escaped(replica.address))</code>", state, replica.lagBytes.map(DurationText.bytes) ?? ""]
     }
@@ -96,7 +96,7 @@ struct PoolSection {
             [
                 Markup.code(shard.address), "\(shard.slotCount) \(Markup.note(ClusterState.text(shard.slots)))", "\(shard.epoch)",
                 CountText.text(shard.linkCount), state(shard.isAnswering, otherwise: .bad),
-                shard.replicas.map { "\(Markup.code($0.address)) \(state($0.isAnswering, otherwise: .warn))" }.joined(separator: "<br>"),
+                shard.replicas.map { "\(Markup.code($0.address)) \(state($0.isOnline, otherwise: .warn))" }.joined(separator: "<br>"),
             ]
         }
         if !cluster.unownedSlots.isEmpty { rows.append([Markup.mark(.bad, "no master"), ClusterState.text(cluster.unownedSlots), "", "", "", ""]) }

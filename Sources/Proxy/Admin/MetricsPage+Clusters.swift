@@ -21,7 +21,7 @@ extension MetricsPage {
         page.metric("mastergate_cluster_node_up", .gauge, "Whether a node of a Redis Cluster answers.")
         for (pool, cluster) in clusters {
             for shard in cluster.shards {
-                let nodes = [("master", shard.address, shard.isAnswering)] + shard.replicas.map { ("replica", $0.address, $0.isAnswering) }
+                let nodes = [("master", shard.address, shard.isAnswering)] + shard.replicas.map { ("replica", $0.address, $0.isOnline) }
                 for (role, address, isAnswering) in nodes {
                     page.sample("mastergate_cluster_node_up", labels: [("pool", pool), ("node", address), ("role", role)], isAnswering ? 1 : 0)
                 }

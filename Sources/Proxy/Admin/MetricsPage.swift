@@ -86,7 +86,8 @@ enum MetricsPage {
                 ([("addr", sentinel.endpoint.description)], topology.isAgreed(by: sentinel) ? 1 : 0)
             }
         }
-        let known = control.pools.current.reduce(into: [String: [StatusFacts.Replica]]()) { $0[$1.name] = $1.watch.knownReplicas }
+        let listing = control.pools.current.filter { $0.watch.cluster != nil || $0.watch.shards.contains { $0.source != .nowhere } }
+        let known = listing.reduce(into: [String: [Replica]]()) { $0[$1.name] = $1.watch.shards.flatMap(\.replicas) }
         each("mastergate_replicas", .gauge, "Replicas by state.") { topology in
             guard let replicas = known[topology.masterName] else { return [] }
             let online = replicas.count { $0.isOnline }

@@ -55,7 +55,7 @@ extension StatusFacts {
         masters = pools.map { pool in
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
-            master.replicas = pool.watch.knownReplicas ?? []
+            master.replicas = pool.watch.shards.flatMap(\.replicas)
             master.outlook = StatusText.outlook(of: pool, now: now)
             (master.writes, master.losses) = (control.pools.writeFacts(of: pool), pool.context.losses.last)
             master.rules = control.ruleFigures(of: pool, counters)

@@ -145,7 +145,7 @@ enum StatusPage {
             for (index, replica) in shard.replicas.enumerated() {
                 output.append(utf8: "\(index > 0 ? "," : ""){\"address\":")
                 JSONString.append(replica.address, to: &output)
-                output.append(utf8: ",\"answering\":\(replica.isAnswering)}")
+                output.append(utf8: ",\"answering\":\(replica.isOnline)}")
             }
             output.append(utf8: "]}")
         }

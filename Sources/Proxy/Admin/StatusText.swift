@@ -22,7 +22,7 @@ enum StatusText {
                 lines += master(topology, problem: pool.watch.masterProblem, now: now)
                 lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += topology.sentinels.map { sentinel($0, topology) }
-                lines += (pool.watch.knownReplicas ?? []).map(replica)
+                lines += pool.watch.shards.flatMap(\.replicas).map(replica)
             }
             lines += control.pools.writeFacts(of: pool).map { "  \($0.text)" }
             lines += pool.context.losses.last.map { "  \(DurationText.text(now - $0.atMilliseconds)) ago, \($0.text)" }
@@ -72,7 +72,7 @@ enum StatusText {
 
     private static func shard(_ shard: ClusterState.Shard) -> [String] {
         ["  \(shard.address): slots \(ClusterState.text(shard.slots)), \(shard.linkCount) links\(shard.problem.map { ", \($0)" } ?? "")"]
-            + shard.replicas.map { "    replica \($0.address)\($0.isAnswering ? "" : ": does not answer")" }
+            + shard.replicas.map { "    replica \($0.address)\($0.isOnline ? "" : ": does not answer")" }
     }
 
     private static func sentinel(_ state: Topology.SentinelState, _ topology: Topology) -> String {
@@ -88,7 +88,7 @@ enum StatusText {
         return line + (state.lastEvent.map { ", last said \($0)" } ?? "")
     }
 
-    private static func replica(_ replica: StatusFacts.Replica) -> String {
+    private static func replica(_ replica: Replica) -> String {
         "  replica \(replica.address): \(replica.state)\(replica.lagBytes.map { ", \(DurationText.bytes($0)) behind" } ?? "")"
     }
 

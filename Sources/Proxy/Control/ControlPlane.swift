@@ -300,7 +300,7 @@ struct ControlDoor: ControlEvents {
         mailbox.post { control in
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
             guard !control.pools.all[pool].isGone else { return }
-            control.pools.all[pool].watch.masterDoubted("the server answered like a replica")
+            control.pools.all[pool].masterDoubted("the server answered like a replica")
             control.moves.ask()
         }
     }

@@ -32,16 +32,16 @@ package final class Checkup {
 
     /// Whether a server has appeared or become a master since the last round.
     package var isOutdated: Bool {
-        pool.watch.replicaGroups.contains { group in
-            group.master.map(masters.contains) == false || announcedReplicas(of: group).contains { servers[$0] == nil }
+        pool.watch.shards.contains { group in
+            group.master.map(masters.contains) == false || group.followers.contains { servers[$0] == nil }
         }
     }
 
     package func ask(_ depth: Depth) {
         hasBegun = true
-        let groups = pool.watch.replicaGroups
+        let groups = pool.watch.shards
         masters = Set(groups.compactMap(\.master))
-        let endpoints = masters.union(groups.flatMap(announcedReplicas)).union(candidates)
+        let endpoints = masters.union(groups.flatMap(\.followers)).union(pool.watch.candidates)
         for endpoint in Set(servers.keys).subtracting(endpoints) { servers.removeValue(forKey: endpoint)?.stop() }
         let accounts = accounts
         for endpoint in endpoints {
@@ -66,41 +66,19 @@ package final class Checkup {
     /// - Parameters:
     ///   - links: the context of that master.
     ///   - isFinal: whether a server that has not answered yet counts as silent.
-    func evidence(of group: ReplicaGroup, _ links: WatchContext, isFinal: Bool) -> PoolEvidence.Group? {
+    func evidence(of group: Shard, _ links: WatchContext, isFinal: Bool) -> PoolEvidence.Group? {
         guard let endpoint = group.master, masters.contains(endpoint), let master = servers[endpoint] else { return nil }
-        let announced = announcedReplicas(of: group)
-        guard isFinal || ([endpoint] + announced).allSatisfy({ servers[$0]?.hasResult == true }) else { return nil }
-        let arbiter = pool.watch as? any FailoverArbiter
-        let online = Set((pool.watch.knownReplicas ?? []).filter(\.isOnline).map(\.address))
-        let following = arbiter?.followingReplicas(at: links) ?? []
-        let replicas = announced.filter { $0 != endpoint }.compactMap { replica in
-            var evidence = servers[replica]?.evidence
-            evidence?.isReportedOnline = online.contains("\(replica)") || following.contains(replica)
-            evidence?.isEligible = arbiter?.mayPromote(replica, at: links) ?? true
+        guard isFinal || ([endpoint] + group.followers).allSatisfy({ servers[$0]?.hasResult == true }) else { return nil }
+        let replicas = group.replicas.filter { !$0.isFormerMaster }.compactMap { replica in
+            var evidence = servers[replica.endpoint]?.evidence
+            evidence?.isReportedOnline = replica.isOnline || replica.successorAddress != nil
+            evidence?.isEligible = links.replication.arbiter?.mayPromote(replica.endpoint, at: links) ?? true
             return evidence
         }
         return PoolEvidence.Group(master: master.evidence, replicas: replicas.sorted { $0.address < $1.address })
     }
 
-    var evidenceOfCandidates: [ServerEvidence] { candidates.compactMap { servers[$0]?.evidence }.sorted { $0.address < $1.address } }
-
-    /// The servers at which the watch looks for a master in vain. A server that only some sentinel names must not get the passwords.
-    private var candidates: [Endpoint] {
-        let lacksMaster = pool.watch.topology.master == nil
-        if let watch = pool.watch as? ClusterWatch, lacksMaster || watch.cluster?.unservedSlotCount != 0 {
-            return watch.nodes.values.filter { $0.id == nil && $0.trouble != nil }.map(\.endpoint)
-        }
-        guard lacksMaster else { return [] }
-        return (pool.watch as? MasterWatch)?.refusedCandidate.map { [$0] } ?? pool.settings.source.servers
-    }
-
-    /// A cluster's groups lack the replicas that have never answered.
-    private func announcedReplicas(of group: ReplicaGroup) -> [Endpoint] {
-        guard let cluster = pool.watch as? ClusterWatch, let links = group.master.flatMap({ cluster.nodes[$0]?.links }),
-            let announced = cluster.followingReplicas(at: links), announced.count > group.replicas.count
-        else { return group.replicas }
-        return announced
-    }
+    var evidenceOfCandidates: [ServerEvidence] { pool.watch.candidates.compactMap { servers[$0]?.evidence }.sorted { $0.address < $1.address } }
 
     private var accounts: [ServerAudit.Account] {
         let context = pool.context

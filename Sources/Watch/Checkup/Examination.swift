@@ -50,14 +50,6 @@ package final class Examination {
     }
 
     private func isDiscovered(_ pool: WatchedPool) -> Bool {
-        // The watch takes the replicas only from an answer that follows its choice of the master.
-        let name = pool.settings.masterName
-        if let sentinels = pool.sentinels, pool.watch.topology.replicas.isEmpty,
-            sentinels.monitors(of: name).contains(where: { $0.reports[name]?.replicas.isEmpty == false })
-        {
-            sentinels.askAll()
-            return false
-        }
         let topology = pool.watch.topology
         return inspector.outage(of: pool) == nil && pool.watch.cluster?.isComplete != false && topology.sentinels.allSatisfy(topology.isAgreed)
     }
@@ -86,8 +78,8 @@ package final class Examination {
         for (index, sentinel) in topology.sentinels.enumerated() where topology.master != nil && sentinel.claim != nil {
             evidence.topology.sentinels[index].isContradicting = !topology.isAgreed(by: sentinel)
         }
-        guard pool.settings.redis.writes.areConfirmed, let arbiter = pool.watch as? any FailoverArbiter else { return evidence }
-        evidence.writes = evidence.groups.compactMap { WriteConcerns.forecast(for: $0, arbiter) }
+        guard pool.settings.redis.writes.areConfirmed else { return evidence }
+        evidence.writes = evidence.groups.compactMap { WriteConcerns.forecast(for: $0, beside: pool.watch.concerns) }
         return evidence
     }
 }

@@ -16,9 +16,8 @@ package struct PoolInspector {
 
     /// - Parameter isFinal: whether a server that has not answered yet counts as silent.
     package func evidence(of pool: WatchedPool, isFinal: Bool = false) -> PoolEvidence {
-        let adaptedHold: Int? = (pool.watch as? ClusterWatch)?.adaptedHold() ?? pool.watch.topology.holdMilliseconds
         var evidence = PoolEvidence(
-            pool.settings, pool.watch.topology, holdMilliseconds: adaptedHold ?? pool.context.settings.failover.holdMilliseconds)
+            pool.settings, pool.watch.topology, holdMilliseconds: pool.watch.holdMilliseconds ?? pool.context.settings.failover.holdMilliseconds)
         evidence.cluster = pool.watch.cluster
         evidence.outage = outage(of: pool)
         evidence.areLinksRefused = pools.areLinksRefused(of: pool)
@@ -30,7 +29,7 @@ package struct PoolInspector {
         let routes = pool.context.settings.pools.flatMap(\.routes)
         evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
         guard pool.checkup.hasBegun else { return evidence }
-        let groups = pool.watch.replicaGroups.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
+        let groups = pool.watch.shards.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
         evidence.groups = groups.sorted { $0.master.address < $1.master.address }
         evidence.candidates = pool.checkup.evidenceOfCandidates
         evidence.sentinels = witnesses(of: pool).sorted { $0.address < $1.address }

@@ -16,9 +16,7 @@ extension MasterWatch: FailoverArbiter {
 
     func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { prospects.mayPromote(follower) }
 
-    func followingReplicas(at context: WatchContext) -> [Endpoint]? {
-        topology.replicas.filter { $0.isOnline && $0.mayBePromoted }.map(\.endpoint)
-    }
+    func shard(at context: WatchContext) -> Shard? { shards.first }
 
     func askArbiters() { sentinels.askAll() }
 
@@ -42,7 +40,8 @@ extension MasterWatch: FailoverArbiter {
 extension FixedUpstream: FailoverArbiter {
     func backing(ofMasterAt context: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing { .reached }
     func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool? { nil }
-    func followingReplicas(at context: WatchContext) -> [Endpoint]? { nil }
+    func shard(at context: WatchContext) -> Shard? { shards.first }
+    var replacer: (any MasterReplacer)? { nil }
     func askArbiters() {}
     var concerns: [WriteConcern] { [.noSentinels, .emptyMasterIsIrreplaceable] }
     func writesWereLost(_ loss: WriteLoss, at context: WatchContext) { context.losses.add(loss) }
@@ -63,11 +62,6 @@ extension ClusterWatch: FailoverArbiter {
 
     func mayPromote(_ follower: Endpoint, at links: WatchContext) -> Bool? {
         report(of: links)?.nodes.first { !$0.isMyself && $0.host == follower.host && $0.port == follower.port }?.mayFailOver
-    }
-
-    func followingReplicas(at links: WatchContext) -> [Endpoint]? {
-        guard let report = report(of: links), let id = report.myself?.id else { return nil }
-        return report.nodes.filter { $0.masterID == id && $0.mayFailOver && !$0.hasFailed }.map { Endpoint(host: $0.host, port: $0.port) }
     }
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }

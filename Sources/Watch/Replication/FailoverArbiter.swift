@@ -10,8 +10,10 @@ protocol FailoverArbiter: AnyObject {
     func isStranger(_ replica: Endpoint) -> Bool
     /// Returns whether `follower` could take over; nil if the arbiter does not know it as a server.
     func mayPromote(_ follower: Endpoint, at context: WatchContext) -> Bool?
-    /// Returns the replicas that follow the master and could take over, as the arbiter names them; nil if it keeps no list.
-    func followingReplicas(at context: WatchContext) -> [Endpoint]?
+    /// Returns the shard whose master has the links of `context`.
+    func shard(at context: WatchContext) -> Shard?
+    /// Nil if the arbiter cannot be asked to replace a master.
+    var replacer: (any MasterReplacer)? { get }
     /// Brings what ``backing(ofMasterAt:since:against:)`` knows up to date.
     func askArbiters()
     /// What weakens confirmed writes here.

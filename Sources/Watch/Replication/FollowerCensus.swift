@@ -63,7 +63,7 @@ final class FollowerCensus {
             }
         }
         // Behind address translation, a real replica is listed under an address that nobody else knows or reaches.
-        let known = arbiter.followingReplicas(at: context)
+        let known = arbiter.shard(at: context).flatMap { $0.source == .deciders ? $0.replicas.compactMap(\.successorAddress) : nil }
         let areAddressesInDoubt = !standings.values.contains { $0 == .promotable || $0 == .barred }
         hasReplicaUnderOtherAddress = known?.contains { standings[$0] == nil } == true
         let countsUnproven = known == nil ? areAddressesInDoubt : hasReplicaUnderOtherAddress

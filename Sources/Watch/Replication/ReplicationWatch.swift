@@ -28,7 +28,7 @@ package final class ReplicationWatch {
     private static let generationsMax = 16
 
     private unowned let context: WatchContext
-    private weak var arbiter: (any FailoverArbiter)?
+    private(set) weak var arbiter: (any FailoverArbiter)?
     private var place: Place?
     private var connection: ServerConnection<ScriptedQuestions>?
     private var interest: ServerInterest?
@@ -97,7 +97,7 @@ package final class ReplicationWatch {
     /// Begins to follow the masters that `arbiter` chooses; nil to end.
     func follow(_ arbiter: (any FailoverArbiter)?) {
         self.arbiter = arbiter
-        admission.replacer = arbiter as? any MasterReplacer
+        admission.replacer = arbiter?.replacer
         if arbiter == nil { admission.open() }
         connect()
     }

@@ -32,9 +32,9 @@ struct WriteConcerns {
     }
 
     /// Returns what can be told without a write; nil if the master refuses INFO.
-    static func forecast(for group: PoolEvidence.Group, _ arbiter: any FailoverArbiter) -> WriteFacts? {
+    static func forecast(for group: PoolEvidence.Group, beside known: [WriteConcern]) -> WriteFacts? {
         guard let vitals = group.master.vitals else { return nil }
-        var concerns = arbiter.concerns + hastySync(by: group.master.configuration)
+        var concerns = known + hastySync(by: group.master.configuration)
         if vitals.majorVersion < 7 { concerns.append(.oldServer) }
         if vitals.replicas.count == 1 { concerns.append(.singleReplica) }
         return WriteFacts(master: group.master.address, replicasInStep: vitals.replicas, concerns: concerns)

@@ -89,7 +89,9 @@ final class MasterAdmission {
 
     /// Returns whether the master may be served. Call ``open()`` then.
     func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
-        guard isOn, let others = replacer?.servers(beside: master.endpoint).union(master.formerReplicas) else { return true }
+        guard isOn else { return true }
+        let candidates = replacer?.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
+        let others = Set(candidates + master.formerReplicas)
         if isSearching(for: master, among: others) { return false }
         let limit = max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0)
         switch rescue.masterReported(master.report, servers: others, limitMilliseconds: limit, now: now) {

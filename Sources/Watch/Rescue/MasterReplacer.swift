@@ -4,17 +4,17 @@ import Sentinel
 
 /// An arbiter that can be asked to replace a master.
 protocol MasterReplacer: FailoverArbiter {
-    /// Returns the servers that could take the place of `master`.
-    func servers(beside master: Endpoint) -> Set<Endpoint>
     /// Asks for a failover to one of `successors`, the best first, if one could succeed now.
     ///
     /// - Parameter done: gets why no failover has begun; nil if one has.
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void)
 }
 
-extension MasterWatch: MasterReplacer {
-    func servers(beside master: Endpoint) -> Set<Endpoint> { prospects.servers(beside: master).filter(agreement.knows) }
+extension MasterReplacer {
+    var replacer: (any MasterReplacer)? { self }
+}
 
+extension MasterWatch: MasterReplacer {
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
         let mayLead = { [weak self] (sentinel: SentinelConnection) in
@@ -29,18 +29,10 @@ extension MasterWatch: MasterReplacer {
 }
 
 extension ClusterWatch: MasterReplacer {
-    func servers(beside master: Endpoint) -> Set<Endpoint> {
-        guard let id = nodes[master]?.id, isOwner(id) else { return [] }
-        let replicas = nodes.values.filter { $0.masterID == id && $0.report?.myself?.mayFailOver != false }
-        // At the start, only the master may have answered.
-        let unheard = nodes[master]?.report?.nodes.filter { $0.masterID == id && $0.mayFailOver && node($0.id) == nil } ?? []
-        let addresses = unheard.map { Endpoint(host: $0.host, port: port(of: $0)) }.filter(nodes.keys.contains)
-        return Set(replicas.compactMap { $0.id.flatMap(node)?.endpoint } + addresses)
-    }
-
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
-        let successor = successors.first(where: servers(beside: master).contains).flatMap { nodes[$0] }
+        let candidates = nodes[master]?.links.flatMap(shard(at:))?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
+        let successor = successors.first(where: candidates.contains).flatMap { nodes[$0] }
         guard let successor, successor.isAnswering, let interest = successor.interest else {
             return done(ServerFailure(.other, "no replica of it answers"))
         }
