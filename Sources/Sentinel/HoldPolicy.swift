@@ -11,9 +11,8 @@ import Bytes
 ///     succession     none ──a hello names a newer master──▶ held ──the sentinels have answered, or timed out──▶ none
 ///     confirmation   none ──the master is doubted──▶ awaiting ROLE ◀──▶ awaiting the sentinels ──they back it──▶ none
 ///     handover       none ──an operator asks for a failover──▶ held ──it fails, or timed out──▶ none
-///     pause          none ◀──the operator──▶ held
 ///
-/// Adopting a master ends every hold except the pause. If a majority is required, the route is open only while a majority of the
+/// Adopting a master ends every hold. If a majority is required, the route is open only while a majority of the
 /// sentinels answers and has confirmed the master within the lease.
 package struct HoldPolicy: ~Copyable, Sendable {
     /// Why commands wait although there is a master.
@@ -26,13 +25,11 @@ package struct HoldPolicy: ~Copyable, Sendable {
         case succession
         /// An operator has asked for a failover. The replicas must get the last writes before a sentinel is asked.
         case handover
-        /// An operator has paused the service.
-        case pause
     }
 
     /// Why a hold has ended.
     package enum End: Sendable, Equatable {
-        /// The servers, the sentinels or the operator have answered.
+        /// The servers or the sentinels have answered.
         case answered
         case aborted
         case timedOut
@@ -49,6 +46,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
         case noMajority
     }
 
+    /// What has changed. ``HoldPolicy/refusal`` and ``HoldPolicy/reasons`` are the result.
     package enum Action: Sendable, Equatable {
         /// Lead the route to the adopted master. It may be open already.
         case open
@@ -97,8 +95,6 @@ package struct HoldPolicy: ~Copyable, Sendable {
 
     /// Whether a majority of the known sentinels answers.
     package private(set) var hasMajority = false
-    /// Whether an operator has paused the service.
-    package private(set) var isPaused = false
 
     /// - Parameter leaseMilliseconds: nil if the master is used without a majority of the sentinels. Otherwise, how long the last
     ///   confirmation by a majority is valid.
@@ -139,7 +135,17 @@ package struct HoldPolicy: ~Copyable, Sendable {
         return actions
     }
 
-    private var refusal: Refusal? {
+    /// Why commands wait now.
+    package var reasons: [Reason] {
+        var reasons: [Reason] = isInDoubt ? [.unconfirmed] : []
+        if case .announced = promotion { reasons.append(.promotion) }
+        if case .claimed = succession { reasons.append(.succession) }
+        if handoverEnd != nil { reasons.append(.handover) }
+        return reasons
+    }
+
+    /// Why the route is closed now; nil if it is open.
+    package var refusal: Refusal? {
         switch master {
         case .none: .noMaster
         case .superseded: .superseded
@@ -163,7 +169,6 @@ package struct HoldPolicy: ~Copyable, Sendable {
         return [.leaseChanged(isValid: isValid)]
     }
 
-    /// Ends every hold except the pause, even one that a former policy has left.
     private mutating func adoptionEnds() -> [Action] {
         (promotion, succession) = (.none, .none)
         return [.release(.unconfirmed, .adopted), .release(.promotion, .adopted), .release(.succession, .adopted)] + handoverEnded(.adopted)
@@ -249,14 +254,4 @@ package struct HoldPolicy: ~Copyable, Sendable {
 
     /// Records that commands need not wait for that failover any longer.
     package mutating func handoverEnded(_ end: End) -> [Action] { handoverEnd.take() == nil ? [] : [.release(.handover, end)] }
-
-    package mutating func paused() -> [Action] {
-        isPaused = true
-        return [.hold(.pause)]
-    }
-
-    package mutating func resumed() -> [Action] {
-        isPaused = false
-        return [.release(.pause, .answered)]
-    }
 }

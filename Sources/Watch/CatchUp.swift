@@ -23,7 +23,7 @@ final class CatchUp {
     private static let inFlightLimitMilliseconds = 500
     private static let intervalMilliseconds = 10
 
-    private unowned let watch: MasterWatch
+    private let endpoint: Endpoint
     private let context: WatchContext
     private let beganAt: Int
     private var done: ((Outcome) -> Void)?
@@ -42,7 +42,7 @@ final class CatchUp {
 
     /// - Parameter done: never called before this has returned.
     init(_ watch: MasterWatch, master endpoint: Endpoint, _ done: @escaping (Outcome) -> Void) {
-        (self.watch, context, self.done, beganAt) = (watch, watch.context, done, watch.context.loop.nowMilliseconds)
+        (self.endpoint, context, self.done, beganAt) = (endpoint, watch.context, done, watch.context.loop.nowMilliseconds)
         let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
         let followers = context.observers[endpoint]?.record.role?.replicaOffsets ?? [:]
@@ -76,14 +76,14 @@ final class CatchUp {
 
     private func awaitQuiet(isOverdue: Bool) {
         // A write that is answered later would count as done, and no replica might have it.
-        if isOverdue, !hasCutLinks { watch.cutLinks() }
+        if isOverdue, !hasCutLinks { context.routes.reopen() }
         hasCutLinks = isOverdue
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
-            guard let self, pause == nil, done != nil, isOverdue || counters.inFlightWhileHeld == 0, let master = watch.topology.master else {
+            guard let self, pause == nil, done != nil, isOverdue || counters.inFlightWhileHeld == 0 else {
                 return
             }
             let limit = Self.limitMilliseconds + context.settings.failover.earlyHoldMilliseconds
-            pause = WritePause(context, master: master.endpoint, milliseconds: limit) { [weak self] in
+            pause = WritePause(context, master: endpoint, milliseconds: limit) { [weak self] in
                 self?.quietSince = self?.context.loop.nowMilliseconds
             }
         }

@@ -127,7 +127,7 @@ final class ClusterWatch: PoolWatch {
         guard !node.isShared else { return }
         node.isShared = true
         (node.id, node.masterID, node.successorID) = (nil, nil, nil)
-        node.links?.routes.hold(.succession)
+        node.links?.routes.facts.verdict.doubts = [.succession]
         node.closesAt = now + Self.farewellMilliseconds
         if !claims.owners.isEmpty { ownersChanged() }
         context.log.notice("this name leads to several nodes of the cluster", metadata: ["name": "\(node.endpoint)"])
@@ -234,7 +234,7 @@ final class ClusterWatch: PoolWatch {
         }
         let isNew = node.standbyLinks == nil
         if isNew { node.standbyLinks = context.events.makeNode(ofPool: context.pool, named: "\(node.endpoint)", as: .standby) }
-        _ = node.standbyLinks?.routes.open(address, serverName: node.serverName)
+        node.standbyLinks?.routes.lead(to: address, serverName: node.serverName)
         return isNew
     }
 
@@ -383,13 +383,12 @@ final class ClusterWatch: PoolWatch {
                 (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), holdMilliseconds)
             }
             node.closesAt = nil
-            node.links?.routes.release(.succession)
-            _ = node.links?.routes.open(address, serverName: node.serverName)
+            node.links?.routes.lead(to: address, serverName: node.serverName)
         }
         failovers.keep(shards: Set(claims.owners.map(\.id)))
         for node in nodes.values where node.closesAt == nil {
             guard let links = node.links, let id = node.id, !ids.contains(id) else { continue }
-            links.routes.hold(.succession)
+            links.routes.facts.verdict.doubts = [.succession]
             node.closesAt = now + (node.state.isAnswering ? Self.farewellMilliseconds : 0)
         }
         publishMap()
@@ -459,8 +458,8 @@ final class ClusterWatch: PoolWatch {
         // The pool's own links lead to the cluster, not to this address, so they stay whatever happens to its nodes.
         let route = ownAddress ?? address
         ownAddress = route
-        topology.generation = context.routes.open(route, serverName: "")
-        context.routes.releaseAll()
+        context.routes.lead(to: route, serverName: "")
+        topology.generation = context.routes.generation
         let owners = claims.owners.map { "\(node($0.id)?.endpoint.description ?? $0.id)=\($0.slotCount)" }.joined(separator: " ")
         let isNew = exchange(&loggedOwners, with: owners) != owners
         if isNew { topology.sinceMilliseconds = MonotonicClock.wallMilliseconds() }

@@ -86,7 +86,7 @@ final class FixedUpstream: PoolWatch {
 
     /// Commands wait until a master has answered, at the current address of the name.
     func masterDoubted(_ reason: String) {
-        context.routes.hold(.unconfirmed)
+        context.routes.facts.verdict.doubts = [.unconfirmed]
         if let current {
             isDoubted = true
             monitors[current]?.observer.renewConnection()
@@ -170,7 +170,7 @@ final class FixedUpstream: PoolWatch {
         }
         if let master = masters.first(where: { $0 == current }) ?? masters.first { return take(master) }
         if current == nil, let sentinel = servers.first(where: { role(of: $0) == .sentinel }) { noteTrouble(sentinel, .sentinelAsServer) }
-        if let current, case .replica = role(of: current) { context.routes.hold(.unconfirmed) }
+        if let current, case .replica = role(of: current) { context.routes.facts.verdict.doubts = [.unconfirmed] }
     }
 
     private func take(_ server: Endpoint) {
@@ -179,7 +179,7 @@ final class FixedUpstream: PoolWatch {
             // The name may soon lead to the new master.
             let since = replicaSince ?? context.loop.nowMilliseconds
             replicaSince = since
-            context.routes.hold(.unconfirmed)
+            context.routes.facts.verdict.doubts = [.unconfirmed]
             guard context.loop.nowMilliseconds - since > patienceMilliseconds(with: server) else {
                 return monitors[server]?.observer.renewConnection() ?? ()
             }
@@ -193,8 +193,8 @@ final class FixedUpstream: PoolWatch {
         log.noteUse(of: server, as: role)
         // What has no port only reads the stream, as `redis-cli --rdb` does.
         if role.replicaOffsets.keys.contains(where: { $0.port != 0 }) { context.replication.expectsReplicas = true }
-        let generation = context.routes.open(from, serverName: server.host)
-        context.routes.releaseAll()
+        context.routes.lead(to: from, serverName: server.host)
+        let generation = context.routes.generation
         guard topology.generation != generation else { return }
         topology.generation = generation
         topology.master = MasterClaim(server, epoch: 0)

@@ -24,8 +24,8 @@ extension MasterWatch {
         case .promotion: failovers.note("commands wait: a replica is being promoted")
         case .succession: failovers.note("commands wait until the sentinels confirm the change")
         case .handover: failovers.note("commands wait: the replicas get the last writes")
-        // These are reported together with their causes.
-        case .unconfirmed, .pause: break
+        // A doubt is reported together with its cause.
+        case .unconfirmed: break
         }
     }
 
@@ -49,7 +49,6 @@ extension HoldPolicy.Reason {
         case .promotion: .promotion
         case .succession: .succession
         case .handover: .handover
-        case .pause: .pause
         }
     }
 }

@@ -53,14 +53,7 @@ extension MasterWatch {
 
     /// Pauses or resumes all commands for an operator.
     func pause(_ isPaused: Bool) {
-        if isPaused {
-            let actions = policy.paused()
-            publishIfChanged()
-            apply(actions)
-        } else {
-            // Clients that have waited for longer than a failover may take must not see the end of the pause before the route is open.
-            apply(policy.resumed())
-            publishIfChanged()
-        }
+        topology.isPaused = isPaused
+        context.publishPause(topology)
     }
 }

@@ -13,7 +13,7 @@ extension MasterWatch {
     }
 
     /// Updates what clients are told, after a change of what is wrong with the sentinels or the candidate.
-    func troubleChanged() { if topology.master == nil { closeRoute(.noMaster) } }
+    func troubleChanged() { if topology.master == nil { publishVerdict() } }
 
     /// Logs why a candidate is not adopted, but only if the reason is new: it is asked many times.
     ///

@@ -284,7 +284,7 @@ final class MasterWatch: PoolWatch {
     }
 
     private func followAddress(_ current: SocketAddress) {
-        if exchange(&address, with: current) != current, topology.availability == .serving { openRoute() }
+        if exchange(&address, with: current) != current { publishVerdict() }
     }
 
     func linkFailed() { sentinels.askAll() }
@@ -359,16 +359,13 @@ final class MasterWatch: PoolWatch {
     }
 
     func apply(_ actions: [HoldPolicy.Action]) {
+        guard !actions.isEmpty else { return }
+        publishVerdict()
         for action in actions {
             switch action {
-            case .open: openRoute()
-            case .close(let refusal): closeRoute(refusal)
-            case .hold(let reason):
-                context.routes.hold(reason.hold)
-                noteHold(reason)
-            case .release(let reason, let end):
-                noteRelease(reason, end)
-                context.routes.release(reason.hold)
+            case .open, .close: break
+            case .hold(let reason): noteHold(reason)
+            case .release(let reason, let end): noteRelease(reason, end)
             case .confirm(let reason): confirmMaster(reason)
             case .leaseChanged(let isValid):
                 failovers.note(isValid ? "the lease is renewed" : "the lease is over: no majority of the sentinels confirms the master")
@@ -386,31 +383,26 @@ final class MasterWatch: PoolWatch {
         sentinels.askAll()
     }
 
-    private func openRoute() {
-        guard let master = topology.master, let address else { return }
-        topology.availability = .serving
-        context.replication.master = master.endpoint
-        topology.generation = context.routes.open(address, serverName: master.endpoint.host)
-        publishIfChanged()
-    }
-
-    /// Makes every loop cut its links to the master, which stays the same.
-    func cutLinks() {
-        guard topology.availability == .serving else { return }
-        context.routes.close()
-        openRoute()
-    }
-
-    func closeRoute(_ refusal: HoldPolicy.Refusal) {
-        if case .noMaster = refusal, inheritance != nil { return }
-        topology.availability = .unavailable(description(of: refusal))
-        context.routes.close()
+    /// Hands over what the policy says of the master now.
+    func publishVerdict() {
+        let doubts = Set(policy.reasons.map(\.hold))
+        if policy.refusal == nil, let master = topology.master, let address {
+            topology.availability = .serving
+            context.replication.master = master.endpoint
+            context.routes.lead(to: address, serverName: master.endpoint.host, doubts: doubts)
+            topology.generation = context.routes.generation
+        } else if policy.refusal == .noMaster, inheritance != nil {
+            context.routes.facts.verdict.doubts.formUnion(doubts)
+            return
+        } else {
+            topology.availability = .unavailable(description(of: policy.refusal ?? .noMaster))
+            context.routes.close()
+        }
         publishIfChanged()
     }
 
     /// Updates the snapshot with what changes without a decision, and publishes it if it differs from the last one.
     func publishIfChanged() {
-        topology.isPaused = policy.isPaused
         topology.masterState = masterState
         noteFailoverObstacle()
         topology.hasQuorum = policy.hasMajority

@@ -171,7 +171,7 @@ final class ReplicaWatch {
     private func open(_ endpoint: Endpoint, _ server: ServerInterest, _ group: Group, at address: SocketAddress) {
         let links = group.links[endpoint] ?? context.events.makeNode(ofPool: context.pool, named: "\(endpoint)", as: .replica)
         group.links[endpoint] = links
-        _ = links.routes.open(address, serverName: server.observer.serverName)
+        links.routes.lead(to: address, serverName: server.observer.serverName)
     }
 
     private func isNear(_ server: ServerObserver?) -> Bool {

@@ -2,13 +2,18 @@ import EventLoop
 import Forwarding
 import Logging
 
-/// Publishes the route of one pool to all worker loops, in the order that ``FenceRound`` decides.
+/// Tells all worker loops how the ``MasterAccess`` of one pool has changed, in the order that ``FenceRound`` decides.
 package final class RoutePublisher {
-    private struct Place: Equatable {
+    package struct Place: Equatable {
         let address: SocketAddress
         let serverName: String
     }
 
+    package typealias Access = MasterAccess<Place>
+
+    package var facts = Access.Facts() { didSet { if facts != oldValue { update() } } }
+    private var access = Access()
+    private var isUpdating = false
     private let pool: Int
     private unowned let sink: any RouteSink
     private let log: Logger
@@ -16,12 +21,10 @@ package final class RoutePublisher {
     private var closedAtMicroseconds = 0
     /// See ``RouteSink/open(pool:generation:to:serverName:serversID:doubts:)``.
     private var serversID = 0
-    private var place: Place?
     /// Whether the next route leads to other servers. Until it opens, the present one is used, and has a history.
     private var awaitsOtherServers = false
     weak var replication: ReplicationWatch?
-    /// Called before the route leads to another master, in time for a hold.
-    var willOpen: (() -> Void)?
+    weak var move: MoveWatch?
 
     init(pool: Int, to sink: any RouteSink, _ log: Logger) {
         self.pool = pool
@@ -33,51 +36,62 @@ package final class RoutePublisher {
     /// Whether every loop uses the current route.
     package var isOpen: Bool { round.isOpen }
     /// Whether there is a route, if only a held one.
-    var hasPlace: Bool { place != nil }
+    var hasPlace: Bool { access.place != nil }
     /// The reasons why nothing is sent although there is a route.
     package var holds: Set<Hold> { round.holds }
+    var generation: UInt64 { round.generation }
+    /// See ``MasterAccess/term``.
+    var term: Int { access.term }
 
-    /// Opens the route to `address`, unless it is open already. Returns the current generation.
-    func open(_ address: SocketAddress, serverName: String) -> UInt64 {
-        let next = Place(address: address, serverName: serverName)
-        let isOfOtherServers = exchange(&awaitsOtherServers, with: false)
-        guard exchange(&place, with: next) != next else { return round.generation }
-        if isOfOtherServers { replication?.forgetHistory() }
-        willOpen?()
-        replication?.routeWillOpen()
-        let actions = round.routed(to: next)
-        // The fence comes first: nothing that ends now may let the former route be used once more.
-        let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }
-        perform(actions.filter(isFence))
-        replication?.routeOpens(to: address, serverName: serverName, generation: round.generation)
-        perform(actions.filter { !isFence($0) })
-        return round.generation
+    /// Takes the verdict that the master is at `address`.
+    func lead(to address: SocketAddress, serverName: String, doubts: Set<Hold> = []) {
+        // A reload may name the present master anew, which then keeps its history.
+        defer { awaitsOtherServers = false }
+        facts.verdict = Access.Verdict(master: Place(address: address, serverName: serverName), doubts: doubts)
     }
 
-    /// Makes every loop cut its links. Nothing is sent until the next ``open(_:serverName:)``.
-    func close() {
-        perform(round.closed())
-        if place.take() != nil { replication?.routeClosed() }
-    }
+    /// Takes the verdict that there is no master. Every loop cuts its links.
+    func close() { facts.verdict = Access.Verdict(master: nil) }
 
     /// Makes every loop cut its links to a master that stays the same.
     func reopen() {
-        guard let place else { return }
-        close()
-        _ = open(place.address, serverName: place.serverName)
+        let master = facts.verdict.master
+        facts.verdict.master = nil
+        facts.verdict.master = master
+    }
+
+    /// Publishes the access that the facts give now. Those who are told of a change may change the facts in turn.
+    func update() {
+        guard !exchange(&isUpdating, with: true) else { return }
+        defer { isUpdating = false }
+        while case let next = nextAccess, next != access {
+            let hasMoved = exchange(&access, with: next).place != next.place
+            // Holds begin before the place changes and end after it, so that the former master is not used once more.
+            for hold in next.holds.sorted(by: { $0.rawValue < $1.rawValue }) { perform(round.held(hold)) }
+            if hasMoved { publish(next.place) }
+        }
+        for hold in round.holds.subtracting(access.holds) { perform(round.released(hold)) }
+    }
+
+    private var nextAccess: Access { access.next(given: facts, admission: replication?.clearance ?? .unneeded) }
+
+    private func publish(_ place: Place?) {
+        guard let place else {
+            perform(round.closed())
+            replication?.routeClosed()
+            return
+        }
+        if exchange(&awaitsOtherServers, with: false) { replication?.forgetHistory() }
+        let actions = round.routed(to: place)
+        let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }
+        perform(actions.filter(isFence))
+        replication?.routeOpens(to: place.address, serverName: place.serverName, generation: round.generation)
+        move?.askTargetAnew()
+        perform(actions.filter { !isFence($0) })
     }
 
     /// Lets every loop connect to the replica at `address`, which may be the next master.
     func prepare(for address: SocketAddress, serverName: String) { sink.prepare(pool: pool, for: address, serverName: serverName) }
-
-    /// Makes every loop keep its links but send nothing until ``release(_:)``.
-    package func hold(_ reason: Hold) { perform(round.held(reason)) }
-
-    /// Lets every loop continue, unless there is another reason to hold commands back.
-    package func release(_ reason: Hold) { perform(round.released(reason)) }
-
-    /// Ends every hold but the operator's. Some may remain from a time when other servers or sentinels were watched.
-    func releaseAll() { for hold in [Hold.unconfirmed, .promotion, .succession, .handover] { release(hold) } }
 
     /// Notes that the next route leads to servers that have nothing to do with the current one.
     func otherServersFollow() {

@@ -30,8 +30,8 @@ final class RoutedPools: PoolWatch {
         // Stands for all of them. No link leads there.
         guard let ip = IPAddress("127.0.0.1") else { return }
         let address = SocketAddress(ip, port: 0)
-        topology.generation = context.routes.open(address, serverName: "")
-        context.routes.releaseAll()
+        context.routes.lead(to: address, serverName: "")
+        topology.generation = context.routes.generation
         topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
         topology.availability = .serving
         context.publish(topology)

@@ -98,9 +98,10 @@ package final class WatchContext {
 
     /// Publishes that an operator has paused or resumed the commands, and makes them wait or go on.
     func publishPause(_ topology: Topology) {
-        if !topology.isPaused { routes.release(.pause) }
+        // Clients that have waited for longer than a failover may take must not see the end of the pause before the route is open.
+        if !topology.isPaused { routes.facts.isPaused = false }
         publish(topology)
-        if topology.isPaused { routes.hold(.pause) }
+        if topology.isPaused { routes.facts.isPaused = true }
     }
 
     /// Resolves `endpoint`, or what `redis.address_map` has in its place; see ``NameLookups/resolve(_:isUrgent:timeoutMilliseconds:_:)``.

@@ -58,7 +58,6 @@ package final class WatchedPool {
     fileprivate func leaveServers() {
         context.routes.close()
         context.routes.otherServersFollow()
-        context.routes.releaseAll()
         linkRefusals.ended()
     }
 
@@ -213,7 +212,7 @@ package final class WatchedPools {
     private func applyPause(to pool: WatchedPool) {
         let isPaused = pauses.cover(pool.settings)
         // The route outlasts its watches, and may be held since before the pool was removed.
-        if isPaused != pool.watch.topology.isPaused || isPaused != pool.context.routes.holds.contains(.pause) { pool.watch.pause(isPaused) }
+        if isPaused != pool.watch.topology.isPaused || isPaused != pool.context.routes.facts.isPaused { pool.watch.pause(isPaused) }
     }
 
     package func stop() { for pool in current { end(pool) } }

@@ -47,8 +47,6 @@ private final class Driven {
     func confirmedRole() { policy.masterConfirmedRole(now: now) }
     func withheldRole() { policy.masterWithheldRole() }
     func deniedRole() -> [HoldPolicy.Action] { policy.masterDeniedRole("its role is replica") }
-    func paused(_ isPaused: Bool) -> [HoldPolicy.Action] { isPaused ? policy.paused() : policy.resumed() }
-    var isPaused: Bool { policy.isPaused }
     var hasMajority: Bool { policy.hasMajority }
 }
 
@@ -279,18 +277,5 @@ private let adoption: [HoldPolicy.Action] = [.release(.unconfirmed, .adopted), .
         // Another master ends the doubt.
         #expect(driven.decided(.adopt(claim("b", 2))) == [.open] + adoption)
         #expect(driven.deniedRole() == [.hold(.unconfirmed), .confirm("its role is replica")])
-    }
-}
-
-@Suite("Holds: the operator's pause") struct PauseTests {
-    @Test("a pause lasts until the resume, whatever happens in between")
-    func pause() {
-        let driven = Driven.serving()
-        #expect(driven.paused(true) == [.hold(.pause)])
-        #expect(driven.isPaused)
-        #expect(!driven.decided(.adopt(claim("b", 2))).contains(.release(.pause, .adopted)))
-        #expect(driven.passes(1_000_000).isEmpty)
-        #expect(driven.paused(false) == [.release(.pause, .answered)])
-        #expect(!driven.isPaused)
     }
 }

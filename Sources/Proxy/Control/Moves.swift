@@ -10,10 +10,10 @@ final class Moves {
 
     init(_ control: ControlPlane) { self.control = control }
 
-    /// Watches the moves of the configuration in force. Holds outlast the former watches.
+    /// Watches the moves of the configuration in force. Clearances outlast the former watches.
     func start() {
         let pools = control.pools.current
-        for pool in pools where pool.settings.move == nil { pool.context.routes.release(.move) }
+        for pool in pools where pool.settings.move == nil { pool.context.routes.facts.move = .unneeded }
         watches = MoveWatch.all(control.configuration.written.settings.plannedMoves, among: pools) { [unowned self] in follow($0) }
     }
 

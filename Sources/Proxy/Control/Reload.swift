@@ -74,7 +74,7 @@ final class Reload {
 
     private func holdPools(for candidate: Configuration.Candidate, then proceed: @escaping () -> Void) {
         held = control.pools.losingLinks(by: candidate.loaded.settings)
-        for pool in held { pool.context.routes.hold(.reload) }
+        for pool in held { pool.context.routes.facts.isReloading = true }
         tellWorkers(replaced: held)
         if !held.isEmpty { log.notice("commands wait for the reload", metadata: ["pools": "\(held.map(\.name).joined(separator: ","))"]) }
         // The commands that wait meanwhile need the rest of their time for the new master to be found.
@@ -119,7 +119,7 @@ final class Reload {
     private func releasePools() {
         // The watches publish maps and cut links at the end of the turn, and that must come first.
         control.loop.atTurnEnd { [self] in
-            for pool in held { pool.context.routes.release(.reload) }
+            for pool in held { pool.context.routes.facts.isReloading = false }
             tellWorkers(replaced: [])
             awaitPausedMasters()
         }

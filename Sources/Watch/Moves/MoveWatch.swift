@@ -31,7 +31,11 @@ package final class MoveWatch {
         self.target = target
         self.moved = moved
         hasMoved = sources.isEmpty
-        for source in sources { source.context.routes.willOpen = { [unowned self] in holdUntilTargetAnswers() } }
+        for routes in sources.map(\.context.routes) {
+            routes.move = self
+            // The master in use is not new to this instance.
+            if routes.facts.move == .unneeded { routes.facts.move = .granted(term: routes.term) }
+        }
         let interval = move.source.redis.probeIntervalMilliseconds
         timer = LoopTimer(target.context.loop, milliseconds: interval, repeating: true) { [unowned self] in ask() }
         ask()
@@ -50,7 +54,7 @@ package final class MoveWatch {
         timer = nil
         records.close()
         for question in roles.values { question.cancel() }
-        for source in sources { source.context.routes.willOpen = nil }
+        for source in sources { source.context.routes.move = nil }
     }
 
     package func ask() {
@@ -79,7 +83,7 @@ package final class MoveWatch {
         case .interrupted, .lost:
             // A master that restarts from a fresh configuration file has no fence.
             let isInUse = sources.first?.context.replication.master == server
-            if isInUse, exchange(&lostMaster, with: server) != server { holdUntilTargetAnswers() }
+            if isInUse, exchange(&lostMaster, with: server) != server { askTargetAnew() }
         case .overdue: break
         }
     }
@@ -89,17 +93,18 @@ package final class MoveWatch {
         if !SourceFence.isShown(byRole: reply) {
             fenced.remove(server)
         } else if fenced.insert(server).inserted {
-            holdUntilTargetAnswers()
+            askTargetAnew()
         }
     }
 
-    private func holdUntilTargetAnswers() {
-        hold()
+    /// The clients wait until the target has answered.
+    func askTargetAnew() {
+        withdrawClearance()
         records.forgetAnswers()
         records.read()
     }
 
-    private func hold() { for source in sources { source.context.routes.hold(.move) } }
+    private func withdrawClearance() { for source in sources { source.context.routes.facts.move = .pending } }
 
     private func releaseHeldReplies() {
         for replication in sources.map(\.context.replication) where replication.master.map(fenced.contains) == true { replication.dataMoved() }
@@ -112,11 +117,11 @@ package final class MoveWatch {
         guard !hasMoved else { return recordMove() }
         if exchange(&loggedProblem, with: problem) == nil, let problem { sources.first?.context.log.warning("\(problem)") }
         switch verdict {
-        case .source: for source in sources { source.context.routes.release(.move) }
+        case .source: for routes in sources.map(\.context.routes) { routes.facts.move = .granted(term: routes.term) }
         case .targetOnceRecorded: recordMove()
         case .target:
             hasMoved = true
-            hold()
+            withdrawClearance()
             ask()
             moved()
         case .unknown, .nowhere: break

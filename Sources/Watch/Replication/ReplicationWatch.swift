@@ -102,11 +102,12 @@ package final class ReplicationWatch {
         connect()
     }
 
-    func routeWillOpen() { admission.routeWillOpen() }
+    var clearance: RoutePublisher.Access.Clearance { admission.clearance }
 
     /// Called before the loops hear of it.
     func routeOpens(to address: SocketAddress, serverName: String, generation: UInt64) {
         hasMoved = false
+        admission.routeClosed()
         if address != process?.address {
             if !confirms { admission.open() }
             goodReplicasDueAt = now + limit / 4 * 3

@@ -1,8 +1,9 @@
 import Bytes
 import Durability
 import EventLoop
+import Forwarding
 
-/// Holds the clients until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
+/// Withholds its clearance until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
 ///
 /// The master's reports drive it, so all its traffic ends when they do.
 final class MasterAdmission {
@@ -38,6 +39,8 @@ final class MasterAdmission {
     private var nextRequestAt = 0
     /// When the first server with the writes was found.
     private var foundAt: Int?
+    /// The term in which the master has last shown its data; nil while another process may answer, or a rescue is under way.
+    private var admittedTerm: Int? = 0 { didSet { context.routes.update() } }
 
     init(_ context: WatchContext) { self.context = context }
 
@@ -49,6 +52,14 @@ final class MasterAdmission {
     var pauseMilliseconds: Int {
         rescue.holders.isEmpty && search == nil ? context.settings.redis.probeIntervalMilliseconds : Self.urgentMilliseconds
     }
+
+    /// Without confirmed writes, a new master is served while it is being examined.
+    var clearance: RoutePublisher.Access.Clearance {
+        guard let admittedTerm else { return isOn ? .pending : .unneeded }
+        return isOn && confirms && (rescue.hasPosition || isStarting) ? .granted(term: admittedTerm) : .unneeded
+    }
+
+    private func admit() { admittedTerm = context.routes.term }
 
     func streamAdvanced(to offset: UInt64, of streamID: String?) {
         if let streamID { rescue.streamAdvanced(to: offset, of: streamID, isReplicated: confirms, now: now) }
@@ -67,21 +78,16 @@ final class MasterAdmission {
         witness.take()?.cancel()
     }
 
-    func routeWillOpen() {
-        routeClosed()
-        if isOn, confirms, rescue.hasPosition || isStarting { context.routes.hold(.restart) }
-    }
-
     /// Holds the clients, because another process may answer next. A master that only refuses new connections is served on.
     func connectionClosed(to master: Endpoint, processID: String?) {
-        guard isOn, rescue.hasPosition else { return context.routes.release(.restart) }
+        guard isOn, rescue.hasPosition else { return admit() }
         guard witness == nil else { return }
-        context.routes.hold(.restart)
+        admittedTerm = nil
         witness = context.observers.observe(master, .information, every: context.settings.redis.probeIntervalMilliseconds) { [unowned self] event in
             switch event {
             case .answered(let report, _):
-                if let processID, report.identity?.processID == processID, applicant == nil { context.routes.release(.restart) }
-            case .interrupted, .lost: context.routes.hold(.restart)
+                if let processID, report.identity?.processID == processID, applicant == nil { admit() }
+            case .interrupted, .lost: admittedTerm = nil
             case .overdue: break
             }
         }
@@ -105,7 +111,7 @@ final class MasterAdmission {
             return true
         case .hold:
             applicant = master
-            context.routes.hold(.restart)
+            admittedTerm = nil
             for server in others { ask(server) }
             replace(master)
             return false
@@ -119,11 +125,11 @@ final class MasterAdmission {
         foundAt = nil
         for server in exchange(&servers, with: [:]).values { server.cancel() }
         for fence in exchange(&fences, with: [:]).values { fence.close() }
-        context.routes.release(.restart)
+        admit()
     }
 
     /// Notes that the master shows no data, as a replica or a busy server. A script may have to be killed there, unless a rescue is under way.
-    func masterWithheldData() { if !isOn || rescue.holders.isEmpty { context.routes.release(.restart) } }
+    func masterWithheldData() { if !isOn || rescue.holders.isEmpty { admit() } }
 
     /// Returns whether the replicas are still being asked for the position that this instance lacks.
     private func isSearching(for master: Applicant, among others: Set<Endpoint>) -> Bool {
@@ -131,7 +137,7 @@ final class MasterAdmission {
             search = OrphanSearch(master.report, uptimeSeconds: uptime, servers: others, now: now)
         }
         if search?.isOver(now: now) == false {
-            context.routes.hold(.restart)
+            admittedTerm = nil
             for server in others { ask(server) }
             return true
         }
