@@ -45,10 +45,6 @@ static inline int mg_socket(int family) {
     return socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
-static inline int mg_blocking_socket(int family) {
-    return socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-}
-
 static inline int mg_message_pair(int *ends) {
     return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
 }

@@ -13,18 +13,19 @@ public final class BlockingStream {
     ///   - tls: the context for TLS; nil for a plain connection.
     ///   - serverName: name or address that the peer's certificate must carry.
     /// - Throws: ``IOError``
-    public init(
+    public convenience init(
         _ address: SocketAddress, timeoutMilliseconds: Int, tls: TLSClientContext? = nil, serverName: String = ""
     ) throws(IOError) {
-        fd = mg_blocking_socket(address.family)
-        guard fd >= 0 else { throw IOError("socket", errno) }
+        try self.init(anyOf: [address], timeoutMilliseconds: timeoutMilliseconds, tls: tls, serverName: serverName)
+    }
+
+    /// Connects to the first of a name's `addresses` that accepts.
+    public init(anyOf addresses: [SocketAddress], timeoutMilliseconds: Int, tls: TLSClientContext? = nil, serverName: String = "") throws(IOError) {
+        fd = try BlockingDialer.connect(to: addresses, timeoutMilliseconds: timeoutMilliseconds)
         var limit = timeval(tv_sec: timeoutMilliseconds / 1000, tv_usec: timeoutMilliseconds % 1000 * 1000)
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
         setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
         _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
-        guard address.withPointer({ [fd] in mg_connect(fd, $0, $1) }) == 0 else {
-            throw IOError("connect to \(address)", errno)
-        }
         guard let tls else { return }
         let connection = try tls.connection(fd: fd, serverName: serverName)
         self.tls = connection

@@ -16,6 +16,7 @@ final class KubernetesExchange: StreamSocketDelegate {
     private let happened: (Event) -> Void
     private var reader = ResponseReader()
     private var socket: StreamSocket?
+    private var dialer: Dialer?
     private var isResolving = false
     private var isClosed = false
     private var deadline: LoopTimer?
@@ -27,7 +28,7 @@ final class KubernetesExchange: StreamSocketDelegate {
 
     /// Connects, unless that is done or under way.
     func connect() {
-        guard socket == nil, !isResolving, !isClosed else { return }
+        guard socket == nil, dialer == nil, !isResolving, !isClosed else { return }
         isResolving = true
         server.resolve { [weak self] result in
             guard let self else { return }
@@ -35,9 +36,19 @@ final class KubernetesExchange: StreamSocketDelegate {
             guard !isClosed else { return }
             do {
                 reader = ResponseReader()
-                socket = try server.connect(to: try result.get(), self)
+                dialer = try server.connect(to: try result.get()) { [weak self] in self?.connected($0) }
             } catch { lose("\(error)") }
         }
+    }
+
+    private func connected(_ outcome: Dialer.Outcome) {
+        dialer = nil
+        do {
+            let opened = try outcome.get().socket
+            opened.handOver(to: self)
+            socket = opened
+            streamOpened(opened)
+        } catch { lose("\(error)") }
     }
 
     /// Sends a request whose whole response must come within `limitMilliseconds`.
@@ -52,6 +63,7 @@ final class KubernetesExchange: StreamSocketDelegate {
     /// Closes the connection without a report. It can be opened again.
     func disconnect() {
         deadline = nil
+        dialer.take()?.cancel()
         socket?.close()
         socket = nil
     }

@@ -11,20 +11,18 @@ struct KubernetesServer {
     let settings: Settings.Kubernetes
     let lookups: NameLookups
 
-    func resolve(_ done: @escaping (Result<SocketAddress, IOError>) -> Void) {
-        lookups.resolve(settings.api, isUrgent: true, timeoutMilliseconds: Self.timeoutMilliseconds) { result in
-            done(result.flatMap { addresses in addresses.first.map { .success($0) } ?? .failure(IOError("resolve", detail: "no address")) })
-        }
+    func resolve(_ done: @escaping NameLookups.Done) {
+        lookups.resolve(settings.api, isUrgent: true, timeoutMilliseconds: Self.timeoutMilliseconds, done)
     }
 
-    func connect(to address: SocketAddress, _ delegate: any StreamSocketDelegate) throws(IOError) -> StreamSocket {
+    func connect(to addresses: [SocketAddress], _ done: @escaping (Dialer.Outcome) -> Void) throws(IOError) -> Dialer {
         // The authority may be renewed at any time.
         let context = try TLSClientContext(authorityFile: "\(settings.folder)/ca.crt")
-        return StreamSocket(
-            loop, to: address,
+        return Dialer(
+            loop, to: addresses,
             options: ConnectOptions(
                 timeoutMilliseconds: Self.timeoutMilliseconds, userTimeoutMilliseconds: Self.timeoutMilliseconds, tls: context,
-                serverName: settings.api.host), delegate: delegate)
+                serverName: settings.api.host), done: done)
     }
 
     /// Returns a request; nil if the token cannot be read.

@@ -19,6 +19,8 @@ package final class HTTPClient {
         stream = try BlockingStream(address, timeoutMilliseconds: timeoutMilliseconds)
     }
 
+    package init(over stream: BlockingStream) { self.stream = stream }
+
     /// - Throws: ``IOError`` if the connection fails.
     package convenience init(port: UInt16, timeoutMilliseconds: Int = 10_000) throws {
         guard let ip = IPAddress("127.0.0.1") else { throw IOError("connect", detail: "no loopback") }

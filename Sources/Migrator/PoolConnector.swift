@@ -48,15 +48,12 @@ struct PoolConnector {
     private func connect(_ endpoint: Endpoint, _ title: String, _ tls: TLSClientContext?, _ name: String, _ timeout: Int) throws -> BlockingStream {
         let place = pool.redis.addressMap[endpoint]
         let local = place.unixPath.flatMap { SocketAddress(unixPath: $0) }
-        var problem = "it has no address"
-        for address in try local.map({ [$0] }) ?? Resolver.addresses(of: place.host, port: place.port).get() {
-            do {
-                return try BlockingStream(address, timeoutMilliseconds: timeout, tls: tls, serverName: name)
-            } catch {
-                problem = "\(error)"
-            }
+        let addresses = try local.map { [$0] } ?? Resolver.addresses(of: place.host, port: place.port).get()
+        do {
+            return try BlockingStream(anyOf: addresses, timeoutMilliseconds: timeout, tls: tls, serverName: name)
+        } catch {
+            throw Obstacle("\(title) cannot be reached: \(error)")
         }
-        throw Obstacle("\(title) cannot be reached: \(problem)")
     }
 
     private func logIn(_ link: ServerLink, _ credentials: Credentials?) throws -> ServerLink {

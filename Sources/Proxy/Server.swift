@@ -141,6 +141,7 @@ private final class ServerLife {
         var inherited = InheritedSockets()
         if let predecessor = inherited.predecessor { try beginTakeOver(from: predecessor) }
         fronts = try FrontListeners(settings, control.listenerNames, &inherited, log).all
+        control.listeners = fronts.map(\.socket.address)
         admin = try AdminEndpoint(control, admissions, settings.admin, &inherited)
         sentinelFront = try SentinelFront(control, &inherited)
         predecessor = inherited.predecessor

@@ -5,6 +5,8 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
     package enum Kind: Sendable {
         // The connection.
         case unresolved, refused, timedOut, closed, unreadable
+        /// The address is one at which this process listens.
+        case ownPort
         // TLS.
         case untrustedCertificate, certificateRequired, certificateRejected, plainText
         // The login.
@@ -50,8 +52,8 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
 
     package var isAboutPassword: Bool { kind == .wrongPassword || kind == .passwordRequired }
 
-    /// Whether a server is there, and turns connections away.
-    package var isRejection: Bool { isAboutCertificate || [.plainText, .tooManyClients, .protectedMode].contains(kind) }
+    /// Whether something listens there, and no connection to it can be used.
+    package var isRejection: Bool { isAboutCertificate || [.ownPort, .plainText, .tooManyClients, .protectedMode].contains(kind) }
 
     /// Whether such a failure also follows a refused login, so that it says nothing new after one.
     package var isConsequence: Bool { kind == .closed || kind == .passwordRequired }

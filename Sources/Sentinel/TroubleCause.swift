@@ -53,6 +53,10 @@ package enum TroubleCause {
         case .closed where manner.isUnproven:
             "\(who) closes the connection without an answer, and may require "
                 + (manner.speaksTLS ? "a client certificate (\(certificate)), or no TLS (\(group).tls)" : "TLS: see \(group).tls")
+        case .ownPort:
+            "this is Mastergate's own port: "
+                + (manner.isAddressTrusted
+                    ? "correct the address that is announced for Redis, or set redis.address_map" : "see \(addresses) and listen.address")
         case .unreadable where !manner.speaksTLS: "\(who) may require TLS: see \(group).tls"
         case .untrustedCertificate: "the certificate of \(who) is not trusted: see \(group).tls_ca and \(group).tls_server_name"
         case .certificateRequired: "\(who) wants a client certificate: set \(certificate)"

@@ -30,6 +30,8 @@ package final class NameLookups {
     private let log: Logger
     private let post: Post
     private var remembered: [Endpoint: (addresses: [SocketAddress], resolvedAt: Int, isFailing: Bool)] = [:]
+    /// The address of each name that has answered when an earlier one did not.
+    private var preferred: [Endpoint: SocketAddress] = [:]
     private var lookups: [Endpoint: Lookup] = [:]
     /// Names that wait for a thread, oldest first.
     private var queue: [Endpoint] = []
@@ -49,10 +51,17 @@ package final class NameLookups {
         guard let last = remembered[endpoint]?.addresses else {
             return lookUp(endpoint, isUrgent: isUrgent, timeoutMilliseconds: timeoutMilliseconds, done)
         }
-        lookUp(endpoint, isUrgent: isUrgent, timeoutMilliseconds: min(timeoutMilliseconds, Self.refreshMilliseconds)) { result in
-            done(.success((try? result.get()) ?? last))
+        lookUp(endpoint, isUrgent: isUrgent, timeoutMilliseconds: min(timeoutMilliseconds, Self.refreshMilliseconds)) { [unowned self] result in
+            let addresses = (try? result.get()) ?? last
+            done(.success(addresses.filter { $0 == preferred[endpoint] } + addresses.filter { $0 != preferred[endpoint] }))
         }
     }
+
+    /// Puts `address` first while the name leads to it; nil restores the resolver's order.
+    func prefer(_ address: SocketAddress?, for endpoint: Endpoint) { if remembered[endpoint] != nil { preferred[endpoint] = address } }
+
+    /// Returns whether the addresses of `endpoint` are only remembered, because its last lookup has failed.
+    func isFailing(_ endpoint: Endpoint) -> Bool { remembered[endpoint]?.isFailing == true }
 
     private func lookUp(_ endpoint: Endpoint, isUrgent: Bool, timeoutMilliseconds: Int, _ done: @escaping Done) {
         // Requests for the same name share one lookup.
@@ -99,6 +108,7 @@ package final class NameLookups {
                 return
             }
             remembered[oldest.key] = nil
+            preferred[oldest.key] = nil
         case .failure(let error):
             guard remembered[endpoint]?.isFailing == false else { return }
             remembered[endpoint]?.isFailing = true

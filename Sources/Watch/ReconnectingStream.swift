@@ -27,7 +27,7 @@ extension ReconnectingStreamDelegate {
 ///      └── disconnect(), or any loss if there is no backoff
 ///
 /// The protocol, including authentication and regular questions, is up to the owner. A name is resolved again for each connection,
-/// because a server that comes back may have another address.
+/// because a server that comes back may have another address. All its addresses are tried, except those of this process.
 final class ReconnectingStream: StreamSocketDelegate {
     enum Target {
         case address(SocketAddress)
@@ -37,7 +37,7 @@ final class ReconnectingStream: StreamSocketDelegate {
 
     private enum State {
         case idle, resolving
-        case connecting(StreamSocket)
+        case connecting(Dialer)
         case open(StreamSocket)
         case pausing(LoopTimer)
     }
@@ -82,7 +82,7 @@ final class ReconnectingStream: StreamSocketDelegate {
     func connect() {
         guard case .idle = state, delegate != nil else { return }
         switch target {
-        case .address(let address): connect(to: address)
+        case .address(let address): dial([address])
         case .name(let endpoint, let isUrgent):
             state = .resolving
             context.resolve(endpoint, isUrgent: isUrgent) { [weak self] result in
@@ -90,16 +90,35 @@ final class ReconnectingStream: StreamSocketDelegate {
                 guard let self, case .resolving = state else { return }
                 switch result {
                 case .success(let addresses):
-                    if let first = addresses.first { connect(to: first) } else { fail(ServerFailure(.unresolved, "no address")) }
+                    dial(addresses)
                 case .failure(let error): fail(ServerFailure(.unresolved, error.description))
                 }
             }
         }
     }
 
-    private func connect(to address: SocketAddress) {
-        self.address = address
-        state = .connecting(StreamSocket(context.loop, to: address, options: options(), delegate: self))
+    private func dial(_ all: [SocketAddress]) {
+        let addresses = all.filter { !context.events.listeners.contains(where: $0.leads) }
+        let ownPort = ServerFailure(.ownPort, "Mastergate itself listens there")
+        guard let first = addresses.first else {
+            // The owner is not called from within connect().
+            state = .pausing(LoopTimer(context.loop, milliseconds: 0) { [weak self] in self?.fail(ownPort) })
+            return
+        }
+        address = first
+        let dialer = Dialer(context.loop, to: addresses, options: options()) { [weak self] outcome in
+            switch outcome {
+            case .success(let (socket, address)): self?.connected(socket, to: address)
+            case .failure(let error): self?.fail(error.isRefusal && addresses != all ? ownPort : ServerFailure(error))
+            }
+        }
+        state = .connecting(dialer)
+    }
+
+    private func connected(_ socket: StreamSocket, to winner: SocketAddress) {
+        if exchange(&address, with: winner) != winner, case .name(let endpoint, _) = target { context.prefer(winner, for: endpoint) }
+        socket.handOver(to: self)
+        streamOpened(socket)
     }
 
     /// Sends `bytes` if the connection is open.
@@ -135,7 +154,8 @@ final class ReconnectingStream: StreamSocketDelegate {
         let former = state
         state = .idle
         switch former {
-        case .connecting(let socket), .open(let socket): socket.close()
+        case .connecting(let dialer): dialer.cancel()
+        case .open(let socket): socket.close()
         case .idle, .resolving, .pausing: break
         }
     }
@@ -155,14 +175,10 @@ final class ReconnectingStream: StreamSocketDelegate {
     // MARK: StreamSocketDelegate
 
     private func isCurrent(_ socket: StreamSocket) -> Bool {
-        switch state {
-        case .connecting(let current), .open(let current): current === socket
-        case .idle, .resolving, .pausing: false
-        }
+        if case .open(let current) = state { current === socket } else { false }
     }
 
     func streamOpened(_ socket: StreamSocket) {
-        guard isCurrent(socket) else { return }
         state = .open(socket)
         lastReceivedAt = context.loop.nowMilliseconds
         delegate?.streamOpened(self)

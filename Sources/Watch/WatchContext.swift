@@ -12,6 +12,8 @@ import Settings
 
 /// Receives the watch's findings, and provides the loops' counters.
 package protocol WatchEvents: AnyObject {
+    /// The addresses at which this process listens.
+    var listeners: [SocketAddress] { get }
     func topologyChanged(_ topology: Topology, ofPool pool: Int)
     /// Called when the watch has connected to Redis from this local address. Clients that use MONITOR don't see the watch's commands.
     func watchSpeaks(from address: String)
@@ -109,6 +111,12 @@ package final class WatchContext {
         lookups.resolve(
             settings.redis.addressMap[endpoint], isUrgent: isUrgent, timeoutMilliseconds: settings.sentinel.resolveTimeoutMilliseconds, done)
     }
+
+    /// See ``NameLookups/prefer(_:for:)``.
+    func prefer(_ address: SocketAddress?, for endpoint: Endpoint) { lookups.prefer(address, for: settings.redis.addressMap[endpoint]) }
+
+    /// See ``NameLookups/isFailing(_:)``.
+    func isLookupFailing(_ endpoint: Endpoint) -> Bool { lookups.isFailing(settings.redis.addressMap[endpoint]) }
 
     /// Returns `endpoint` for a message about a failed connection, with the address that was tried in its place.
     func tried(_ endpoint: Endpoint) -> String {

@@ -27,9 +27,10 @@ struct AdminOptions: ParsableArguments {
     func ask(_ method: String, _ target: String, timeoutMilliseconds: Int) throws -> HTTPClient.Response {
         let endpoint = try endpoint()
         do {
-            guard let address = try Resolver.addresses(of: endpoint.host, port: endpoint.port).get().first else { throw ExitCode.failure }
+            let addresses = try Resolver.addresses(of: endpoint.host, port: endpoint.port).get()
             let fields = try resolvedToken().map { ["Authorization": "Bearer \($0)"] } ?? [:]
-            return try HTTPClient(address, timeoutMilliseconds: timeoutMilliseconds).request(method, target, fields: fields)
+            let stream = try BlockingStream(anyOf: addresses, timeoutMilliseconds: timeoutMilliseconds)
+            return try HTTPClient(over: stream).request(method, target, fields: fields)
         } catch let error as IOError {
             StandardStreams.writeError("\(error); is Mastergate running, with its admin port at \(admin)?\n")
         }

@@ -34,6 +34,7 @@ final class AdminEndpoint {
         self.admissions = admissions
         for address in settings.effectiveAddresses {
             for socket in try FrontListeners.sockets(at: address.endpoint, front: "admin", &inherited, control.log) {
+                control.listeners.append(socket.address)
                 sockets.append(socket)
                 listeners.append(Listener(control.loop, socket) { [unowned self] in admit($0) })
                 control.log.notice("listening", metadata: ["front": "admin", "address": "\(socket.address)"])

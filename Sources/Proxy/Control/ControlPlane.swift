@@ -36,6 +36,7 @@ final class ControlPlane {
     private(set) var workerMailboxes: [Mailbox<Worker>] = []
     private(set) var tls: TLSContexts
     let listenerNames: ListenerNames
+    var listeners: [SocketAddress] = []
     private let rates = RateTable()
     /// All names of services since the start.
     private var serviceNames: Set<String> = []

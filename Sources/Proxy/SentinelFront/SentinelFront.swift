@@ -21,6 +21,7 @@ final class SentinelFront {
         self.control = control
         for address in control.settings.listen.effectiveSentinelAddresses {
             for socket in try FrontListeners.sockets(at: address.endpoint, front: "sentinel", &inherited, control.log) {
+                control.listeners.append(socket.address)
                 sockets.append(socket)
                 listeners.append(Listener(control.loop, socket) { [unowned self] in admit($0) })
                 control.log.notice("listening", metadata: ["front": "sentinel", "address": "\(socket.address)"])

@@ -9,6 +9,7 @@ import Sentinel
 final class AbsentWorkers: RouteSink, WatchEvents {
     private unowned let pools: WatchedPools
     let loopCount = 1
+    let listeners: [SocketAddress] = []
 
     init(_ pools: WatchedPools) { self.pools = pools }
 

@@ -90,7 +90,10 @@ final class ServerObserver {
     }
 
     /// Uses a new connection from the next round on, because the name or address may lead to another server by now.
-    func renewConnection() { needsNewConnection = true }
+    func renewConnection() {
+        needsNewConnection = true
+        context.prefer(nil, for: endpoint)
+    }
 
     /// Connects anew if the server's name no longer leads to the address in use.
     func checkAddress() {

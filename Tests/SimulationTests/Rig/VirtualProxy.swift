@@ -39,6 +39,7 @@ final class VirtualProxy: ModelListener {
         let configuration = Configuration(loaded, LogThreshold(.info), RecentProblems(), writer, load)
         let control = try ControlPlane(threads[0].loop, Mailbox(), configuration, version: "simulated", log)
         self.control = control
+        control.listeners = host.addresses.map { SocketAddress($0, port: ModelRedis.usualPort) }
         system.deliver(control.mailbox, to: control, on: control.loop)
         let mailboxes = try (0..<Self.workerCount).map { _ in try Mailbox<Worker>() }
         let budget = DescriptorBudget(files: 65_536, loops: Self.workerCount, loaded.settings)

@@ -1,0 +1,23 @@
+import CLibevent
+import Glibc
+
+extension SocketAddress {
+    /// Returns whether a connection from this process to this address arrives at a socket that is bound to `listener`.
+    public func leads(to listener: SocketAddress) -> Bool {
+        guard let ip, let bound = listener.ip else { return self == listener }
+        guard port == listener.port, ip.family == bound.family else { return false }
+        guard bound.isUnspecified else { return ip == bound || ip.isUnspecified && source?.ip == bound }
+        return ip.isLoopback || ip.isUnspecified || source?.ip == ip
+    }
+
+    /// The address from which the kernel would send to this one. Connecting a datagram socket sends nothing.
+    private var source: SocketAddress? {
+        let fd = socket(family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard fd >= 0 else { return nil }
+        defer { close(fd) }
+        var storage = sockaddr_storage()
+        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
+        guard withPointer({ mg_connect(fd, $0, $1) }) == 0, mg_getsockname(fd, &storage, &length) == 0 else { return nil }
+        return SocketAddress(storage)
+    }
+}
