@@ -19,7 +19,7 @@ struct SentinelRules {
         pool.sentinels.forEach(check)
         checkAgreement()
         checkSuccessors()
-        if reports.contains(where: { $0.lostPeerCount > 0 }) {
+        if reports.contains(where: { !$0.lostPeers.isEmpty }) {
             // A reset also forgets the replicas, and only a master that answers names them again.
             let reset = pool.outage == nil ? "; only if the peers are gone for good, run `SENTINEL RESET \(name)` at each sentinel, 30 s apart" : ""
             list.add(
@@ -60,7 +60,8 @@ struct SentinelRules {
     }
 
     private func checkQuorum() {
-        if !pool.topology.hasQuorum {
+        let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.quorum > $0.peers.count + 1 }
+        if !pool.topology.hasQuorum, !areTooFew {
             list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
         } else if pool.topology.failoverObstacle == .disarmed {
             list.add(
@@ -69,7 +70,7 @@ struct SentinelRules {
         } else if let obstacle = pool.topology.failoverObstacle {
             list.add(.noQuorum, .warning, obstacle.description, cure: "start the missing sentinels; \(Self.peerLoginCure)")
         } else {
-            guard let first = reports.first, reports.allSatisfy({ $0.quorum > $0.peers.count + 1 }) else { return }
+            guard let first = reports.first, areTooFew else { return }
             // More sentinels may run than know each other. With a lower quorum, each part would promote a replica by itself.
             list.add(
                 .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.peers.count + 1)",

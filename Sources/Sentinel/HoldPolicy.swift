@@ -1,5 +1,3 @@
-import Bytes
-
 /// Decides when commands may be sent to the master; ``MasterAgreement`` decides which server that is. Pure: it receives the time
 /// and returns actions.
 ///
@@ -64,7 +62,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
     private enum Master { case none, adopted, superseded }
     private enum Promotion {
         case none
-        case announced(by: Endpoint, at: Int, until: Int)
+        case announced(by: SentinelID, at: Int, until: Int)
     }
     private enum Succession {
         case none
@@ -89,7 +87,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
     /// Until when commands wait for an operator's failover.
     private var handoverEnd: Int?
     /// The allowance of each sentinel that has announced a promotion in vain. An honest one is believed although another one lies.
-    private var promotionAllowances: [Endpoint: HoldAllowance] = [:]
+    private var promotionAllowances: [SentinelID: HoldAllowance] = [:]
     /// The allowance for hellos. Anyone who may publish on a server can forge them, so they share one.
     private var successionAllowance = HoldAllowance()
 
@@ -179,7 +177,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
     /// Records that a sentinel is about to promote a replica.
     ///
     /// - Parameter limitMilliseconds: the longest hold; 0 for none.
-    package mutating func promotionAnnounced(by sentinel: Endpoint, limitMilliseconds: Int, now: Int) -> [Action] {
+    package mutating func promotionAnnounced(by sentinel: SentinelID, limitMilliseconds: Int, now: Int) -> [Action] {
         guard limitMilliseconds > 0, master != .none, case .none = promotion,
             promotionAllowances[sentinel]?.permits(milliseconds: limitMilliseconds, now: now) ?? true
         else { return [] }
@@ -188,7 +186,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
     }
 
     /// Records that a sentinel has aborted a failover. This concerns only a promotion that it has announced itself.
-    package mutating func promotionAborted(by sentinel: Endpoint, now: Int) -> [Action] {
+    package mutating func promotionAborted(by sentinel: SentinelID, now: Int) -> [Action] {
         guard case .announced(sentinel, _, _) = promotion else { return [] }
         return promotionEnds(.aborted, now)
     }

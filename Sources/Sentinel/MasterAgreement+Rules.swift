@@ -65,8 +65,6 @@ extension MasterAgreement {
         let answers = fresh(now)
         let claims = answers.compactMap(\.claim).filter { knows($0.endpoint) && isWithinReach($0.epoch) }
         guard let adopted else {
-            let awaited = (known.count + expectedCount) / 2 + 1
-            guard answers.count >= awaited || now - startedAt >= timing.startWaitMilliseconds else { return [] }
             return ordered(claims.map { atEpochOfMajority($0, claims) }, claims).filter { !isOutvoted($0, answers) }
         }
         let others = claims.filter { $0.endpoint != adopted.endpoint }
@@ -105,10 +103,12 @@ extension MasterAgreement {
     }
 
     /// Returns whether at least as many sentinels name another server in the same epoch. It may not be known yet: a liar that names no other
-    /// server of the group can delay that.
+    /// server of the group can delay that. Later epochs count too until a master is adopted, for the same reason.
     private func isOutvoted(_ claim: MasterClaim, _ answers: [Report]) -> Bool {
         var rivals: [Endpoint: Int] = [:]
-        for answer in answers { if let rival = answer.claim, rival.epoch == claim.epoch { rivals[rival.endpoint, default: 0] += 1 } }
+        for rival in answers.compactMap(\.claim) where rival.epoch == claim.epoch || adopted == nil && rival.epoch > claim.epoch {
+            rivals[rival.endpoint, default: 0] += 1
+        }
         let supporters = answers.count { $0.claim?.endpoint == claim.endpoint && $0.claim?.epoch ?? 0 >= claim.epoch }
         return rivals.contains { $0.key != claim.endpoint && $0.value >= supporters }
     }

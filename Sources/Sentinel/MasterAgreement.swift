@@ -19,8 +19,6 @@ import Bytes
 package struct MasterAgreement: Sendable {
     /// Waits and time limits, in milliseconds.
     package struct Timing: Sendable, Equatable {
-        /// How long the first decision waits for a majority of all known sentinels, including those that have not answered yet.
-        package var startWaitMilliseconds = 300
         /// How long a newly known sentinel may take to answer before its silence counts.
         package var answerMilliseconds = 1000
         /// Maximum age of a sentinel's last answer for it to count.
@@ -78,11 +76,9 @@ package struct MasterAgreement: Sendable {
     let startedAt: Int
     /// Answers to questions asked before this time don't count. A majority also gets time to answer from here on.
     var trustedFrom: Int
-    var known: Set<SentinelID> = []
+    package private(set) var known: Set<SentinelID> = []
     /// Since when each of them has been known.
     var knownSince: [SentinelID: Int] = [:]
-    /// Sentinels that others have mentioned and that have never answered yet.
-    var expectedCount = 0
     var reports: [SentinelID: Report] = [:]
     var servers = KnownServers()
     /// The ROLE queries to candidates.
@@ -108,8 +104,8 @@ package struct MasterAgreement: Sendable {
         trustedFrom = now
     }
 
-    /// Number of known sentinels that form a majority.
-    package var majority: Int { known.count / 2 + 1 }
+    /// Number of sentinels that form a majority; see ``Electorate``.
+    package private(set) var majority = 1
 
     package var freshnessMilliseconds: Int { timing.freshnessMilliseconds }
 
@@ -132,12 +128,11 @@ package struct MasterAgreement: Sendable {
 
     /// Sets the sentinels that count. The answers of all others are dropped.
     ///
-    /// - Parameter expected: number of further sentinels that others have mentioned and that have never answered. The first
-    ///   decision waits for them a while.
-    package mutating func sentinelsBecameKnown(_ sentinels: Set<SentinelID>, expected: Int = 0, now: Int) -> [Action] {
+    /// - Parameter majority: nil for more than half of `sentinels`.
+    package mutating func sentinelsBecameKnown(_ sentinels: Set<SentinelID>, majority: Int? = nil, now: Int) -> [Action] {
         known = sentinels
         knownSince = Dictionary(uniqueKeysWithValues: sentinels.map { ($0, knownSince[$0] ?? now) })
-        expectedCount = expected
+        self.majority = majority ?? sentinels.count / 2 + 1
         reports = reports.filter { sentinels.contains($0.key) }
         contradictions = contradictions.filter { sentinels.contains($0.key) }
         return decide(now)

@@ -16,7 +16,7 @@ package struct MasterClaim: Sendable, Hashable, CustomStringConvertible {
     package var description: String { "\(endpoint) (epoch \(epoch))" }
 }
 
-/// Identifies a known sentinel: by its run id once that is known, until then by its address.
+/// Identifies a known sentinel: by its own id, or by its process or address if it tells none.
 package struct SentinelID: Sendable, Hashable, Comparable, CustomStringConvertible {
     package let text: String
     package init(_ text: String) { self.text = text }

@@ -51,14 +51,14 @@ package struct SentinelEvent: Sendable, Hashable {
         return words.dropLast().joined(separator: " ") + " ***"
     }
 
-    /// The address of the master concerned as `host:port`, if the event has one; for a switch, that of the old master.
-    package var masterAddress: String? {
+    /// The address of the master concerned, if the event has one; for a switch, that of the old master.
+    package var masterAddress: Endpoint? {
         let words = details.split(separator: " ")
         if name == "+switch-master" {
-            return words.count >= 3 ? Endpoint(host: String(words[1]), port: UInt16(words[2]) ?? 0).description : nil
+            return words.count >= 3 ? Endpoint(host: String(words[1]), port: UInt16(words[2]) ?? 0) : nil
         }
         guard let at = words.firstIndex(of: "@"), at + 3 < words.count else { return nil }
-        return Endpoint(host: String(words[at + 2]), port: UInt16(words[at + 3]) ?? 0).description
+        return Endpoint(host: String(words[at + 2]), port: UInt16(words[at + 3]) ?? 0)
     }
 
     /// The replica that the event is about; nil if it is about something else.

@@ -4,9 +4,16 @@ import RESP
 ///
 ///     opened ──AUTH, MYID, queries──▶ asking ◀──▶ (at most one round in flight; another request to ask is remembered)
 package struct SentinelQuerySession: ~Copyable {
+    /// Each id is nil if the sentinel does not tell it.
+    package struct Identity: Sendable, Equatable {
+        /// The id by which its peers know it. It is kept in its file, so it outlasts a restart, and copies of that file share it.
+        package var runID: String?
+        package var processID: String?
+    }
+
     package enum Answer: Sendable, Equatable {
-        /// The sentinel's own run id.
-        case identified(runID: String)
+        /// Who the sentinel is. It comes once, before the first report.
+        case identified(Identity)
         case reported(masterName: String, SentinelReport)
         /// The sentinel refused us: wrong password or missing permission.
         case refused(String)
@@ -21,7 +28,7 @@ package struct SentinelQuerySession: ~Copyable {
     private enum Awaited: Equatable {
         case ignored
         case authentication
-        case runID
+        case runID, processID
         case master(String)
         case address, replicas, sentinels
         case failover
@@ -39,6 +46,8 @@ package struct SentinelQuerySession: ~Copyable {
     private var isAskingAgainDue = false
     /// Whether the sentinel has refused the last question about TILT mode.
     package private(set) var isTiltWithheld = false
+    /// Nil once it has been reported.
+    private var identity: Identity? = Identity()
     private var hasAskedForMasters = false
     /// Number of complete answers received. The masters take turns, so it identifies the master of the next one.
     private var answeredRounds = 0
@@ -54,7 +63,8 @@ package struct SentinelQuerySession: ~Copyable {
         if password != nil { awaited.append(.authentication) }
         CommandWriter.append("CLIENT", "SETNAME", "mastergate", to: &output)
         CommandWriter.append("SENTINEL", "MYID", to: &output)
-        awaited += [.ignored, .runID]
+        CommandWriter.append("INFO", "server", to: &output)
+        awaited += [.ignored, .runID, .processID]
         appendQuestions(to: &output)
         return output
     }
@@ -108,9 +118,10 @@ package struct SentinelQuerySession: ~Copyable {
             case .ignored: break
             case .authentication:
                 if case .error(let text) = reply { answers.append(.refused(ErrorText.withoutArguments(text))) }
-            case .runID:
-                if let runID = reply.text { answers.append(.identified(runID: runID)) }
-                if case .error(let text) = reply { answers.append(.refused(text)) }
+            case .runID: identity?.runID = reply.text
+            case .processID:
+                let line = reply.text?.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") }
+                identity?.processID = line.map { String($0.dropFirst("run_id:".count)) }
             case .failover:
                 if case .error(let text) = reply {
                     answers.append(.failoverAnswered(refusal: text))
@@ -138,6 +149,7 @@ package struct SentinelQuerySession: ~Copyable {
                     // A sentinel that refuses to answer has no vote, unlike one that does not know the master.
                     answers.append(.refused(text))
                 } else {
+                    if let identity = identity.take() { answers.append(.identified(identity)) }
                     answers.append(
                         .reported(
                             masterName: name,

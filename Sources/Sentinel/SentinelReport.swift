@@ -33,8 +33,10 @@ package struct SentinelReport: Sendable, Equatable {
     package var replicas: [ReplicaState] = []
     /// The other sentinels that this one knows.
     package var peers: [SentinelPeer] = []
-    /// How many of the peers it does not reach. They count all the same when a leader is elected.
-    package var lostPeerCount = 0
+    /// The peers that it does not reach. They count all the same when a leader is elected.
+    package var lostPeers: Set<SentinelID> = []
+    /// The run ids of the servers to which it is connected.
+    package var runIDs: [Endpoint: String] = [:]
     /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
     package var unansweredMilliseconds: [Endpoint: Int] = [:]
 
@@ -43,8 +45,8 @@ package struct SentinelReport: Sendable, Equatable {
         if SentinelQuorum(quorum).isDisarmed { return .disarmed }
         let known = peers.count + 1
         let needed = max(quorum, known / 2 + 1)
-        guard lostPeerCount > 0, known - lostPeerCount < needed else { return nil }
-        return .tooFewVotes(answering: known - lostPeerCount, known: known, needed: needed)
+        guard !lostPeers.isEmpty, known - lostPeers.count < needed else { return nil }
+        return .tooFewVotes(answering: known - lostPeers.count, known: known, needed: needed)
     }
 }
 
@@ -74,6 +76,7 @@ package struct ReplicaState: Sendable, Equatable {
 package struct SentinelPeer: Sendable, Hashable {
     package var endpoint: Endpoint
     package var runID: String
+    package var id: SentinelID { SentinelID(runID) }
 
     package init(endpoint: Endpoint, runID: String) {
         self.endpoint = endpoint
@@ -94,14 +97,14 @@ extension SentinelReport {
             claim = MasterClaim(Endpoint(host: host, port: port), epoch: epoch)
             monitored = Self.endpoint(fields)
             flags = Self.flags(fields)
-            noteUnansweredPing(fields)
+            noteServer(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }
         for fields in (replicas.elements ?? []).prefix(Self.replicasMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
-            noteUnansweredPing(fields)
+            noteServer(fields)
             self.replicas.append(
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
@@ -110,15 +113,19 @@ extension SentinelReport {
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
-            if Self.flags(fields).contains(where: { $0 == "s_down" || $0 == "disconnected" }) { lostPeerCount += 1 }
-            peers.append(SentinelPeer(endpoint: endpoint, runID: fields["runid"] ?? ""))
+            let peer = SentinelPeer(endpoint: endpoint, runID: fields["runid"] ?? "")
+            peers.append(peer)
+            if Self.isLost(fields) { lostPeers.insert(peer.id) }
         }
     }
 
-    private mutating func noteUnansweredPing(_ fields: [String: String]) {
-        guard let server = Self.endpoint(fields), let milliseconds = fields["last-ping-sent"].flatMap(Int.init), milliseconds > 0 else { return }
-        unansweredMilliseconds[server] = milliseconds
+    private mutating func noteServer(_ fields: [String: String]) {
+        guard let server = Self.endpoint(fields) else { return }
+        if let runID = fields["runid"], !runID.isEmpty, !Self.isLost(fields) { runIDs[server] = runID }
+        if let milliseconds = fields["last-ping-sent"].flatMap(Int.init), milliseconds > 0 { unansweredMilliseconds[server] = milliseconds }
     }
+
+    private static func isLost(_ fields: [String: String]) -> Bool { flags(fields).contains { $0 == "s_down" || $0 == "disconnected" } }
 
     private static func endpoint(_ fields: [String: String]) -> Endpoint? {
         guard let host = fields["ip"], isHost(host), let port = fields["port"].flatMap(UInt16.init), port > 0 else { return nil }

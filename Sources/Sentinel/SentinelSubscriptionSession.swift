@@ -12,12 +12,18 @@ package struct SentinelSubscriptionSession: ~Copyable {
 
     private var replies = ReplyStream(bytesMax: 1 << 20)
     private var confirmationsLeft = SentinelEvent.channels.count
+    /// How many replies come until that to SENTINEL MYID has.
+    private var greetingsLeft = 0
+    /// Whose events these are; nil if the sentinel does not tell. One address may lead to several sentinels.
+    package private(set) var runID: String?
 
     package init() {}
 
     /// Returns the first bytes to send on a new connection.
-    package func opened(user: [UInt8]?, password: [UInt8]?) -> [UInt8] {
+    package mutating func opened(user: [UInt8]?, password: [UInt8]?) -> [UInt8] {
         var output = SentinelCredentials.encode(user: user, password: password)
+        CommandWriter.append("SENTINEL", "MYID", to: &output)
+        greetingsLeft = password == nil ? 1 : 2
         CommandWriter.append((["SUBSCRIBE"] + SentinelEvent.channels).map { Array($0.utf8) }, to: &output)
         return output
     }
@@ -32,6 +38,10 @@ package struct SentinelSubscriptionSession: ~Copyable {
         replies.append(bytes)
         var notices: [Notice] = []
         while let reply = try replies.next() {
+            if exchange(&greetingsLeft, with: max(0, greetingsLeft - 1)) == 1 {
+                runID = reply.text
+                continue
+            }
             if case .error(let text) = reply { notices.append(.refused(ErrorText.withoutArguments(text))) }
             guard let parts = reply.elements, let kind = parts.first?.text else { continue }
             switch kind {

@@ -48,6 +48,7 @@ final class MasterWatch: PoolWatch {
     var noticing = NoticingTime()
     private(set) var sightings = MasterSightings()
     private(set) var prospects = PromotionProspects()
+    private var aliases = ServerAliases()
     var holdTime = HoldTime()
     /// Runs while the route that a reload has left open may be used, although this watch has not found its master yet.
     private var inheritance: LoopTimer?
@@ -58,7 +59,6 @@ final class MasterWatch: PoolWatch {
         name = masterName
         let settings = context.settings.sentinel
         var timing = MasterAgreement.Timing()
-        timing.startWaitMilliseconds = settings.startWaitMilliseconds
         timing.answerMilliseconds = settings.connectTimeoutMilliseconds
         timing.freshnessMilliseconds = max(settings.silenceTimeoutMilliseconds, 2 * settings.pollIntervalMilliseconds)
         timing.probeTimeoutMilliseconds = context.settings.redis.probeTimeoutMilliseconds
@@ -118,26 +118,27 @@ final class MasterWatch: PoolWatch {
     // MARK: What the sentinels say
 
     /// Handles a sentinel's event about this master or about the sentinel itself.
-    func eventReceived(_ event: SentinelEvent, from sentinel: SocketAddress) {
+    func eventReceived(_ event: SentinelEvent, from sentinel: SentinelID, at address: Endpoint) {
         let text = "\(event.name) \(event.details)"
-        let master = topology.master?.endpoint.description
+        let master = topology.master?.endpoint
+        let subject = event.masterAddress.map { aliases[$0] }
         // A sentinel that learned late of an earlier failover reports it with that failover's master.
-        let isNews = master == nil || event.masterAddress == nil || event.masterAddress == master
+        let isNews = master == nil || subject == nil || subject == master
         if event.masterName == name, event.isSignOfTrouble, isNews {
-            failovers.noteTrouble(text, from: "sentinel \(sentinel)", master: master)
+            failovers.noteTrouble(text, from: "sentinel \(address)", master: master?.description)
         } else {
-            failovers.note(text, from: "sentinel \(sentinel)")
+            failovers.note(text, from: "sentinel \(address)")
         }
         guard event.masterName == name else { return }
         switch PromotionHint(event) {
         case .begins:
-            guard event.masterAddress == master else { return }
+            guard subject == master else { return }
             let limit = context.settings.failover.earlyHoldMilliseconds
-            apply(policy.promotionAnnounced(by: sentinel.endpoint, limitMilliseconds: limit, now: now))
+            apply(policy.promotionAnnounced(by: sentinel, limitMilliseconds: limit, now: now))
         case .isUnderWay(let replica):
-            if event.masterAddress == master, agreement.knows(replica) { prepareLinks(to: replica) }
+            if subject == master, agreement.knows(aliases[replica]) { prepareLinks(to: aliases[replica]) }
         case .isGivenUp:
-            apply(policy.promotionAborted(by: sentinel.endpoint, now: now))
+            apply(policy.promotionAborted(by: sentinel, now: now))
             planned?.aborted()
         case nil: break
         }
@@ -157,14 +158,18 @@ final class MasterWatch: PoolWatch {
         apply(policy.successorClaimed(limitMilliseconds: context.settings.failover.earlyHoldMilliseconds, now: now))
     }
 
-    func sentinelsBecameKnown(_ sentinels: Set<SentinelID>, expected: Int) {
+    func sentinelsBecameKnown(_ sentinels: Set<SentinelID>, majority: Int) {
+        aliases.keep(sentinels)
         noticing.keep(sentinels)
         sightings.keep(sentinels)
-        follow(agreement.sentinelsBecameKnown(sentinels, expected: expected, now: now))
+        follow(agreement.sentinelsBecameKnown(sentinels, majority: majority, now: now))
         publishIfChanged()
     }
 
-    func sentinelReported(_ sentinel: SentinelID, _ report: SentinelReport, askedAt: Int) {
+    func sentinelReported(_ sentinel: SentinelID, _ told: SentinelReport, askedAt: Int) {
+        let report = aliases.unify(told, by: sentinel, majority: agreement.majority) { [agreement, context] spelling, other in
+            !agreement.knows(spelling) && (agreement.knows(other) || context.isName(spelling, of: other))
+        }
         prospects.forget(before: askedAt - agreement.freshnessMilliseconds)
         prospects.reported(report, by: sentinel, askedAt: askedAt)
         follow(agreement.sentinelReported(sentinel, report.claim, replicas: report.replicas.map(\.endpoint), askedAt: askedAt, now: now))
@@ -175,7 +180,9 @@ final class MasterWatch: PoolWatch {
             if let master = topology.master { hellos.follow(master.endpoint, replicas) }
         }
         sightings.reported(report, by: sentinel, askedAt: askedAt)
-        if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.majority) { monitor?.observer.calledDown() }
+        if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.knownCount / 2 + 1) {
+            monitor?.observer.calledDown()
+        }
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()
@@ -313,12 +320,13 @@ final class MasterWatch: PoolWatch {
                 failovers.noteTrouble("a majority names another master", master: claim.endpoint.description)
                 context.log.warning("master superseded", metadata: ["master": "\(name)", "old": "\(claim)"])
             // Sentinels that don't monitor this master have no vote, and are reported separately.
-            case .quorumLost(_, known: 0): break
-            case .quorumLost(let answering, let known):
+            case .quorumLost where sentinels.monitors(of: name).isEmpty: break
+            case .quorumLost(let answering, _):
                 context.log.error(
                     "no majority of sentinels answers",
                     metadata: [
-                        "master": "\(name)", "answering": "\(answering)", "known": "\(known)",
+                        "master": "\(name)", "answering": "\(answering)", "known": "\(sentinels.monitors(of: name).count)",
+                        "needed": "\(agreement.majority)",
                         "policy": "\(context.refusesWithoutMajority ? "refuse" : "serve")",
                     ])
             case .quorumReached(let answering, let known):
@@ -409,6 +417,7 @@ final class MasterWatch: PoolWatch {
         topology.majority = agreement.majority
         topology.sentinels = sentinels.states(masterName: name).map { state in
             var state = state
+            state.claim = state.claim.map { aliases[$0] }
             state.isContradicting = agreement.isContradicted(by: state.id)
             return state
         }

@@ -60,6 +60,9 @@ package final class NameLookups {
     /// Puts `address` first while the name leads to it; nil restores the resolver's order.
     func prefer(_ address: SocketAddress?, for endpoint: Endpoint) { if remembered[endpoint] != nil { preferred[endpoint] = address } }
 
+    /// Returns the result of the last successful lookup.
+    func lastAddresses(of endpoint: Endpoint) -> [SocketAddress] { remembered[endpoint]?.addresses ?? [] }
+
     /// Returns whether the addresses of `endpoint` are only remembered, because its last lookup has failed.
     func isFailing(_ endpoint: Endpoint) -> Bool { remembered[endpoint]?.isFailing == true }
 

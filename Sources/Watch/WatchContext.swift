@@ -118,6 +118,13 @@ package final class WatchContext {
     /// See ``NameLookups/isFailing(_:)``.
     func isLookupFailing(_ endpoint: Endpoint) -> Bool { lookups.isFailing(settings.redis.addressMap[endpoint]) }
 
+    /// Returns whether `name` has led to `address` when it was last resolved, and has it resolved for the next call.
+    func isName(_ name: Endpoint, of address: Endpoint) -> Bool {
+        guard name.address == nil, address.address != nil else { return false }
+        lookups.resolve(name, isUrgent: false, timeoutMilliseconds: settings.sentinel.resolveTimeoutMilliseconds) { _ in }
+        return lookups.lastAddresses(of: name).contains { $0.endpoint == address }
+    }
+
     /// Returns `endpoint` for a message about a failed connection, with the address that was tried in its place.
     func tried(_ endpoint: Endpoint) -> String {
         let place = settings.redis.addressMap[endpoint]

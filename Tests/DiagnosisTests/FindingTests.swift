@@ -89,7 +89,7 @@ import Testing
     @Test("while the master is dead, the sentinels are not told to forget its replicas") func reset() throws {
         var scene = try Scene(.sentinels)
         scene.killMaster()
-        scene.changeReports { $0.lostPeerCount = 2 }
+        scene.changeReports { $0.lostPeers = [.init("a"), .init("b")] }
         scene.pool.topology.failoverObstacle = scene.reports[0]?.failoverObstacle
         #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "dead-sentinels"])
         #expect(scene.findings.filter { "\($0.problem) \($0.cure)".contains("RESET") } == [])

@@ -106,7 +106,8 @@ def test_misconfigured_sentinel(cell):
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
         clinic.sees("no-quorum", "warning", cure="start more sentinels")
-        expect_equal(clinic.doctor().returncode, 1, "the exit status")
+        # The running instance serves on, but a new one would not believe this sentinel.
+        expect_equal(clinic.doctor().returncode, 2, "the exit status")
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
         clinic.sees_no("no-quorum")
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "auth-pass", "")

@@ -171,7 +171,7 @@ import Testing
 
     @Test("an event names the master concerned; a switch names the old one")
     func masters() {
-        func master(_ channel: String, _ payload: String) -> String? { SentinelEvent(channel: channel, payload: payload).masterAddress }
+        func master(_ channel: String, _ payload: String) -> String? { SentinelEvent(channel: channel, payload: payload).masterAddress?.description }
         #expect(master("+switch-master", "mymaster 127.0.0.1 6379 127.0.0.1 6380") == "127.0.0.1:6379")
         #expect(master("+switch-master", "mymaster 127.0.0.1") == nil)
         #expect(master("+promoted-slave", "slave 127.0.0.1:6380 127.0.0.1 6380 @ mymaster 127.0.0.1 6379") == "127.0.0.1:6379")

@@ -33,10 +33,10 @@ private final class Driven {
 
     static let limit = 4000
     func announced(by sentinel: String = "s1", limit: Int = limit) -> [HoldPolicy.Action] {
-        policy.promotionAnnounced(by: Endpoint(host: sentinel, port: 26379), limitMilliseconds: limit, now: now)
+        policy.promotionAnnounced(by: SentinelID(sentinel), limitMilliseconds: limit, now: now)
     }
     func aborted(by sentinel: String = "s1") -> [HoldPolicy.Action] {
-        policy.promotionAborted(by: Endpoint(host: sentinel, port: 26379), now: now)
+        policy.promotionAborted(by: SentinelID(sentinel), now: now)
     }
     func claimed(limit: Int = limit) -> [HoldPolicy.Action] {
         isHelloPending = true

@@ -235,22 +235,4 @@ import Testing
         #expect(!watched.agreement.knows(new))
         #expect(watched.agreement.knows(truth.endpoint))
     }
-
-    @Test("a sentinel mentioned by others is accepted only if a majority of the accepted ones names it")
-    func endorsement() {
-        let members = Set((1...3).map { SentinelID("s\($0)") })
-        let peer = SentinelPeer(endpoint: Endpoint(host: "s4", port: 26379), runID: "4")
-        var endorsements = PeerEndorsements()
-        endorsements.record([peer], by: SentinelID("s1"))
-        endorsements.record([peer], by: SentinelID("s9"))
-        #expect(!endorsements.isEndorsed(peer, by: members))
-        endorsements.record([peer], by: SentinelID("s2"))
-        #expect(endorsements.isEndorsed(peer, by: members))
-        #expect(endorsements.isEndorsed(peer, by: [SentinelID("s1")]))
-        endorsements.record([SentinelPeer(endpoint: peer.endpoint, runID: "5")], by: SentinelID("s2"))
-        #expect(!endorsements.isEndorsed(peer, by: members))
-        endorsements.record([peer], by: SentinelID("s2"))
-        endorsements.forgetOthers(than: [SentinelID("s2")])
-        #expect(!endorsements.isEndorsed(peer, by: members))
-    }
 }

@@ -23,13 +23,12 @@ import Testing
         #expect(watched.reports("s1", first) == [.quorumReached(answering: 3, known: 5), .probe(first)])
     }
 
-    @Test("sentinels that were mentioned but have never answered are waited for, and then ignored")
-    func expected() {
-        var watched = Watched(1)
-        _ = watched.agreement.sentinelsBecameKnown([SentinelID("s1")], expected: 2, now: 0)
-        #expect(watched.reports("s1", first) == [.quorumReached(answering: 1, known: 1)])
-        #expect(watched.passes(299).isEmpty)
-        #expect(watched.passes(1) == [.probe(first)])
+    @Test("a sentinel that names a replica of the others as its master is not believed against one of them")
+    func loneSentinel() {
+        var watched = Watched()
+        _ = watched.reports("s1", claim("b", 0), replicas: [])
+        #expect(watched.reports("s2", first) == [.quorumReached(answering: 2, known: 3)])
+        #expect(watched.reports("s3", first) == [.probe(first)])
     }
 
     @Test("the highest epoch wins from the start, even if only one sentinel reports it")

@@ -94,4 +94,12 @@ import Testing
         let covered = try #require(progress.usable(lagMax: 0).first?.coveredUntil)
         #expect(covered > 0 && covered <= 60_000)
     }
+
+    @Test("without the master's offset, no replica has a write or is within a lag") func unknownOffset() throws {
+        var progress = ReplicaProgress()
+        progress.masterAnswered(try #require(ReplicationReport("role:master\r\nmaster_replid:a\r\n")), askedAt: 100)
+        progress.replicaAnswered(one, try #require(replica(50)))
+        #expect(progress.usable().map(\.coveredUntil) == [0])
+        #expect(progress.usable(lagMax: 1000).isEmpty && progress.usable(bytesMax: 1000).isEmpty)
+    }
 }

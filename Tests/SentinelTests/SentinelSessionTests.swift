@@ -7,6 +7,7 @@ import Testing
 /// Replies of redis-sentinel 7.0.15, captured from a running one.
 enum Captured {
     static let runID = "c57bb053f506a50147fa48b3f853bda28671cd84"
+    static let identity = bulk(runID) + bulk("# Server\r\nrun_id:process\r\n")
     static func master(_ epoch: String = "3", flags: String = "master") -> String {
         list(
             "name", "mymaster", "ip", "127.0.0.1", "port", "17379", "runid", "5866b54aac400db0690f8ec264e55ae4c5c3715c", "flags", flags,
@@ -33,7 +34,11 @@ enum Captured {
         flags: ["master"], quorum: 2, downAfterMilliseconds: 3000,
         reachedAgoMilliseconds: 977,
         replicas: [ReplicaState(endpoint: Endpoint(host: "127.0.0.1", port: 17380), flags: ["slave"], isLinkUp: true, offset: 3290)],
-        peers: [SentinelPeer(endpoint: Endpoint(host: "127.0.0.1", port: 17382), runID: "afb75d8d12881fdcfd8472aa7d9d81776c4a9673")])
+        peers: [SentinelPeer(endpoint: Endpoint(host: "127.0.0.1", port: 17382), runID: "afb75d8d12881fdcfd8472aa7d9d81776c4a9673")],
+        runIDs: [
+            Endpoint(host: "127.0.0.1", port: 17379): "5866b54aac400db0690f8ec264e55ae4c5c3715c",
+            Endpoint(host: "127.0.0.1", port: 17380): "fa7c43300e79efad4882832c98124d19e03940e5",
+        ])
 }
 
 @Suite("A sentinel's report") struct SentinelReportTests {
@@ -88,7 +93,8 @@ enum Captured {
     private let questions =
         CommandWriter.encode("SENTINEL", "MASTER", "mymaster") + CommandWriter.encode("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
         + CommandWriter.encode("SENTINEL", "REPLICAS", "mymaster") + CommandWriter.encode("SENTINEL", "SENTINELS", "mymaster")
-    private let greeting = CommandWriter.encode("CLIENT", "SETNAME", "mastergate") + CommandWriter.encode("SENTINEL", "MYID")
+    private let greeting =
+        CommandWriter.encode("CLIENT", "SETNAME", "mastergate") + CommandWriter.encode("SENTINEL", "MYID") + CommandWriter.encode("INFO", "server")
 
     private func answers(_ session: inout SentinelQuerySession, _ wire: String, piece: Int = .max) throws -> (
         answers: [SentinelQuerySession.Answer], output: [UInt8]
@@ -108,7 +114,7 @@ enum Captured {
         var session = SentinelQuerySession(masterNames: ["mymaster"])
         _ = session.opened(user: nil, password: nil)
         let refusal = "-NOAUTH Authentication required.\r\n"
-        let told = try answers(&session, String(repeating: refusal, count: 6)).answers
+        let told = try answers(&session, String(repeating: refusal, count: 7)).answers
         #expect(!told.isEmpty)
         for answer in told { #expect(answer == .refused("NOAUTH Authentication required.")) }
     }
@@ -129,8 +135,9 @@ enum Captured {
         _ = session.opened(user: nil, password: bytes("p"))
         let isAsking = session.isAsking
         #expect(isAsking)
-        let told = try answers(&session, "+OK\r\n+OK\r\n" + bulk(Captured.runID) + Captured.round, piece: piece)
-        #expect(told.answers == [.identified(runID: Captured.runID), .reported(masterName: "mymaster", Captured.report)])
+        let told = try answers(&session, "+OK\r\n+OK\r\n" + Captured.identity + Captured.round, piece: piece)
+        #expect(
+            told.answers == [.identified(.init(runID: Captured.runID, processID: "process")), .reported(masterName: "mymaster", Captured.report)])
         #expect(told.output.isEmpty)
         let isStillAsking = session.isAsking
         #expect(!isStillAsking)
@@ -142,7 +149,7 @@ enum Captured {
         _ = session.opened(user: nil, password: nil)
         #expect(session.ask().isEmpty)
         #expect(session.ask().isEmpty)
-        #expect(try answers(&session, "+OK\r\n" + bulk(Captured.runID) + Captured.round).output == questions)
+        #expect(try answers(&session, "+OK\r\n" + Captured.identity + Captured.round).output == questions)
         let isAsking = session.isAsking
         #expect(isAsking)
         let second = try answers(&session, Captured.round)
@@ -156,7 +163,7 @@ enum Captured {
         var session = SentinelQuerySession(masterNames: ["mymaster", "other"])
         _ = session.opened(user: nil, password: nil)
         let unknown = Captured.noSuchMaster + "*-1\r\n" + Captured.noSuchMaster + Captured.noSuchMaster
-        let told = try answers(&session, "+OK\r\n" + bulk(Captured.runID) + Captured.round + unknown)
+        let told = try answers(&session, "+OK\r\n" + Captured.identity + Captured.round + unknown)
         #expect(told.answers.dropFirst() == [.reported(masterName: "mymaster", Captured.report), .reported(masterName: "other", .notMonitoring)])
         // The list of masters that it does monitor is requested once.
         #expect(told.output == CommandWriter.encode("SENTINEL", "MASTERS"))
@@ -172,7 +179,7 @@ enum Captured {
         _ = session.opened(user: nil, password: bytes("p"))
         let wrong = "WRONGPASS invalid username-password pair or user is disabled."
         #expect(
-            try answers(&session, "-\(wrong)\r\n-NOAUTH Authentication required.\r\n-NOAUTH Authentication required.\r\n").answers == [
+            try answers(&session, "-\(wrong)\r\n" + String(repeating: "-NOAUTH Authentication required.\r\n", count: 7)).answers == [
                 .refused(wrong), .refused("NOAUTH Authentication required."),
             ])
     }
@@ -194,13 +201,16 @@ enum Captured {
     func subscription() throws {
         var session = SentinelSubscriptionSession()
         let opening = session.opened(user: nil, password: bytes("p"))
-        var expected = CommandWriter.encode("AUTH", "p")
+        var expected = CommandWriter.encode("AUTH", "p") + CommandWriter.encode("SENTINEL", "MYID")
         CommandWriter.append((["SUBSCRIBE"] + SentinelEvent.channels).map { bytes($0) }, to: &expected)
         #expect(opening == expected)
         #expect(Set(SentinelEvent.channels).count == SentinelEvent.channels.count)
-        #expect(try bytes("+OK\r\n" + confirmations(SentinelEvent.channels.count - 1)).withUnsafeBytes { try session.received($0) }.isEmpty)
+        #expect(
+            try bytes("+OK\r\n" + bulk("id") + confirmations(SentinelEvent.channels.count - 1)).withUnsafeBytes { try session.received($0) }.isEmpty)
         let last = "*3\r\n" + bulk("subscribe") + bulk(SentinelEvent.channels.last ?? "") + ":\(SentinelEvent.channels.count)\r\n"
         #expect(try bytes(last).withUnsafeBytes { try session.received($0) } == [.subscribed])
+        let runID = session.runID
+        #expect(runID == "id")
     }
 
     @Test("events are reported whole even if they arrive byte by byte, and a PONG is not an event")

@@ -10,40 +10,6 @@ import Testing
 
 /// One situation each, with the real proxy on the virtual clock.
 @Suite("The real proxy in single situations") struct FailoverTests {
-    /// A proxy that serves, and a client whose first write has run.
-    private struct Scene {
-        let world: World
-        let proxy: VirtualProxy
-        let watchJudge: WatchJudge
-        let client: ModelClient
-
-        init(_ world: World) throws {
-            self.world = world
-            proxy = try world.startProxy()
-            watchJudge = WatchJudge(world, proxy)
-            client = world.client(of: proxy)
-            try #require(write(within: 1000) === world.servers[0], "\(world.lastEvents)")
-            // The watch learns the replicas.
-            world.timeline.run(for: 1000)
-        }
-
-        /// Writes, and returns the master that has run the write in time.
-        func write(within milliseconds: Int) -> ModelRedis? {
-            let value = client.write()
-            _ = world.timeline.run(atMost: milliseconds) { client.unansweredCount == 0 }
-            return world.servers.first { $0.isMaster && $0.data.lists["list"]?.contains(value) == true }
-        }
-    }
-
-    private func play(_ prepare: (World) -> Void = { _ in }, _ body: (Scene) throws -> Void) throws {
-        try World.run { world in
-            prepare(world)
-            let scene = try Scene(world)
-            try body(scene)
-            #expect(scene.watchJudge.violations + world.judge.verdict(on: world.clients) == [], "\(world.lastEvents)")
-        }
-    }
-
     @Test("a write waits for the successor of a killed master, which is served before its leader says +switch-master") func killedMaster() throws {
         try play { scene in
             scene.world.servers[0].crash()
@@ -124,27 +90,34 @@ import Testing
         }
     }
 
-    enum Seed: CaseIterable { case nameOfAll, nameWithTwoAddresses, service }
+    @Test("SCRIPT KILL reaches a busy master after a stall, and after a reload", arguments: [false, true]) func busyMaster(reloads: Bool) throws {
+        try play { scene in
+            scene.world.servers[0].busyUntil = .max
+            scene.watchJudge.stall(scene.proxy.threads, for: 500)
+            if reloads { scene.replaceWatch() }
+            scene.world.timeline.run(for: 2500)
+            scene.client.killScript()
+            #expect(scene.write(within: 20) === scene.world.servers[0], "\(scene.world.lastEvents)")
+        }
+    }
 
-    @Test("one configured address is enough to follow a master that moves to another machine", arguments: Seed.allCases)
-    func oneSeed(seed: Seed) throws {
-        try play { world in
-            world.flags["sentinel"] = "seed:26379"
-            switch seed {
-            case .nameOfAll: for sentinel in world.sentinels { sentinel.host.names.append("seed") }
-            case .nameWithTwoAddresses:
-                world.sentinels[0].host.names.append("seed")
-                world.sentinels[0].host.addresses += ModelHost("", addresses: ["fd00::1"]).addresses
-            case .service:
-                let service = ModelHost("service", addresses: ["10.96.0.1"], names: ["seed"])
-                world.network.hosts.append(service)
-                world.network.services[SocketAddress(service.addresses[0], port: 26379)] = world.sentinels
-            }
-        } _: { scene in
-            scene.world.servers[0].host.addresses = ModelHost("", addresses: ["10.0.4.1"]).addresses
-            scene.world.timeline.run(for: World.downAfterMilliseconds + 1000)
-            let master = try #require(scene.write(within: 10))
-            #expect(master === scene.world.rightMaster && master !== scene.world.servers[0])
+    @Test("no hold outlasts the watch that had its reason") func holdOfFormerWatch() throws {
+        try play { scene in
+            scene.proxy.operate { $0.holdForFailover(ModelSentinel.masterName, isHeld: true) { _ in } }
+            #expect(scene.proxy.holds == [.handover])
+            scene.replaceWatch()
+            #expect(scene.write(within: 100) === scene.world.servers[0])
+        }
+    }
+
+    @Test("a master that tells no offset is moved only by force", arguments: [false, true]) func noOffset(isForced: Bool) throws {
+        try play { scene in
+            scene.world.servers[0].tellsOffset = false
+            var refusal = ""
+            scene.proxy.operate { $0.planFailover($0.pools.all[0], isForced: isForced) { if case .failed(let words) = $0 { refusal = words } } }
+            scene.world.timeline.run(for: 2000)
+            #expect(refusal.contains("tells no replication offset") != isForced, "\(refusal)")
+            #expect(scene.write(within: 10) === scene.world.servers[isForced ? 1 : 0])
         }
     }
 }

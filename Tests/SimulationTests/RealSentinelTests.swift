@@ -52,7 +52,7 @@ import Testing
         return (0..<3).map { index in
             // Whether a sentinel sees a change of role before it hears of the failover depends on the phase of its INFO.
             let told = events[index].filter { !$0.name.hasSuffix("role-change") }
-            return [summary(before[index])] + told.map { "\($0.name) \(role($0.replica?.description)) of \(role($0.masterAddress))" } + [
+            return [summary(before[index])] + told.map { "\($0.name) \(role($0.replica?.description)) of \(role($0.masterAddress?.description))" } + [
                 summary(after[index])
             ]
         }

@@ -71,6 +71,7 @@ import Testing
         "each part of the rescue is needed",
         arguments: [(Weakness.noRescue, Fault.stalePromotion), (.noRescue, .oldSnapshot), (.noFence, .oldSnapshot)])
     func weakened(weakness: Weakness, fault: Fault) throws {
-        #expect(try Self.seeds.contains { try play(fault, seed: $0, with: weakness)?.contains("lost") == true })
+        // Without the fence, only a replica that is quicker than the failover loses the writes.
+        #expect(try (0..<20).contains { try play(fault, seed: $0, with: weakness)?.contains("lost") == true })
     }
 }

@@ -11,6 +11,7 @@ import Testing
 
     @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {
         var faults: Set<Storm.Fault> = []
+        var seedings: Set<Seeding> = []
         var outcomes: Set<String> = []
         for seed in Self.seeds {
             try World.run(seed: seed) { world in
@@ -19,11 +20,13 @@ import Testing
                 if !violations.isEmpty { Issue.record("STORM_SEED=\(seed): \(violations.prefix(3).joined(separator: "; "))") }
                 if Self.seeds.count == 1 { print(world.timeline.trace.joined(separator: "\n")) }
                 faults.formUnion(storm.faults)
+                seedings.insert(storm.seeding)
                 outcomes.formUnion(storm.occurrences)
             }
         }
         guard Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))
+        #expect(seedings == Set(Seeding.allCases))
         let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]
         let decisions = ["higher epoch", "lower epoch", "suspension", "unconfirmed", "promotion", "succession", "handover", "pause"]
         #expect(Set(replies + decisions).subtracting(outcomes) == [])

@@ -41,7 +41,7 @@ package struct PoolInspector {
         let name = pool.settings.masterName
         let resolved = sentinels.monitors(of: name).map {
             PoolEvidence.Witness(
-                address: "\($0.address.endpoint)", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt,
+                address: "\(sentinels.address(of: $0))", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt,
                 trouble: sentinels.trouble(of: $0))
         }
         let unresolved = sentinels.unresolvedSeeds.map {

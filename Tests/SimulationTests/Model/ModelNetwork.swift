@@ -47,13 +47,15 @@ final class ModelNetwork {
     private(set) var sentinels: [ModelSentinel] = []
     /// Addresses that pass each connection to one of several listeners, as a Kubernetes Service does.
     var services: [SocketAddress: [any ModelListener]] = [:]
+    /// What names lead to before the addresses of their hosts.
+    var firstAddresses: [String: [IPAddress]] = [:]
     private var ends: [WireEnd] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
 
     func addresses(of name: String) -> [IPAddress] {
         if let address = IPAddress(name) { return [address] }
-        return hosts.filter { $0.names.contains(name) }.flatMap(\.addresses)
+        return firstAddresses[name, default: []] + hosts.filter { $0.names.contains(name) }.flatMap(\.addresses)
     }
 
     /// Returns the server that would answer at `endpoint` now. Servers and sentinels of the model need no bytes between them.

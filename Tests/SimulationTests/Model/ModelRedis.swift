@@ -35,6 +35,12 @@ final class ModelRedis: ModelListener {
     /// CLIENT PAUSE, which makes replicas wait too.
     var pausedUntil = 0
     var writesPausedUntil = 0
+    /// The end of a script that has run past its time limit.
+    var busyUntil = 0
+    /// Some compatible servers keep no offset as a master.
+    var tellsOffset = true
+    /// The reply to CLUSTER NODES; nil outside of a cluster.
+    var clusterNodes: (() -> String)?
     /// Subcommands of CLIENT that the ACL forbids.
     var forbidden: Set<String> = []
     /// Called for each write of a client.
@@ -61,6 +67,7 @@ final class ModelRedis: ModelListener {
     var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
     var isMaster: Bool { master == nil }
     var isPaused: Bool { timeline.now < pausedUntil }
+    var isBusy: Bool { timeline.now < busyUntil }
     var isLoading: Bool { timeline.now < loadsUntil }
     var replicas: [ModelRedis] { network.servers.filter { $0.source === self && $0.sourceRunID == runID } }
     var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
@@ -88,6 +95,7 @@ final class ModelRedis: ModelListener {
         data = snapshot ?? Dataset()
         loadsUntil = timeline.now + milliseconds
         pausedUntil = 0
+        busyUntil = 0
         writesPausedUntil = 0
         boot()
     }
@@ -97,6 +105,7 @@ final class ModelRedis: ModelListener {
         guard endpoint != master else { return }
         timeline.note("\(host.label) follows \(endpoint.map { "\($0)" } ?? "no one")")
         master = endpoint
+        busyUntil = 0
         dropLink()
         syncBeganAt = nil
         if endpoint == nil { beginHistory() }

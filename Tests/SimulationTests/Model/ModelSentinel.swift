@@ -14,7 +14,12 @@ final class ModelSentinel: ModelListener {
     let host: ModelHost
     let port: UInt16 = 26379
     let network: ModelNetwork
-    let runID: String
+    var runID: String
+    private(set) var processID = ""
+    /// Only sentinels with the same number know each other.
+    var installation = 0
+    /// Whether it gives its clients the names of servers, as with `announce-hostnames`.
+    var announcesNames = false
     let quorum: Int
     let downAfterMilliseconds: Int
     private(set) var process: ModelProcess
@@ -49,12 +54,13 @@ final class ModelSentinel: ModelListener {
 
     private var timeline: Timeline { network.timeline }
     var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
-    var peers: [ModelSentinel] { network.sentinels.filter { $0 !== self } }
+    var peers: [ModelSentinel] { network.sentinels.filter { $0.runID != runID && $0.installation == installation } }
     /// The leader names the promoted replica before it switches to it.
     var namedMaster: Endpoint { failover?.promoted ?? master }
     var claim: MasterClaim { lie ?? MasterClaim(namedMaster, epoch: UInt64(configEpoch)) }
 
     func server(at endpoint: Endpoint) -> ModelRedis? { network.server(at: endpoint, from: host) }
+    func spelling(of endpoint: Endpoint) -> String { (announcesNames ? server(at: endpoint)?.host.label : nil) ?? endpoint.host }
     func reaches(_ peer: ModelSentinel) -> Bool { peer.process.isRunning && peer.host.side == host.side }
     func isDown(_ server: Endpoint) -> Bool { down.contains(server) }
     func silence(of server: Endpoint) -> Int { timeline.now - answeredAt[server, default: timeline.now] }
@@ -129,6 +135,7 @@ final class ModelSentinel: ModelListener {
     }
 
     private func boot() {
+        processID = timeline.newID()
         process.after(timeline.random.number(0...99)) { [unowned self] in
             process.every(100) { [unowned self] in tick() }
             process.every(Self.helloMilliseconds) { [unowned self] in sendHello() }

@@ -5,6 +5,8 @@ import RESP
 struct RedisCommands {
     private static let loading = ReplyValue.error("LOADING Redis is loading the dataset in memory")
     private static let readOnly = ReplyValue.error("READONLY You can't write against a read only replica.")
+    private static let busy = ReplyValue.error("BUSY Redis is busy running a script.")
+    private static let allowedWhileBusy: Set = ["SCRIPT", "HELLO", "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"]
     private static let writes: Set = ["RPUSH", "SET", "PEXPIRE", "PEXPIREAT", "ZADD", "ZREM", "ZREMRANGEBYSCORE"]
 
     let server: ModelRedis
@@ -14,18 +16,19 @@ struct RedisCommands {
         let name = words[0].uppercased()
         guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
         if name == "SUBSCRIBE" { return connection.subscribe(to: words.dropFirst()) }
+        let read = { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
+            if name == "ROLE" { server.roleWasRead(isMaster, now) }
+        }
         if let refusal = refusal(of: name) {
             connection.hasTransactionFailed = connection.transaction != nil
-            return connection.send(refusal)
+            return connection.send(refusal, read: read)
         }
         if connection.transaction != nil, name != "EXEC", name != "DISCARD" {
             connection.transaction?.append(words)
             return connection.send(.simpleString("QUEUED"))
         }
         if name == "WAIT", server.isMaster { return awaitReplicas(count: Int(words[1]) ?? 0, milliseconds: Int(words[2]) ?? 0) }
-        connection.send(run(words)) { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
-            if name == "ROLE" { server.roleWasRead(isMaster, now) }
-        }
+        connection.send(run(words), read: read)
     }
 
     private func isPostponed(_ name: String) -> Bool {
@@ -34,6 +37,7 @@ struct RedisCommands {
     }
 
     private func refusal(of name: String) -> ReplyValue? {
+        if server.isBusy, !Self.allowedWhileBusy.contains(name) { return Self.busy }
         let isWrite = Self.writes.contains(name)
         if isWrite, !server.isMaster { return Self.readOnly }
         return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT"].contains(name)) ? Self.loading : nil
@@ -116,8 +120,11 @@ struct RedisCommands {
         case "ZADD", "ZREM", "ZREMRANGEBYSCORE": return .integer(0)
         case "CLIENT": return runOnClients(words.map { $0.uppercased() })
         case "HELLO":
-            return .array([.bulk("server"), .bulk("redis"), .bulk("version"), .bulk("7.0.15"), .bulk("id"), .integer(Int64(connection.id))])
+            let fields = ["server", "redis", "version", "7.0.15", "role", server.isMaster ? "master" : "replica", "id"]
+            return .array(fields.map(ReplyValue.bulk) + [.integer(Int64(connection.id))])
         case "WAIT": return .error("ERR WAIT cannot be used with replica instances.")
+        case "SCRIPT": server.busyUntil = 0
+        case "CLUSTER": return server.clusterNodes.map { .bulk($0()) } ?? .error("ERR This instance has cluster support disabled")
         case "SELECT": break
         default: return .error("ERR unknown command '\(words[0])'")
         }
@@ -146,6 +153,7 @@ struct RedisCommands {
     private var role: ReplyValue {
         let offset = ReplyValue.integer(Int64(server.data.offset))
         guard let master = server.master else {
+            guard server.tellsOffset else { return .bulks(["master"]) }
             return .array([.bulk("master"), offset, .array(server.replicas.map { .bulks([$0.endpoint.host, "\($0.port)", "\($0.data.offset)"]) })])
         }
         return .array([
@@ -170,7 +178,8 @@ struct RedisCommands {
             lines.append("slave\(index):ip=\(replica.endpoint.host),port=\(replica.port),state=online,offset=\(replica.data.offset),lag=0")
         }
         lines += ["master_replid:\(data.historyID)", "master_replid2:\(data.former?.id ?? String(repeating: "0", count: 40))"]
-        lines += ["master_repl_offset:\(data.offset)", "second_repl_offset:\(data.former.map { $0.offset + 1 } ?? -1)"]
+        if server.tellsOffset { lines.append("master_repl_offset:\(data.offset)") }
+        lines.append("second_repl_offset:\(data.former.map { $0.offset + 1 } ?? -1)")
         if !data.lists.isEmpty { lines.append("db0:keys=\(data.lists.count),expires=0,avg_ttl=0") }
         return lines.map { $0 + "\r\n" }.joined()
     }

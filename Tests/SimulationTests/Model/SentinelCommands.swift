@@ -12,7 +12,7 @@ struct SentinelCommands {
         case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())
         case "PING": connection.send(connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""]))
         case "CLIENT": connection.send(.ok)
-        case "INFO": connection.send(.bulk("# Sentinel\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\n"))
+        case "INFO": connection.send(.bulk("run_id:\(sentinel.processID)\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\n"))
         case "SENTINEL": answer(subcommand: words[1].uppercased())
         default: connection.send(.error("ERR unknown command '\(words[0])'"))
         }
@@ -32,7 +32,7 @@ struct SentinelCommands {
         switch subcommand {
         case "MYID": .bulk(sentinel.runID)
         case "MASTER": master
-        case "GET-MASTER-ADDR-BY-NAME": .bulks([sentinel.claim.endpoint.host, "\(sentinel.claim.endpoint.port)"])
+        case "GET-MASTER-ADDR-BY-NAME": .bulks([sentinel.spelling(of: sentinel.claim.endpoint), "\(sentinel.claim.endpoint.port)"])
         case "REPLICAS": .array((sentinel.replicas + (sentinel.lie.map { [$0.endpoint] } ?? [])).map(replica))
         case "SENTINELS": .array(sentinel.peers.map(peer))
         case "FAILOVER": forceFailover()
@@ -51,7 +51,8 @@ struct SentinelCommands {
         let server = sentinel.server(at: endpoint)
         let allFlags = (sentinel.isDown(endpoint) ? ["s_down"] : []) + flags + (server == nil ? ["disconnected"] : [])
         return [
-            ("ip", endpoint.host), ("port", "\(endpoint.port)"), ("runid", server?.runID ?? "unknown"), ("flags", allFlags.joined(separator: ",")),
+            ("ip", sentinel.spelling(of: endpoint)), ("port", "\(endpoint.port)"), ("runid", server?.runID ?? "unknown"),
+            ("flags", allFlags.joined(separator: ",")),
             ("last-ping-sent", server == nil ? "\(sentinel.silence(of: endpoint))" : "0"),
             ("last-ok-ping-reply", "\(sentinel.silence(of: endpoint))"),
             ("down-after-milliseconds", "\(sentinel.downAfterMilliseconds)"),

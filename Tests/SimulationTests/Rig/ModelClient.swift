@@ -42,6 +42,8 @@ final class ModelClient {
         return value
     }
 
+    func killScript() { send(Command(kind: .read), "SCRIPT", "KILL") }
+
     /// Sends a write, a read or a transaction.
     func sendAnything() {
         let key = "k\(timeline.random.number(0...2))"

@@ -10,6 +10,7 @@ final class Storm {
         case masterCrashes, serverRestarts, serverFreezes, masterIsDemoted, replicaLags, linksAreReset, partition, slowNetwork
         case sentinelCrashes, sentinelFreezes, forcedFailover, proxyStalls, loopStalls, plannedFailover, pause, reload, clientLeaves
         case twoForcedFailovers, sentinelLies, hellosAreForged, sentinelForgets, masterIsMonitoredAnew, replicaMoves
+        case sentinelIsReplaced, sentinelsNameTheProxy, scriptRuns, offsetsAreHidden
     }
 
     private static let stormMilliseconds = 6000
@@ -19,6 +20,7 @@ final class Storm {
     private static let recoveryMilliseconds = 6000
 
     private(set) var faults: [Fault] = []
+    let seeding: Seeding
     private let world: World
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
@@ -31,6 +33,9 @@ final class Storm {
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
+        seeding = Seeding.allCases[world.timeline.random.number(0...Seeding.allCases.count - 1)]
+        world.timeline.note("seeds: \(seeding)")
+        seeding.apply(to: world)
         let proxy = try world.startProxy()
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
@@ -49,6 +54,7 @@ final class Storm {
         timeline.run(for: Self.stormMilliseconds)
         heal()
         let failure = awaitRecovery()
+        world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         return watchJudge.violations + world.judge.verdict(on: world.clients) + (failure.map { [$0] } ?? [])
     }
 
@@ -139,9 +145,17 @@ final class Storm {
             proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
             timeline.after(milliseconds) { [proxy] in proxy.operate { $0.resume(nil) { _ in } } }
         case .reload:
-            // Other seeds of the same group make a new watch take over from the present one.
-            world.flags["sentinel"] = world.sentinels.shuffled(using: &timeline.random).prefix(2).map { "\($0.endpoint)" }.joined(separator: ",")
+            // Other seeds of the same group, or other timers, make a new watch take over from the present one.
+            let others = world.sentinels.shuffled(using: &timeline.random).prefix(2).map { $0.host.names[0] }.joined(separator: ",")
+            if timeline.random.chance(50) { world.flags["sentinel"] = others } else { world.flags["sentinel-start-wait"] = "\(300 + faults.count)ms" }
             proxy.operate { $0.reloads.demand() }
+        // Nothing tells a new watch that a configured address is a stranger's by now, so only names have their former addresses reused.
+        case .sentinelIsReplaced: world.replaceSentinel(timeline.random.number(0...1), isAddressReused: seeding != .addresses)
+        case .sentinelsNameTheProxy: for each in world.sentinels { each.monitorAnew(Endpoint(host: proxy.host.label, port: proxy.port)) }
+        case .scriptRuns:
+            if master.isMaster { master.busyUntil = timeline.now + milliseconds }
+            watchJudge.stall(proxy.threads, for: milliseconds / 2)
+        case .offsetsAreHidden: for each in world.servers { each.tellsOffset = false }
         case .clientLeaves: pick(clients).leave()
         }
     }

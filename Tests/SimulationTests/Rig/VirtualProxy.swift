@@ -11,7 +11,7 @@ import Settings
 
 /// The real control plane and two real workers on a ``VirtualSystem``. Only what touches the machine is left out: ports and signals.
 final class VirtualProxy: ModelListener {
-    private static let workerCount = 2
+    static let workerCount = 2
 
     let host: ModelHost
     let port: UInt16 = 6379
@@ -21,7 +21,7 @@ final class VirtualProxy: ModelListener {
     let control: ControlPlane
     private let system: VirtualSystem
     private let workers: [Worker]
-    private var acceptedCount = 0
+    private(set) var acceptedCount = 0
 
     /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
     init(_ system: VirtualSystem, on host: ModelHost, flags: @escaping () -> [String: String]) throws {

@@ -33,7 +33,7 @@ final class WatchJudge {
     private(set) var occurrences: Set<String> = []
     private unowned let world: World
     private unowned let proxy: VirtualProxy
-    private var reports: [[Report]]
+    private var reports: [[Report]] = []
     /// For each server, when it gave the last answer to ROLE that the proxy has read, and what it said.
     private var roles: [Endpoint: (isMaster: Bool, answeredAt: Int)] = [:]
     private weak var watch: MasterWatch?
@@ -49,21 +49,26 @@ final class WatchJudge {
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
         self.proxy = proxy
-        reports = world.sentinels.map { _ in [] }
-        for (index, sentinel) in world.sentinels.enumerated() {
-            sentinel.reportWasRead = { [weak self] claim, answeredAt in
-                guard let self else { return }
-                reports[index].append(Report(claim: claim, answeredAt: answeredAt, readAt: now))
-            }
-        }
-        for server in world.servers {
-            server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt in self?.roles[server.endpoint] = (isMaster, answeredAt) }
-        }
+        world.sentinels.forEach(listen)
+        world.sentinelJoined = { [weak self] in self?.listen(to: $0) }
+        world.servers.forEach(listen)
         world.judge.writeIsSent = { [weak self] in self?.writeIsSent(to: $0.remote.endpoint) }
         proxy.control.loop.turnEnded = { [weak self] _ in self?.turnEnded() }
     }
 
     private var now: Int { world.timeline.now }
+
+    func listen(to server: ModelRedis) {
+        server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt in self?.roles[server.endpoint] = (isMaster, answeredAt) }
+    }
+
+    private func listen(to sentinel: ModelSentinel) {
+        sentinel.reportWasRead = { [weak self, index = reports.count] claim, answeredAt in
+            guard let self else { return }
+            reports[index].append(Report(claim: claim, answeredAt: answeredAt, readAt: now))
+        }
+        reports.append([])
+    }
 
     /// Stops threads of the proxy for a while.
     func stall(_ threads: [VirtualSystem.Thread], for milliseconds: Int) {
@@ -94,6 +99,7 @@ final class WatchJudge {
         watch = current
         let agreement = current.agreement
         if world.stranger.acceptedCount > 0 { violated("a server was asked that only liars name") }
+        if proxy.acceptedCount > world.clients.count { violated("the proxy has connected to itself") }
         let hasMoved = agreement.adopted?.endpoint != adopted?.endpoint
         if let claim = agreement.adopted, claim != adopted { judgeAdoption(of: claim, majority: agreement.majority) }
         adopted = agreement.adopted
@@ -112,6 +118,7 @@ final class WatchJudge {
     }
 
     private func judgeAdoption(of claim: MasterClaim, majority: Int) {
+        if majority < 2 { violated("\(claim) is adopted while one sentinel counts as a majority") }
         // Whoever names the same server in a later epoch backs it too.
         let backers = backerCount { $0.endpoint == claim.endpoint && $0.epoch >= claim.epoch }
         if roles[claim.endpoint]?.isMaster != true { violated("\(claim) is adopted, and has not said that it is a master") }
@@ -122,7 +129,8 @@ final class WatchJudge {
         occurrences.insert(claim.epoch > adopted.epoch ? "higher epoch" : claim.epoch < adopted.epoch ? "lower epoch" : "same epoch")
         if claim.epoch <= adopted.epoch, backers < majority { violated("\(claim) replaces \(adopted), and only \(backers) name it") }
         guard claim.epoch < adopted.epoch, claim.endpoint != adopted.endpoint, roles[adopted.endpoint]?.isMaster == true else { return }
-        let honest = zip(world.sentinels, reports).filter { $0.0 !== world.sentinels.last }.flatMap(\.1)
+        // The third sentinel is the one that lies.
+        let honest = reports.prefix(2).joined()
         if honest.contains(where: { $0.claim.epoch >= adopted.epoch && now - $0.readAt < Self.lowerEpochMilliseconds }) {
             violated("\(claim) replaces \(adopted), although a sentinel has just named that epoch")
         }

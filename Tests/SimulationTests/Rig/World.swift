@@ -18,6 +18,10 @@ final class World {
     private var proxies: [VirtualProxy] = []
     /// The proxy's flags, at its start and at each reload.
     var flags = ["sentinel": "sentinel0:26379,sentinel1:26379,sentinel2:26379"]
+    /// Called for each sentinel that joins the group.
+    var sentinelJoined: (ModelSentinel) -> Void = { _ in }
+    /// Those that were replaced. Their last messages may still be on their way.
+    private var formerSentinels: [ModelSentinel] = []
 
     private init(seed: UInt64) {
         timeline = Timeline(seed: seed)
@@ -27,17 +31,9 @@ final class World {
         stranger = ModelRedis(network, ModelHost("stranger", addresses: ["10.9.9.9"]), following: nil)
         network.hosts.append(stranger.host)
         system.sent = judge.proxySent
-        for index in 0..<3 {
-            let host = addHost("redis\(index)", "10.0.1.\(index + 1)")
-            let server = ModelRedis(network, host, following: servers.first?.endpoint)
-            server.wrote = judge.serverRan
-            servers.append(server)
-        }
-        for index in 0..<3 {
-            let host = addHost("sentinel\(index)", "10.0.2.\(index + 1)")
-            sentinels.append(ModelSentinel(network, host, master: servers[0].endpoint, quorum: 2, downAfterMilliseconds: Self.downAfterMilliseconds))
-        }
-        network.listeners = servers + [stranger] + sentinels
+        network.listeners = [stranger]
+        for _ in 0..<3 { addServer(following: servers.first) }
+        sentinels = (0..<3).map { startSentinel(on: addHost("sentinel\($0)", "10.0.2.\($0 + 1)"), of: servers[0].endpoint) }
         // The replicas copy the master, and the sentinels find them.
         timeline.run(for: 700)
     }
@@ -77,7 +73,40 @@ final class World {
         return client
     }
 
-    private func addHost(_ name: String, _ address: String) -> ModelHost {
+    @discardableResult func addServer(following master: ModelRedis?) -> ModelRedis {
+        let server = ModelRedis(network, addHost("redis\(servers.count)", "10.0.1.\(servers.count + 1)"), following: master?.endpoint)
+        server.wrote = judge.serverRan
+        servers.append(server)
+        network.listeners.append(server)
+        return server
+    }
+
+    @discardableResult func startSentinel(on host: ModelHost, of master: Endpoint, quorum: Int = 2, installation: Int = 0) -> ModelSentinel {
+        let sentinel = ModelSentinel(network, host, master: master, quorum: quorum, downAfterMilliseconds: Self.downAfterMilliseconds)
+        sentinel.installation = installation
+        network.listeners.append(sentinel)
+        return sentinel
+    }
+
+    /// Stops a sentinel, has the others forget it, and starts one with another id on a new machine. That gets its names and its place behind
+    /// Services.
+    ///
+    /// - Parameter isAddressReused: whether a sentinel of the ``stranger`` gets the former address.
+    func replaceSentinel(_ index: Int, isAddressReused: Bool = false) {
+        let former = sentinels[index]
+        former.crash()
+        formerSentinels.append(former)
+        network.listeners.removeAll { $0 === former }
+        let host = addHost("successor\(formerSentinels.count)", "10.0.5.\(formerSentinels.count)")
+        host.names = exchange(&former.host.names, with: [])
+        let successor = startSentinel(on: host, of: rightMaster?.endpoint ?? former.master)
+        sentinels[index] = successor
+        network.services = network.services.mapValues { $0.map { $0 === former ? successor : $0 } }
+        sentinelJoined(successor)
+        if isAddressReused { startSentinel(on: former.host, of: stranger.endpoint, installation: 1) }
+    }
+
+    func addHost(_ name: String, _ address: String) -> ModelHost {
         let host = ModelHost(name, addresses: [address], names: [name])
         network.hosts.append(host)
         return host

@@ -3,7 +3,8 @@ import RESP
 /// Compares what each client was told with what the servers did:
 ///
 /// - an acknowledged write ran exactly once, one with an unknown outcome at most once, and one reported as not run never ran;
-/// - a command that writes nothing has an unknown outcome only after its second try, or when it is older than `failover.hold`;
+/// - a command that writes nothing has an unknown outcome only after its second try, or when it is older than `failover.hold`. On each
+///   loop, one for each change of the master gets no second try, because it may have crashed the former one;
 /// - a transaction ran completely or not at all, and not at all if its watch was lost;
 /// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
 /// - a write that was held when its client left is never sent;
@@ -17,6 +18,8 @@ final class WriteJudge {
     /// How often each outcome occurred, so that a test can check that all did.
     private(set) var counts: [String: Int] = [:]
     var holdMilliseconds = 15_000
+    /// How many commands may still go without a second try.
+    var suspectsLeft = 0
     /// Called before a write goes to a server.
     var writeIsSent: (SocketWire) -> Void = { _ in }
     private let timeline: Timeline
@@ -95,14 +98,15 @@ final class WriteJudge {
         let code = errorCode(reply)
         counts[code ?? (reply == .null ? "null EXEC" : "success"), default: 0] += 1
         switch (command.kind, code) {
-        case (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.discard, nil):
+        case (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.write, "BUSY"), (.discard, nil):
             return ran == [0] ? nil : "so nothing of it may have run"
         case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
         case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
-        case (.unwatch, "UNKNOWN") where command.waitedMilliseconds >= holdMilliseconds: return nil
-        case (.read, "UNKNOWN"):
-            return sendCounts[command.key[...], default: 0] > 1 || command.waitedMilliseconds >= holdMilliseconds ? nil : "without a second try"
-        case (_, nil), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
+        case (.read, "UNKNOWN"), (.watch, "UNKNOWN"), (.unwatch, "UNKNOWN"):
+            if command.kind == .read && sendCounts[command.key[...], default: 0] > 1 || command.waitedMilliseconds >= holdMilliseconds { return nil }
+            suspectsLeft -= 1
+            return suspectsLeft >= 0 ? nil : "without a second try"
+        case (_, nil), (_, "BUSY"), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
         default: return "which is no answer to it"
         }
     }

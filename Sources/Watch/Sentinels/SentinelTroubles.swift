@@ -18,7 +18,7 @@ struct SentinelTroubles {
         var repetitions = 0
     }
 
-    private var standing: [SocketAddress: Trouble] = [:]
+    private var standing: [Endpoint: Trouble] = [:]
     private var unknownMasters: [String: String] = [:]
     private var unresolvedWords: String?
     /// Limits the lines about sentinels that come and go or keep changing their errors.
@@ -28,7 +28,7 @@ struct SentinelTroubles {
     mutating func note(_ sentinel: SentinelConnection, _ failure: ServerFailure, _ context: WatchContext) -> Bool {
         let (address, now) = (sentinel.address, context.loop.nowMilliseconds)
         let cause = TroubleCause.words(
-            failure, of: .sentinel, context.mannerTowardsSentinels.unproven(!sentinel.hasAnswered, isAnnounced: !sentinel.isSeed))
+            failure, of: .sentinel, context.mannerTowardsSentinels.unproven(sentinel.identity == nil, isAnnounced: sentinel.peer != nil))
         let words = String((cause ?? failure.description).prefix(Self.textMax))
         if var trouble = standing[address], trouble.words == words || (trouble.isCause && (cause == nil || failure.isConsequence)) {
             trouble.repetitions += 1
@@ -55,24 +55,24 @@ struct SentinelTroubles {
         context.log.warning("master not found", metadata: ["master": "\(name)", "error": "\(words)"])
     }
 
-    /// Records that a sentinel's name could not be resolved.
-    mutating func unresolved(_ endpoint: Endpoint, _ text: String, isSeed: Bool, _ context: WatchContext) {
-        let manner = context.mannerTowardsSentinels.unproven(true, isAnnounced: !isSeed)
+    /// Records that a configured name could not be resolved.
+    mutating func unresolved(_ endpoint: Endpoint, _ text: String, _ context: WatchContext) {
+        let manner = context.mannerTowardsSentinels.unproven(true)
         let words = TroubleCause.words(ServerFailure(.unresolved, text), of: .sentinel, manner) ?? text
         unresolvedWords = "\(endpoint): \(words)"
         context.log.warning("sentinel name not resolved", metadata: ["sentinel": "\(endpoint)", "error": "\(words)", "words": "\(text)"])
     }
 
     /// Records that the sentinel answers. Returns whether the end of a problem should be logged.
-    mutating func ended(_ address: SocketAddress, _ context: WatchContext) -> Bool {
+    mutating func ended(_ address: Endpoint, _ context: WatchContext) -> Bool {
         unresolvedWords = nil
         return standing.removeValue(forKey: address) != nil && pace.takes(now: context.loop.nowMilliseconds)
     }
 
-    mutating func forget(_ address: SocketAddress) { standing[address] = nil }
+    mutating func keep(_ addresses: [Endpoint]) { standing = standing.filter { addresses.contains($0.key) } }
 
     /// Returns why the sentinel at `address` cannot be used; nil if no problem is known.
-    func words(of address: SocketAddress) -> String? { standing[address]?.words }
+    func words(of address: Endpoint) -> String? { standing[address]?.words }
 
     /// Returns the most likely reason why the master was not found.
     func words(masterName: String) -> String? {

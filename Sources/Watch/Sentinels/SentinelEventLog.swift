@@ -1,4 +1,4 @@
-import EventLoop
+import Bytes
 import Logging
 import Logs
 import Sentinel
@@ -11,14 +11,14 @@ struct SentinelEventLog {
     private static let repetitionMilliseconds = 10_000
 
     private let log: Logger
-    private let address: SocketAddress
+    private let address: Endpoint
     private var seen: [SentinelEvent: (loggedAt: Int, repeated: Int)] = [:]
     private var pace = LinePace(linesMax: linesPerSecond, milliseconds: 1000)
     /// Number of events that were neither logged nor tracked.
     private var untracked = 0
     private var untrackedLoggedAt = Int.min / 2
 
-    init(_ log: Logger, _ address: SocketAddress) {
+    init(_ log: Logger, _ address: Endpoint) {
         self.log = log
         self.address = address
     }

@@ -19,6 +19,14 @@ protocol SentinelConnectionDelegate: AnyObject {
 
 /// The two connections to one sentinel: one for queries and one for its events.
 final class SentinelConnection {
+    /// Why an address is tried.
+    enum Origin: Equatable {
+        case seed(SocketAddress)
+        /// A further connection to a configured address. With `isSeed`, whoever answers counts as configured.
+        case sample(SocketAddress, isSeed: Bool)
+        case peer(SentinelPeer)
+    }
+
     /// The pause between attempts while the sentinel refuses us, in milliseconds. Only a changed configuration would help.
     private static let refusedPauseMilliseconds = 1000
     /// The longest pause between attempts while a master is unknown, in milliseconds.
@@ -26,40 +34,35 @@ final class SentinelConnection {
     /// Most events per second that are handled. A sentinel that sends more is still queried.
     private static let eventsPerSecond = 100
 
-    let address: SocketAddress
+    let origin: Origin
     /// The sentinel's name or address as configured or announced, which its certificate must carry.
     let endpoint: Endpoint
-    /// Whether it is in the configuration. All others are forgotten when no sentinel mentions them any longer.
-    let isSeed: Bool
-    /// The sentinel's run ID, once known.
-    var runID: String?
-    /// Whether another connection already reaches the same sentinel. Then this one stays closed.
-    private(set) var isDuplicate = false
-    private(set) var isSubscribed = false
+    /// The sentinel that has answered last; until then, the one that is expected.
+    var id: SentinelID
+    /// Nil until a sentinel has answered.
+    private(set) var identity: SentinelQuerySession.Identity?
+    /// Whether the last subscription has reached another sentinel than the queries do.
+    private(set) var isSplit = false
+    private var hasSubscription = false
     private(set) var lastEvent: String?
     /// When the last event arrived, in milliseconds since 1970.
     private(set) var lastEventAt = 0
-    /// Whether it has ever reported its run ID.
-    var hasAnswered = false
     /// The names of masters that it does not monitor.
-    var unmonitored: Set<String> = []
+    private(set) var unmonitored: Set<String> = []
     /// The names of the masters that it monitors; asked only if one is missing.
     private(set) var monitoredNames: [String] = []
-    /// The masters whose sentinels have endorsed it by majority. Seeds don't need this.
-    var endorsedFor: Set<String> = []
     /// The latest claim, by master name.
-    var claims: [String: MasterClaim] = [:]
+    private(set) var claims: [String: MasterClaim] = [:]
     /// The latest report on the present connection, by master name.
     private(set) var reports: [String: SentinelReport] = [:]
     /// Nil if the sentinel refuses to tell.
     private(set) var isInTilt: Bool? = false
-    /// When another sentinel last mentioned it, or it answered itself, in monotonic milliseconds.
-    var lastKnownAt: Int
     /// When the queries were sent that will be answered next, in monotonic milliseconds.
     private(set) var askedAt = 0
 
     private let context: WatchContext
     private unowned let delegate: any SentinelConnectionDelegate
+    private let target: ReconnectingStream.Target
     private var query: ReconnectingStream?
     private var subscription: ReconnectingStream?
     private var querySession: SentinelQuerySession
@@ -69,52 +72,63 @@ final class SentinelConnection {
     private var fitnessWaiters: [(Bool) -> Void] = []
     /// What was shown on the last connection.
     private var login = ChangingLogin.Login(nil)
-    private var events: SentinelEventLog
+    private lazy var events = SentinelEventLog(context.log, address)
     private var eventPace = LinePace(linesMax: SentinelConnection.eventsPerSecond, milliseconds: 1000)
     /// Whether it has refused us since it last reported its run ID.
     private var isRefusing = false
 
-    init(
-        _ context: WatchContext, _ address: SocketAddress, _ endpoint: Endpoint, isSeed: Bool, runID: String?,
-        delegate: any SentinelConnectionDelegate
-    ) {
+    init(_ context: WatchContext, _ origin: Origin, _ endpoint: Endpoint, delegate: any SentinelConnectionDelegate) {
         self.context = context
-        self.address = address
+        self.origin = origin
         self.endpoint = endpoint
-        self.isSeed = isSeed
-        self.runID = runID
         self.delegate = delegate
-        events = SentinelEventLog(context.log, address)
-        lastKnownAt = context.loop.nowMilliseconds
         querySession = SentinelQuerySession(masterNames: context.settings.sentinel.masterNames)
+        switch origin {
+        case .seed(let address), .sample(let address, _):
+            target = .address(address)
+            id = SentinelID(address.description)
+        case .peer(let peer):
+            target = .name(peer.endpoint, isUrgent: false)
+            id = peer.id
+        }
     }
 
-    /// The ID under which the agreement counts it.
-    var id: SentinelID { SentinelID(runID ?? address.description) }
-
-    var isConnected: Bool { query?.isOpen ?? false }
+    /// The address of the current or last attempt.
+    var address: Endpoint { if case .address(let address) = target { address.endpoint } else { query?.address?.endpoint ?? endpoint } }
+    var peer: SentinelPeer? { if case .peer(let peer) = origin { peer } else { nil } }
+    var isSample: Bool { if case .sample = origin { true } else { false } }
     /// A connection proves nothing: the kernel accepts one for a frozen sentinel too.
-    var isAnswering: Bool { isConnected && !reports.isEmpty }
+    var isAnswering: Bool { query?.isOpen == true && !reports.isEmpty }
+    var hasReportedAll: Bool { context.settings.sentinel.masterNames.allSatisfy(reports.keys.contains) }
+    /// Whether the events of this very sentinel are received.
+    var isSubscribed: Bool { hasSubscription && subscriptionSession.runID == identity?.runID }
 
-    /// Returns whether it has a vote on a master. A sentinel that only others have mentioned must have answered, because it may not
-    /// exist.
-    func counts(for masterName: String) -> Bool {
-        !isDuplicate && !unmonitored.contains(masterName) && (isSeed || hasAnswered && endorsedFor.contains(masterName))
-    }
+    func leads(to peer: SentinelPeer) -> Bool { endpoint == peer.endpoint || address == context.settings.redis.addressMap[peer.endpoint] }
 
     func start() {
-        // Subscribe before the first query, so that no event is missed between the two.
-        subscription = makeStream()
         query = makeStream()
-        subscription?.connect()
         query?.connect()
         schedulePoll()
+    }
+
+    /// All is asked again once the subscription stands, so no event is missed.
+    func subscribe() {
+        guard subscription == nil else { return }
+        subscription = makeStream()
+        subscription?.connect()
+    }
+
+    /// Subscribes anew if the address has led the two connections to different sentinels.
+    private func matchSubscription() {
+        guard hasSubscription, identity != nil, query?.isOpen == true else { return }
+        isSplit = !isSubscribed
+        if isSplit { subscription?.fail(ServerFailure(.other, "another sentinel has answered")) } else { subscription?.succeeded() }
     }
 
     private func makeStream() -> ReconnectingStream {
         let settings = context.settings.sentinel
         return ReconnectingStream(
-            context, to: .address(address), peer: "sentinel",
+            context, to: target, peer: "sentinel",
             backoff: ReconnectBackoff(minMilliseconds: settings.reconnectMinMilliseconds, maxMilliseconds: settings.reconnectMaxMilliseconds),
             silenceLimitMilliseconds: settings.silenceTimeoutMilliseconds,
             options: { [context, endpoint] in context.sentinelConnectOptions(serverName: endpoint.host) }, delegate: self)
@@ -126,13 +140,9 @@ final class SentinelConnection {
         subscription?.close()
         query = nil
         subscription = nil
-        isSubscribed = false
+        hasSubscription = false
         fitnessChecked(false)
-    }
-
-    func markDuplicate() {
-        isDuplicate = true
-        stop()
+        failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered"))
     }
 
     /// Sends all queries now, or after the answers to those in flight.
@@ -168,13 +178,14 @@ final class SentinelConnection {
     private func schedulePoll() {
         let interval = context.settings.sentinel.pollIntervalMilliseconds
         let jitter = Int(context.random() % UInt64(max(1, interval / 5)))
-        poll = LoopTimer(context.loop, milliseconds: interval - interval / 10 + jitter) { [unowned self] in
+        poll = LoopTimer(context.loop, milliseconds: interval - interval / 10 + jitter) { [weak self] in
+            guard let self else { return }
             ask()
             subscription?.checkSilence()
             query?.checkSilence()
             subscription?.send(subscriptionSession.ping())
             events.timePassed(now: context.loop.nowMilliseconds)
-            schedulePoll()
+            if query != nil { schedulePoll() }
         }
     }
 
@@ -189,7 +200,8 @@ final class SentinelConnection {
     private func received(_ notice: SentinelSubscriptionSession.Notice) {
         switch notice {
         case .subscribed:
-            isSubscribed = true
+            hasSubscription = true
+            matchSubscription()
             delegate.sentinelChanged(self)
             ask()
         case .event(let event): received(event)
@@ -209,11 +221,17 @@ final class SentinelConnection {
         case .refused(let text):
             if context.sentinelRefused(login, text) { return query?.reconnect() ?? () }
             isRefusing = true
-        case .identified: isRefusing = false
-        case .reported(let masterName, let report): reports[masterName] = report
+        case .identified(let identity):
+            isRefusing = false
+            self.identity = identity
+        case .reported(let masterName, let report):
+            reports[masterName] = report
+            claims[masterName] = report.claim
+            if report.isMonitoring { unmonitored.remove(masterName) } else { unmonitored.insert(masterName) }
         case .monitors(let names): monitoredNames = names
         }
         delegate.sentinel(self, answered: answer)
+        if case .reported = answer { matchSubscription() }
     }
 }
 
@@ -235,9 +253,9 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     }
 
     func stream(_ stream: ReconnectingStream, received bytes: UnsafeRawBufferPointer) {
-        stream.succeeded()
         do {
             if stream === query {
+                stream.succeeded()
                 let (answers, output) = try querySession.received(bytes)
                 for answer in answers where stream.isOpen { received(answer) }
                 if !output.isEmpty { askedAt = context.loop.nowMilliseconds }
@@ -250,8 +268,8 @@ extension SentinelConnection: ReconnectingStreamDelegate {
 
     func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
         if stream === query { fitnessChecked(false) }
-        if stream === query { failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered")) } else { isSubscribed = false }
-        delegate.sentinelFailed(self, failure)
+        if stream === query { failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered")) } else { hasSubscription = false }
+        if stream === query || !isSplit { delegate.sentinelFailed(self, failure) }
         delegate.sentinelChanged(self)
     }
 
