@@ -38,7 +38,7 @@ extension RealServers {
             try second.startServers()
             for sentinel in cluster.sentinels {
                 #expect(
-                    try cluster.sentinelClient(sentinel).command("SENTINEL", "MONITOR", "other", "127.0.0.1", "\(second.servers[0].port)", "2") == .ok
+                    try cluster.sentinelClient(sentinel).command("SENTINEL", "MONITOR", "other", "127.0.0.1", "\(second.servers[0].port)", "1") == .ok
                 )
             }
             let otherPort = try FreePort.next()

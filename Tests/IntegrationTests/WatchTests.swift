@@ -66,7 +66,7 @@ extension RealServers {
             try second.startServers()
             for sentinel in first.sentinels {
                 let client = try first.sentinelClient(sentinel)
-                #expect(try client.command("SENTINEL", "MONITOR", "other", "127.0.0.1", "\(second.servers[0].port)", "2") == .ok)
+                #expect(try client.command("SENTINEL", "MONITOR", "other", "127.0.0.1", "\(second.servers[0].port)", "1") == .ok)
             }
             let firstPort = try FreePort.next()
             let otherPort = try FreePort.next()

@@ -1,8 +1,8 @@
 # Mastergate in front of servers that are there already, mounted at /etc/mastergate. `mastergate run --help-all` lists every setting.
 sentinel:
-  # The service of the sentinels, as your chart or operator names it: `redis` with Bitnami's chart, `redis-ha` with DandyDeveloper's,
-  # `rfs-NAME` with Spotahome's operator. One name with the addresses of all sentinels is enough.
-  addresses: [redis:26379]
+  # The service of the sentinels, the headless one if there is one: `redis-headless` with Bitnami's chart, `redis-ha` with DandyDeveloper's,
+  # `rfs-NAME` with Spotahome's operator. One name is enough.
+  addresses: [redis-headless:26379]
   # The name that the sentinels give the master. A wrong one is answered by those that they know.
   master_names: [mymaster]
   # Without a password at your sentinels, take the line out; likewise below.

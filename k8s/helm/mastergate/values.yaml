@@ -1,6 +1,6 @@
 # Where Redis is. One of the next four: sentinel.addresses, cluster, upstream, redis.enabled.
 sentinel:
-  # The service of your sentinels, such as [redis:26379]. One name with the addresses of all is enough.
+  # The service of your sentinels, the headless one if there is one, such as [redis-headless:26379]. One name is enough.
   addresses: []
   # What the sentinels call the master; also for those of this chart.
   masterName: mymaster

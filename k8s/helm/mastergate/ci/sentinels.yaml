@@ -1,3 +1,3 @@
-sentinel: {addresses: ["redis:26379"]}
+sentinel: {addresses: ["redis-headless:26379"]}
 passwords:
   redis: {secret: redis, key: redis-password}
