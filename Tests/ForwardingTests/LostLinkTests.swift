@@ -42,6 +42,17 @@ extension ClientSession {
     private let ok = "+OK\r\n"
     private let queued = "+QUEUED\r\n"
 
+    @Test("a transaction that a reload has cut off, and that is aborted for lack of a master, leaves nothing to restore")
+    func abortedAfterReload() {
+        var session = session()
+        session.runs("MULTI", ok)
+        session.runs("SET k v", queued)
+        _ = session.ownLinkLost(unsentBytes: 0, replyHasBegun: false, isForReload: true)
+        expect(session.needsRestoration)
+        expect(session.answers("EXEC")[0].hasPrefix("-EXECABORT"))
+        expect(!session.needsRestoration)
+    }
+
     // MARK: Single commands
 
     @Test("a write that may have run has an unknown outcome; one that cannot have run, and every read, runs again")

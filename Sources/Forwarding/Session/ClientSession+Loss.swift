@@ -104,6 +104,8 @@ extension ClientSession {
         guard let aftermath else { return nil }
         defer { if aftermath.isOver { self.aftermath = nil } }
         aftermath.queued = []
+        // A restoration without requests would wait for a reply for ever.
+        if aftermath.restoration?.isEmpty == true { aftermath.restoration = nil }
         return aftermath.transaction.answer(request.kind, argumentCount: request.argumentCount, protocolVersion: state.protocolVersion)
     }
 
