@@ -429,7 +429,7 @@ final class ClusterWatch: PoolWatch {
     private func publishMap() {
         var links: [String: Int] = [:]
         for (id, _) in claims.owners { links[id] = node(id)?.links?.pool }
-        let slotOwners = (0..<HashSlot.count).map { claims[$0].flatMap { links[$0] } }
+        let slotOwners = claims.ranges.flatMap { Array(repeating: $0.owner.flatMap { links[$0] }, count: $0.slots.count) }
         let named = claims.owners.compactMap { node($0.id) }.flatMap(\.namedOwners)
         var states: [Int: ClusterMap.MasterState] = [:]
         for node in masterIDs.compactMap(node) {

@@ -21,12 +21,17 @@ struct ServerInformation {
     mutating func add(_ reply: ReplyValue) { if reply.errorText != nil { refusal = reply } else { text += (reply.text ?? "").utf8 } }
 
     subscript(name: StaticString) -> String? {
-        let (span, length) = (text.span, name.utf8CodeUnitCount)
+        guard let line = start(of: name), let end = ByteSearch.firstIndex(of: ASCII.lineFeed, in: text.span, from: line) else { return nil }
+        let value = line + name.utf8CodeUnitCount
+        return String(decoding: text[value..<max(value, end - 1)], as: UTF8.self)
+    }
+
+    /// Returns where the first line with `prefix` begins.
+    private func start(of prefix: StaticString) -> Int? {
+        let span = text.span
         var line = 0
         while let end = ByteSearch.firstIndex(of: ASCII.lineFeed, in: span, from: line) {
-            if span.extracting(line..<end).begins(with: name) {
-                return String(decoding: text[(line + length)..<max(line + length, end - 1)], as: UTF8.self)
-            }
+            if span.extracting(line..<end).begins(with: prefix) { return line }
             line = end + 1
         }
         return nil
@@ -42,7 +47,7 @@ struct ServerInformation {
         return Identity(processID: processID, zone: self["availability_zone:"], isSentinel: mode == "sentinel")
     }
 
-    var replication: ReplicationReport? { ReplicationReport(String(decoding: text, as: UTF8.self)) }
+    var replication: ReplicationReport? { ReplicationReport(String(decoding: text[(start(of: "# Replication") ?? 0)...], as: UTF8.self)) }
     var isLoading: Bool { self["loading:"] == "1" }
     var isMaster: Bool { self["role:"] == "master" }
     var isReplica: Bool { self["role:"] == "slave" || self["role:"] == "replica" }

@@ -101,7 +101,8 @@ final class VirtualSystem: Simulator {
             case .connected(let end):
                 end.userTimeoutMilliseconds = options.userTimeoutMilliseconds
                 wire.open(end)
-            case .refused: wire.fail(.connectFailed(IOError("connect", ECONNREFUSED)))
+            // A link with waiting requests is tried again at once, so a quicker refusal would only cost CPU time.
+            case .refused: timeline.after(5) { wire.fail(.connectFailed(IOError("connect", ECONNREFUSED))) }
             case .silence:
                 timeline.after(options.timeoutMilliseconds) { wire.fail(.connectFailed(IOError("connect to \(address)", ETIMEDOUT))) }
             }
