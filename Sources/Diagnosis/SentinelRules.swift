@@ -26,7 +26,7 @@ struct SentinelRules {
                 .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
                 cure: "start those peers; \(Self.peerLoginCure)\(reset)")
         }
-        if !reports.isEmpty, reports.allSatisfy({ $0.peers.count < 2 }) {
+        if !reports.isEmpty, reports.allSatisfy({ $0.knownCount < 3 }) {
             list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
         }
     }
@@ -60,7 +60,7 @@ struct SentinelRules {
     }
 
     private func checkQuorum() {
-        let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.quorum > $0.peers.count + 1 }
+        let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.quorum > $0.knownCount }
         if !pool.topology.hasQuorum, !areTooFew {
             list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
         } else if pool.topology.failoverObstacle == .disarmed {
@@ -73,13 +73,18 @@ struct SentinelRules {
             guard let first = reports.first, areTooFew else { return }
             // More sentinels may run than know each other. With a lower quorum, each part would promote a replica by itself.
             list.add(
-                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.peers.count + 1)",
+                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.knownCount)",
                 cure: "start more sentinels; \(Self.peerLoginCure), and that no two have the same `sentinel myid`, as copies of one file do")
         }
     }
 
     private func check(_ sentinel: PoolEvidence.Witness) {
         let address = sentinel.address
+        if sentinel.report == nil, reports.count >= 3, reports.allSatisfy({ $0.knownCount == reports.count && $0.lostPeers.isEmpty }) {
+            return list.add(
+                .sentinelDown, .notice, at: address, "no sentinel answers at \(address), and the others miss none",
+                cure: "name the present sentinels in sentinel.addresses, so that a new instance finds them")
+        }
         guard let report = sentinel.report else {
             return list.add(
                 .sentinelDown, .warning, at: address, "the sentinel \(address) does not answer" + (sentinel.trouble.map { ": \($0)" } ?? ""),

@@ -17,6 +17,8 @@ package struct Electorate: Sendable {
         package var named: Set<SentinelID> = []
         /// Those that were the first to answer at their addresses. A later one may belong to another installation.
         package var original: Set<SentinelID> = []
+        /// Those later ones, at numeric addresses.
+        package var successors: Set<SentinelID> = []
         /// How many sentinels the configuration stands for.
         package var count = 0
         /// How many of them have neither answered nor failed yet.
@@ -33,6 +35,8 @@ package struct Electorate: Sendable {
     private let silenceMilliseconds: Int
     private var reports: [SentinelID: (report: SentinelReport, at: Int)] = [:]
     private var seeded: Set<SentinelID> = []
+    /// The voters whose seeds lead to other sentinels now.
+    private var displaced: Set<SentinelID> = []
     private var firstReportAt: Int?
     /// Since when, and until when, reports have come without a gap. Silence counts only while other sentinels are heard.
     private var contact = (since: 0, until: Int.min / 2)
@@ -52,7 +56,7 @@ package struct Electorate: Sendable {
 
     package func isStarting(now: Int) -> Bool { firstReportAt.map { now - $0 < startWaitMilliseconds } ?? false }
 
-    /// Records a report of any sentinel. Call ``review(_:now:)`` next.
+    /// Records a report of any sentinel. Call ``review(_:isMasterServing:now:)`` next.
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, now: Int) {
         guard report.isMonitoring else { return forget([sentinel]) }
         reports[sentinel] = (report, now)
@@ -60,10 +64,14 @@ package struct Electorate: Sendable {
         contact = (now - contact.until > silenceMilliseconds / 4 * 3 ? now : contact.since, now)
     }
 
-    package mutating func review(_ seeds: Seeds, now: Int) {
-        forget(exchange(&seeded, with: seeds.sentinels).subtracting(seeds.sentinels).filter { !isKnownToOthers($0) })
+    package mutating func review(_ seeds: Seeds, isMasterServing: Bool, now: Int) {
+        let unseated = exchange(&seeded, with: seeds.sentinels).subtracting(seeds.sentinels)
+        forget(unseated.filter { !isKnownToOthers($0) })
+        displaced = displaced.union(unseated).intersection(voters).subtracting(seeded)
         forget(reports.keys.filter { !voters.contains($0) && !isLiving($0) })
-        voters.formUnion(reports.keys.filter(seeded.contains))
+        let hasGroup = voters.contains { isLiving($0) || isMasterServing && !displaced.contains($0) }
+        let intruders = hasGroup ? seeds.successors.filter(monitorsOtherServers) : []
+        voters.formUnion(seeded.subtracting(intruders).filter { reports[$0] != nil })
         voters = voters.filter { !isDisowned($0, by: seeds) }
         peers = Set(livingReports.flatMap(\.peers)).filter { isEndorsed($0, seeds) && !isDisowned($0.id, by: seeds) }
         voters.formUnion(peers.map(\.id).filter { reports[$0] != nil })
@@ -86,7 +94,12 @@ package struct Electorate: Sendable {
         }
     }
 
-    private func isKnownToOthers(_ sentinel: SentinelID) -> Bool {
+    private func monitorsOtherServers(_ sentinel: SentinelID) -> Bool {
+        reports[sentinel]?.report.servers.isDisjoint(with: voters.compactMap { reports[$0]?.report }.flatMap(\.servers)) == true
+    }
+
+    /// Returns whether at least half of the other voters mention `sentinel`. Only then are its epochs those of their elections.
+    package func isKnownToOthers(_ sentinel: SentinelID) -> Bool {
         let others = voters.subtracting([sentinel]).compactMap { reports[$0]?.report }
         return !others.isEmpty && 2 * others.count { $0.mentions(sentinel) } >= others.count
     }
@@ -120,7 +133,8 @@ package struct Electorate: Sendable {
         guard !silent.isEmpty else { return }
         let livingCount = voters.count - silent.count
         let demands = demands(seeds, now: now)
-        let areEnough = livingCount == 1 ? demands == [1, 1] : livingCount >= Self.lowerMedian(demands)
+        let needsPeers = livingReports.contains { $0.knownCount > 2 && $0.peers.contains { silent.contains($0.id) } }
+        let areEnough = livingCount == 1 ? demands == [1, 1] && !needsPeers : livingCount >= Self.lowerMedian(demands)
         if areEnough { forget(silent) }
     }
 
@@ -129,7 +143,7 @@ package struct Electorate: Sendable {
         voters.compactMap { reports[$0]?.report }.map { report in
             // Behind address translation, a sentinel speaks for the peers that only it can reach. Configured ones must answer themselves.
             let vouchedCount = isStarting(now: now) ? 0 : report.peers.count { !voters.contains($0.id) && !report.lostPeers.contains($0.id) }
-            return max(report.witnessCount - vouchedCount, min(report.peers.count + 1, seeds.count) / 2 + 1)
+            return max(report.witnessCount - vouchedCount - report.unlistedPeerCount, min(report.knownCount, seeds.count) / 2 + 1)
         }
     }
 
@@ -146,13 +160,12 @@ extension SentinelReport {
     /// How many sentinels must agree for this one's group to stand behind a master.
     fileprivate var witnessCount: Int {
         let quorum = SentinelQuorum(quorum).armed
-        let knownCount = peers.count + 1
         guard quorum > 1 else { return 1 }
         return quorum > knownCount ? min(quorum, Self.wholeGroupCount) : min(knownCount / 2 + 1, max(quorum, Self.wholeGroupCount))
     }
 
     /// Whether it knows too few peers for its own quorum, as just after its start or a reset.
-    fileprivate var isFragment: Bool { witnessCount > peers.count + 1 }
+    fileprivate var isFragment: Bool { witnessCount > knownCount }
 
     fileprivate func mentions(_ sentinel: SentinelID) -> Bool { peers.contains { $0.id == sentinel } }
 }

@@ -63,7 +63,8 @@ extension MasterAgreement {
     /// Returns the claims that should be adopted, strongest first; empty if the adopted one stands.
     mutating func candidates(_ now: Int) -> [MasterClaim] {
         let answers = fresh(now)
-        let claims = answers.compactMap(\.claim).filter { knows($0.endpoint) && isWithinReach($0.epoch) }
+        let credible = answers.filter { answer in !answer.isOutsider || answers.count { $0.claim?.endpoint == answer.claim?.endpoint } >= majority }
+        let claims = credible.compactMap(\.claim).filter { knows($0.endpoint) && isWithinReach($0.epoch) }
         guard let adopted else {
             return ordered(claims.map { atEpochOfMajority($0, claims) }, claims).filter { !isOutvoted($0, answers) }
         }

@@ -63,6 +63,7 @@ package struct MasterAgreement: Sendable {
         var servers: Set<Endpoint>
         var at: Int
         var askedAt: Int
+        var isOutsider: Bool
     }
 
     struct Probe {
@@ -143,12 +144,13 @@ package struct MasterAgreement: Sendable {
     /// - Parameters:
     ///   - replicas: the other servers of the group that it names.
     ///   - askedAt: when it was asked. Answers to questions asked before ``processResumed(now:)`` don't count.
+    ///   - isOutsider: whether the others do not know it. Then its claim counts only if a majority names the same server.
     package mutating func sentinelReported(
-        _ sentinel: SentinelID, _ claim: MasterClaim?, replicas: [Endpoint] = [], askedAt: Int? = nil, now: Int
+        _ sentinel: SentinelID, _ claim: MasterClaim?, replicas: [Endpoint] = [], askedAt: Int? = nil, isOutsider: Bool = false, now: Int
     ) -> [Action] {
         guard known.contains(sentinel), askedAt ?? now >= trustedFrom else { return [] }
         let named = Set(replicas + (claim.map { [$0.endpoint] } ?? []))
-        reports[sentinel] = Report(claim: claim, servers: named, at: now, askedAt: askedAt ?? now)
+        reports[sentinel] = Report(claim: claim, servers: named, at: now, askedAt: askedAt ?? now, isOutsider: isOutsider)
         servers.record(named, among: fresh(now).map(\.servers), majority: majority, keeping: adopted?.endpoint, now: now)
         return decide(now)
     }

@@ -33,6 +33,8 @@ package struct SentinelReport: Sendable, Equatable {
     package var replicas: [ReplicaState] = []
     /// The other sentinels that this one knows.
     package var peers: [SentinelPeer] = []
+    /// How many peers it counts, if it refuses to list them.
+    package var unlistedPeerCount = 0
     /// The peers that it does not reach. They count all the same when a leader is elected.
     package var lostPeers: Set<SentinelID> = []
     /// The run ids of the servers to which it is connected.
@@ -40,10 +42,13 @@ package struct SentinelReport: Sendable, Equatable {
     /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
     package var unansweredMilliseconds: [Endpoint: Int] = [:]
 
+    /// How many sentinels it knows, with itself.
+    package var knownCount: Int { peers.count + unlistedPeerCount + 1 }
+
     /// Why this sentinel could not be elected to lead a failover; nil if it could.
     var failoverObstacle: FailoverObstacle? {
         if SentinelQuorum(quorum).isDisarmed { return .disarmed }
-        let known = peers.count + 1
+        let known = knownCount
         let needed = max(quorum, known / 2 + 1)
         guard !lostPeers.isEmpty, known - lostPeers.count < needed else { return nil }
         return .tooFewVotes(answering: known - lostPeers.count, known: known, needed: needed)
@@ -99,6 +104,7 @@ extension SentinelReport {
             flags = Self.flags(fields)
             noteServer(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
+            if sentinels.elements == nil { unlistedPeerCount = fields["num-other-sentinels"].flatMap(UInt8.init).map(Int.init) ?? 0 }
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }

@@ -241,8 +241,12 @@ final class ClusterWatch: PoolWatch {
     private func noteTrouble(_ node: Node, _ reason: String) {
         guard node.trouble != reason else { return }
         node.trouble = reason
+        // A name may have addresses at which nobody listens. The name itself is reported if all of them fail.
+        let isSpare = node.address == nil && seedAddresses.values.contains { $0.contains(node.endpoint) }
         if node.toldTroubles.insert(reason).inserted {
-            context.log.warning("a node of the cluster cannot be used", metadata: ["node": "\(context.tried(node.endpoint))", "error": "\(reason)"])
+            context.log.log(
+                level: isSpare ? .info : .warning, "a node of the cluster cannot be used",
+                metadata: ["node": "\(context.tried(node.endpoint))", "error": "\(reason)"])
         }
         guard topology.master == nil else { return }
         topology.availability = .unavailable("\(context.tried(node.endpoint)): \(reason)")

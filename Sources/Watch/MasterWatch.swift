@@ -166,13 +166,14 @@ final class MasterWatch: PoolWatch {
         publishIfChanged()
     }
 
-    func sentinelReported(_ sentinel: SentinelID, _ told: SentinelReport, askedAt: Int) {
+    func sentinelReported(_ sentinel: SentinelID, _ told: SentinelReport, askedAt: Int, isOutsider: Bool) {
         let report = aliases.unify(told, by: sentinel, majority: agreement.majority) { [agreement, context] spelling, other in
             !agreement.knows(spelling) && (agreement.knows(other) || context.isName(spelling, of: other))
         }
         prospects.forget(before: askedAt - agreement.freshnessMilliseconds)
         prospects.reported(report, by: sentinel, askedAt: askedAt)
-        follow(agreement.sentinelReported(sentinel, report.claim, replicas: report.replicas.map(\.endpoint), askedAt: askedAt, now: now))
+        let named = report.replicas.map(\.endpoint)
+        follow(agreement.sentinelReported(sentinel, report.claim, replicas: named, askedAt: askedAt, isOutsider: isOutsider, now: now))
         // Only a sentinel that names the adopted master knows its replicas. Those that it alone names don't count.
         if !report.replicas.isEmpty, report.claim?.endpoint == agreement.adopted?.endpoint, report.claim?.epoch ?? 0 >= agreement.adopted?.epoch ?? 0
         {

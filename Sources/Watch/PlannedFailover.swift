@@ -52,7 +52,7 @@ package final class PlannedFailover {
 
     func foundNoOffset() {
         let cause = "\(old.endpoint) tells no replication offset, so nothing shows that the replicas have its last writes"
-        end(.failed("\(cause); let Mastergate's user call ROLE or INFO; `mastergate failover --force` moves the master anyway"))
+        end(.failed("\(cause); check that Mastergate's user may call ROLE or INFO; `mastergate failover --force` moves the master anyway"))
     }
 
     func watchEnded() { end(.failed("this master is no longer watched")) }

@@ -48,7 +48,7 @@ struct Scene {
     var findings: [Finding] {
         var evidence = pool
         evidence.groups = [PoolEvidence.Group(master: master, replicas: replicas)]
-        evidence.sentinels = zip(Self.sentinelHosts, reports).map {
+        evidence.sentinels = zip(Self.sentinelHosts + ["replaced"], reports).map {
             PoolEvidence.Witness(address: "\($0):26379", report: $1, isInTilt: isInTilt, trouble: nil)
         }
         return Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments)

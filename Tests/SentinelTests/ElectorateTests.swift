@@ -19,11 +19,13 @@ import Testing
         var electorate = Electorate(startWaitMilliseconds: 300, silenceMilliseconds: 2000)
         var seeds = Electorate.Seeds()
         var now = 0
+        var isMasterServing = true
 
         init(seeds letters: String, of count: Int) {
             seeds.count = count
             lead(to: letters)
             seeds.original = seeds.sentinels
+            seeds.successors = []
         }
 
         var result: String { "\(electorate.majority) of \(electorate.voters.map(\.text).sorted().joined())" }
@@ -32,6 +34,7 @@ import Testing
             seeds.sentinels = Set(letters.map { SentinelID("\($0)") })
             seeds.named = byName ? seeds.sentinels : []
             seeds.original.formIntersection(seeds.sentinels)
+            seeds.successors = byName ? [] : seeds.sentinels.subtracting(seeds.original)
         }
 
         func hear(_ groups: Group..., rounds: Int = 8) {
@@ -47,7 +50,7 @@ import Testing
             report.peers = others.map { SentinelPeer(endpoint: Endpoint(host: "\($0)", port: 26379), runID: "\($0)") }
             report.lostPeers = Set(group.lost.map { SentinelID("\($0)") })
             electorate.reported(report, by: SentinelID("\(letter)"), now: now)
-            electorate.review(seeds, now: now)
+            electorate.review(seeds, isMasterServing: isMasterServing, now: now)
         }
     }
 
@@ -122,8 +125,24 @@ import Testing
         let driven = Driven(seeds: "abc", of: 3)
         driven.hear(Group(living: "abc"))
         driven.lead(to: "abx")
+        driven.isMasterServing = false
         driven.hear(Group(living: "xyz", master: "theirs"))
         #expect(driven.result == "3 of abcx")
+    }
+
+    @Test("strangers at all numeric seeds take over from sentinels that were there, and not from their silent successors", arguments: [false, true])
+    func reusedSeeds(hasGroupMoved: Bool) {
+        let driven = Driven(seeds: "abc", of: 3)
+        for living in hasGroupMoved ? ["abc", "ade", "def"] : ["abc"] { driven.hear(Group(living: living)) }
+        driven.lead(to: "xyz")
+        driven.hear(Group(living: "xyz", master: "theirs"))
+        #expect(driven.result == (hasGroupMoved ? "2 of def" : "2 of xyz"))
+    }
+
+    @Test("a group with a quorum of 1 does not shrink to one sentinel step by step") func shrinking() {
+        let driven = Driven(seeds: "a", of: 1)
+        for (living, lost) in [("abc", ""), ("ab", "c"), ("a", "bc")] { driven.hear(Group(living: living, lost: lost, quorum: 1)) }
+        #expect(driven.result == "2 of ab")
     }
 
     @Test("a name overrules a living group, and an address does not", arguments: [true, false]) func otherGroup(isName: Bool) {
@@ -131,6 +150,6 @@ import Testing
         driven.hear(Group(living: "abc"))
         driven.lead(to: "x", byName: isName)
         driven.hear(Group(living: "abc"), Group(living: "xyz", master: "theirs"))
-        #expect(driven.result == (isName ? "2 of xyz" : "3 of abcx"))
+        #expect(driven.result == (isName ? "2 of xyz" : "2 of abc"))
     }
 }

@@ -92,6 +92,33 @@ import Testing
         }
     }
 
+    @Test("the epoch of a sentinel that the others do not know wins nothing") func outsider() throws {
+        try play(Seeding.addresses.apply) { scene in
+            let (outsider, server) = (scene.world.sentinels[2], scene.world.servers[2])
+            outsider.installation = 1
+            scene.world.timeline.run(for: 600)
+            server.follow(nil)
+            outsider.lie = MasterClaim(server.endpoint, epoch: 7)
+            scene.world.timeline.run(for: 1000)
+            #expect(scene.write(within: 10) === scene.world.servers[0])
+        }
+    }
+
+    @Test("a sentinel that withholds its id or its peers counts once", arguments: [["MYID"], ["MYID", "INFO"], ["SENTINELS"]] as [Set<String>])
+    func narrowRights(forbidden: Set<String>) throws {
+        try World.run { world throws in
+            Seeding.twoAddresses.apply(to: world)
+            for sentinel in world.sentinels { sentinel.forbidden = forbidden }
+            let (server, proxy) = try firstWrite(in: world, within: 600)
+            #expect(server === world.servers[0] && proxy.pool.watch.topology.sentinels.count == 3 && proxy.pool.watch.topology.majority == 2)
+            for sentinel in world.sentinels.dropFirst() { sentinel.crash() }
+            #expect(try firstWrite(in: world, within: 600).server == nil)
+            for sentinel in world.sentinels.dropFirst() { sentinel.restart() }
+            world.flags["sentinel"] = "sentinel0"
+            #expect(try firstWrite(in: world, within: 600).server === world.servers[0])
+        }
+    }
+
     @Test("sentinels from copies of one file are several") func copies() throws {
         try World.run { world throws in
             for sentinel in world.sentinels { sentinel.runID = "copied" }

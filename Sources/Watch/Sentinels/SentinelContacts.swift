@@ -75,7 +75,6 @@ final class SentinelContacts {
 
     /// Closes and opens connections.
     func meet(_ demand: Demand) {
-        restoreIDs()
         if demand.voters.count > voterCountMax {
             voterCountMax = demand.voters.count
             quickSamplesLeft = Self.quickSamplesMax
@@ -99,15 +98,26 @@ final class SentinelContacts {
         if !demand.voters.isEmpty, demand.lacksMajority || !missing.isEmpty || isAlone { sample(demand) }
     }
 
-    /// A sentinel that has restarted elsewhere looks like a copy of itself until its former connection has ended.
-    private func restoreIDs() {
+    /// Corrects the ids that could not be known when the sentinels first answered.
+    func settleIDs() {
         for connection in all where connection.isAnswering {
-            guard let told = connection.identity?.runID.map(SentinelID.init), !all.contains(where: { $0.isAnswering && $0.id == told }) else {
-                continue
-            }
-            connection.id = told
-            if case .seed(let address) = connection.origin { seeds.answered(told, at: address) }
+            guard let id = settledID(of: connection), id != connection.id else { continue }
+            connection.id = id
+            if case .seed(let address) = connection.origin { seeds.answered(id, at: address) }
         }
+    }
+
+    private func settledID(of connection: SentinelConnection) -> SentinelID? {
+        if let told = connection.identity?.runID.map(SentinelID.init) {
+            // A sentinel that has restarted elsewhere looks like a copy of itself until its former connection has ended.
+            return all.contains { $0.isAnswering && $0.id == told } ? nil : told
+        }
+        let own = Set(connection.reports.values.flatMap(\.peers).map(\.id))
+        guard connection.peer == nil, !own.isEmpty else { return nil }
+        // A sentinel that tells no id is the one that the others list, and it does not.
+        let unlisted = Set(all.flatMap(\.reports.values).flatMap(\.peers).map(\.id)).subtracting(own)
+        if unlisted.count == 1 { return unlisted.first }
+        return connection.identity?.processID == nil ? SentinelID("beside " + own.map(\.text).sorted().joined(separator: ",")) : nil
     }
 
     private func isTried(_ seed: SentinelSeeds.Seed) -> Bool { all.contains { $0.origin == .seed(seed.address) } }

@@ -84,6 +84,7 @@ final class SentinelSeeds {
             summary.sentinels.formUnion(occupants)
             if isName(entry) { summary.named.formUnion(occupants) }
             summary.original.formUnion(occupants.intersection(seeds.compactMap(\.firstOccupant)))
+            if !isName(entry) { summary.successors.formUnion(occupants.subtracting(summary.original)) }
             summary.count += count
             let heardCount = seeds.count { $0.occupant != nil && !$0.isAwaited }
             summary.awaitedCount +=

@@ -71,9 +71,9 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     /// Returns one connection for each sentinel of `masterName`, and for each configured entry at which none answers.
     func monitors(of masterName: String) -> [SentinelConnection] {
         let voters = contacts.all.filter { $0.isAnswering && hasVote($0, on: masterName) }
-        var seen = Set(voters.map(\.id))
         let missing = contacts.all.filter { !$0.isAnswering && isMissed($0, by: masterName) }
-        return voters + missing.filter { seen.insert($0.id).inserted }
+        var seen: Set<SentinelID> = []
+        return (voters + missing).filter { seen.insert($0.id).inserted }
     }
 
     /// Returns the address under which a sentinel is shown. Several may be reached at one address, so those go by their announced ones.
@@ -137,7 +137,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     private func reviewElectorate(of master: MasterWatch) {
         guard let former = electorates[master.name] else { return }
         var electorate = former
-        electorate.review(contacts.summary, now: context.loop.nowMilliseconds)
+        electorate.review(contacts.summary, isMasterServing: master.isAnswering, now: context.loop.nowMilliseconds)
         electorates[master.name] = electorate
         if startWait == nil, electorate.isStarting(now: context.loop.nowMilliseconds) {
             startWait = LoopTimer(context.loop, milliseconds: context.settings.sentinel.startWaitMilliseconds + 1) { [weak self] in
@@ -191,12 +191,15 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     }
 
     private func reported(_ report: SentinelReport, on masterName: String, by connection: SentinelConnection) {
+        contacts.settleIDs()
         let isRoundOver = masterName == context.settings.sentinel.masterNames.last
         if isRoundOver { attemptEnded(connection) }
         electorates[masterName]?.reported(report, by: connection.id, now: context.loop.nowMilliseconds)
         for master in masters where master.name == masterName {
             reviewElectorate(of: master)
-            if hasVote(connection, on: masterName) { master.sentinelReported(connection.id, report, askedAt: connection.askedAt) }
+            if let electorate = electorates[masterName], electorate.voters.contains(connection.id) {
+                master.sentinelReported(connection.id, report, askedAt: connection.askedAt, isOutsider: !electorate.isKnownToOthers(connection.id))
+            }
             master.troubleChanged()
         }
         if isRoundOver { reviewContacts() }
@@ -253,7 +256,8 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     func trouble(masterName: String) -> String? {
         let count = monitors(of: masterName).count(where: \.isAnswering)
         guard let majority = electorates[masterName]?.majority, count > 0, count < majority else { return troubles.words(masterName: masterName) }
-        let cure = "start the others, or name them in sentinel.addresses"
-        return "only \(count) of the \(majority) sentinels that a majority needs can be asked: \(troubles.words(masterName: masterName) ?? cure)"
+        let missing = monitors(of: masterName).compactMap { sentinel in trouble(of: sentinel).map { "\(sentinel.address): \($0)" } }.min()
+        let cause = missing ?? troubles.words(masterName: masterName) ?? "start the others, or name them in sentinel.addresses"
+        return "only \(count) of the \(majority) sentinels that a majority needs can be asked: \(cause)"
     }
 }

@@ -16,6 +16,8 @@ final class ModelSentinel: ModelListener {
     let network: ModelNetwork
     var runID: String
     private(set) var processID = ""
+    /// INFO, and the subcommands of SENTINEL, that the ACL forbids.
+    var forbidden: Set<String> = []
     /// Only sentinels with the same number know each other.
     var installation = 0
     /// Whether it gives its clients the names of servers, as with `announce-hostnames`.

@@ -8,6 +8,7 @@ struct SentinelCommands {
     let connection: ModelConnection
 
     func answer(_ words: [String]) {
+        guard sentinel.forbidden.isDisjoint(with: words.prefix(2)) else { return connection.send(.error("NOPERM no permissions")) }
         switch words[0].uppercased() {
         case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())
         case "PING": connection.send(connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""]))
@@ -62,7 +63,7 @@ struct SentinelCommands {
     private var master: ReplyValue {
         let flags = (sentinel.isObjectivelyDown ? ["o_down"] : []) + ["master"] + (sentinel.failover == nil ? [] : ["failover_in_progress"])
         let own = [("name", ModelSentinel.masterName), ("config-epoch", "\(sentinel.claim.epoch)"), ("quorum", "\(sentinel.quorum)")]
-        return .record(own + fields(of: sentinel.master, flags: flags))
+        return .record(own + [("num-other-sentinels", "\(sentinel.peers.count)")] + fields(of: sentinel.master, flags: flags))
     }
 
     private func replica(_ endpoint: Endpoint) -> ReplyValue {
