@@ -98,9 +98,10 @@ final class CatchUp {
         if replicas.allSatisfy({ hasReached(goal, $0) }) { end(.complete) }
     }
 
-    /// The sentinels' hellos alone move an offset, so one of 0 is not kept by this server.
+    /// A server that keeps no offset may tell 0, so that counts only beside an empty backlog.
     private func offset(in report: ServerReport) -> UInt64? {
-        [report.role.offset, report.information.replication?.offset].compactMap(\.self).first { $0 > 0 }
+        let isStreamEmpty = report.information.number("repl_backlog_histlen:") == 0
+        return [report.role.offset, report.information.replication?.offset].compactMap(\.self).first { $0 > 0 || isStreamEmpty }
     }
 
     private func hasReached(_ goal: UInt64, _ replica: Endpoint) -> Bool {

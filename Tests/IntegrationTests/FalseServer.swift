@@ -130,7 +130,7 @@ extension FalseServer {
             switch (words.first, words.dropFirst().first) {
             case ("SENTINEL", "MYID"): bulk(runID)
             case ("SENTINEL", "MASTER"):
-                list(["name", "mymaster", "ip", "127.0.0.1", "port", "\(master)", "config-epoch", "\(epoch)", "flags", "master", "quorum", "2"])
+                list(["name", "mymaster", "ip", "127.0.0.1", "port", "\(master)", "config-epoch", "\(epoch)", "flags", "master", "quorum", "1"])
             case ("SENTINEL", "GET-MASTER-ADDR-BY-NAME"): list(["127.0.0.1", "\(master)"])
             case ("SENTINEL", "REPLICAS"): array(replicas.map(list))
             case ("SENTINEL", "SENTINELS"): array(peers.map(list))

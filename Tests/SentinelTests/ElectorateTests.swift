@@ -40,7 +40,9 @@ import Testing
         func hear(_ groups: Group..., rounds: Int = 8) {
             for _ in 0..<rounds {
                 now += 500
-                for group in groups { group.living.forEach { hear($0, of: group) } }
+                for group in groups {
+                    for letter in group.living { hear(letter, of: group) }
+                }
             }
         }
 
