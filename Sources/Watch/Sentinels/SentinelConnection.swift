@@ -31,6 +31,8 @@ final class SentinelConnection {
     private static let refusedPauseMilliseconds = 1000
     /// The longest pause between attempts while a master is unknown, in milliseconds.
     private static let pauseWithoutMasterMilliseconds = 250
+    /// The pause after an announced name has not resolved, in milliseconds. A liar may announce many.
+    private static let unresolvedPauseMilliseconds = 5000
     /// Most events per second that are handled. A sentinel that sends more is still queried.
     private static let eventsPerSecond = 100
 
@@ -76,6 +78,7 @@ final class SentinelConnection {
     private var eventPace = LinePace(linesMax: SentinelConnection.eventsPerSecond, milliseconds: 1000)
     /// Whether it has refused us since it last reported its run ID.
     private var isRefusing = false
+    private var isUnresolved = false
 
     init(_ context: WatchContext, _ origin: Origin, _ endpoint: Endpoint, delegate: any SentinelConnectionDelegate) {
         self.context = context
@@ -96,6 +99,8 @@ final class SentinelConnection {
     /// The address of the current or last attempt.
     var address: Endpoint { if case .address(let address) = target { address.endpoint } else { query?.address?.endpoint ?? endpoint } }
     var peer: SentinelPeer? { if case .peer(let peer) = origin { peer } else { nil } }
+    /// Whether it is only mentioned, and has never answered. Its failures change nothing in the group.
+    var isHearsay: Bool { peer != nil && identity == nil }
     var isSample: Bool { if case .sample = origin { true } else { false } }
     /// A connection proves nothing: the kernel accepts one for a frozen sentinel too.
     var isAnswering: Bool { query?.isOpen == true && !reports.isEmpty }
@@ -267,6 +272,7 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     }
 
     func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
+        isUnresolved = failure.kind == .unresolved
         if stream === query { fitnessChecked(false) }
         if stream === query { failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered")) } else { hasSubscription = false }
         if stream === query || !isSplit { delegate.sentinelFailed(self, failure) }
@@ -274,6 +280,7 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     }
 
     func pauseLimits(for stream: ReconnectingStream) -> (least: Int, most: Int) {
-        (isRefusing ? Self.refusedPauseMilliseconds : 0, delegate.areMastersKnown ? .max : Self.pauseWithoutMasterMilliseconds)
+        guard !isUnresolved else { return (Self.unresolvedPauseMilliseconds, .max) }
+        return (isRefusing ? Self.refusedPauseMilliseconds : 0, delegate.areMastersKnown ? .max : Self.pauseWithoutMasterMilliseconds)
     }
 }

@@ -70,7 +70,9 @@ final class SentinelContacts {
         if case .seed(let address) = connection.origin { seeds.answered(connection.id, at: address) }
         guard let twin else { return connection.subscribe() }
         if let peer = connection.peer { resting[peer.endpoint] = now + Self.restMilliseconds }
-        close(twin.isSplit && connection.peer != nil ? twin : connection)
+        guard twin.isSplit, connection.peer != nil else { return close(connection) }
+        close(twin)
+        connection.subscribe()
     }
 
     /// Closes and opens connections.
@@ -153,7 +155,8 @@ final class SentinelContacts {
         let connection = SentinelConnection(context, origin, endpoint, delegate: delegate)
         all.append(connection)
         // Most samples are closed again, and a second connection could keep a round robin from ever reaching some sentinels.
-        if !connection.isSample { connection.subscribe() }
+        // A peer may not exist at all.
+        if case .seed = origin { connection.subscribe() }
         connection.start()
     }
 }

@@ -115,7 +115,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         guard !connection.isSample, !connection.unmonitored.contains(masterName) else { return false }
         if hasVote(connection, on: masterName) { return true }
         let peers = electorates[masterName]?.peers ?? []
-        guard case .seed(let address) = connection.origin else { return peers.contains(where: connection.leads) }
+        guard case .seed(let address) = connection.origin else { return connection.peer.map(peers.contains) == true }
         return !seeds.seeds(at: address).allSatisfy(seeds.isSpare) || peers.contains { $0.endpoint == connection.address }
     }
 
@@ -223,6 +223,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     }
 
     func sentinelChanged(_ connection: SentinelConnection) {
+        guard !connection.isHearsay else { return }
         if connection.isSplit { reviewContacts() }
         for master in masters { master.publishIfChanged() }
     }
@@ -235,9 +236,9 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         }
         if masters.contains(where: { isMissed(connection, by: $0.name) }) {
             if troubles.note(connection, failure, context) { for master in masters { master.troubleChanged() } }
-            seeds.refresh()
+            if !connection.isHearsay { seeds.refresh() }
         }
-        review()
+        if !connection.isHearsay { review() }
     }
 
     /// The configured sentinels whose names lead to no address.
