@@ -104,11 +104,10 @@ package struct OperatorReport: Sendable {
         ReportTable(
             id: "cache", title: "Cache, since the start",
             columns: [("pool", "pool"), ("hit_percent", "hit rate"), ("hits", "hits"), ("misses", "misses"), ("bytes", "memory")],
-            rows: pools.filter { $1.cacheHits + $1.cacheMisses > 0 }.map {
-                [
-                    .text($0), .percent($1.cacheHits * 100 / ($1.cacheHits + $1.cacheMisses)), .count($1.cacheHits), .count($1.cacheMisses),
-                    .bytes($1.cacheBytes),
-                ]
+            rows: pools.filter { $1.cacheCount > 0 }.map { name, counters in
+                let readCount = counters.cacheHits + counters.cacheMisses
+                let hitRate: ReportTable.Cell = readCount > 0 ? .percent(counters.cacheHits * 100 / readCount) : .count(nil)
+                return [.text(name), hitRate, .count(counters.cacheHits), .count(counters.cacheMisses), .bytes(counters.cacheBytes)]
             })
     }
 

@@ -40,6 +40,8 @@ package struct PoolCounters: Sendable, Equatable {
     package var hitsByFault: [Int: Int] = [:]
     /// Keys in commands, by the prefix of their route.
     package var keysByRoute: [[UInt8]: Int] = [:]
+    /// How many caches there have been.
+    package var cacheCount = 0
     /// Reads answered from memory, those that had to ask Redis, and those of them that found an outdated reply; then the memory held now.
     package var cacheHits = 0
     package var cacheMisses = 0
@@ -92,6 +94,7 @@ package struct PoolCounters: Sendable, Equatable {
         mirrorDiffering += other.mirrorDiffering
         hitsByFault.merge(other.hitsByFault, uniquingKeysWith: +)
         keysByRoute.merge(other.keysByRoute, uniquingKeysWith: +)
+        cacheCount += other.cacheCount
         cacheHits += other.cacheHits
         cacheMisses += other.cacheMisses
         cacheOutdated += other.cacheOutdated

@@ -61,6 +61,7 @@ import Testing
     /// Counters of a pool with a different value in every field.
     private var pool: PoolCounters {
         var pool = PoolCounters()
+        pool.cacheCount = 50
         pool.clients = 51
         pool.clientsWaiting = 52
         pool.clientsHeld = 53
@@ -101,7 +102,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 135)
+        #expect(before.count == 137)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

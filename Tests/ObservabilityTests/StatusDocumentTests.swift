@@ -164,6 +164,15 @@ import Testing
         #expect(StatusDocument.body(facts).contains("1 slow command · 12,000 errors</span></summary>"))
     }
 
+    @Test("a cache has its row before its first read, without a hit rate")
+    func unusedCache() {
+        var counters = PoolCounters()
+        counters.cacheCount = 1
+        let pools = [(name: "cached", counters: counters), (name: "plain", counters: PoolCounters())]
+        let report = OperatorReport(TrafficFindings(), nodes: [], logs: [], pools: pools, since: 0, awaitsReplicas: false, hidesKeys: false)
+        #expect(report.tables.first { $0.id == "cache" }?.rows == [[.text("cached"), .count(nil), .count(0), .count(0), .bytes(0)]])
+    }
+
     @Test(
         "findings come first, and the most severe sets the headline",
         arguments: [

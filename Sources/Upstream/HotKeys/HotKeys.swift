@@ -173,6 +173,7 @@ public final class HotKeys {
     }
 
     func count(in counters: inout PoolCounters) {
+        counters.cacheCount += 1
         counters.cacheHits += cache.hitCount
         counters.cacheMisses += cache.missCount
         counters.cacheOutdated += cache.outdatedCount
