@@ -423,7 +423,7 @@ final class MasterWatch: PoolWatch {
             return state
         }
         topology.downAfterMilliseconds = noticing.milliseconds
-        let role = monitor?.record?.role
+        let role = monitor?.observer.record.role
         // Until a sentinel lists the new master's replicas, the list is that of the old one.
         topology.replicas = replicas.filter { $0.endpoint != topology.master?.endpoint }.map { replica in
             var replica = replica

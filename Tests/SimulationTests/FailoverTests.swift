@@ -110,6 +110,14 @@ import Testing
         }
     }
 
+    @Test("the lag of the replicas is known as soon as the master serves") func lagAtStart() throws {
+        try World.run { world throws in
+            let proxy = try world.startProxy()
+            #expect(world.timeline.run(atMost: 100) { proxy.isServing })
+            #expect(proxy.pool.watch.topology.replicas.map { $0.lagBytes != nil } == [true, true])
+        }
+    }
+
     @Test("a master that tells no offset is moved only by force", arguments: [false, true]) func noOffset(isForced: Bool) throws {
         try play { scene in
             scene.world.servers[0].tellsOffset = false
