@@ -26,4 +26,10 @@ import Testing
         #expect(try address(target, 6379).leads(to: address(bound, 6379)) == leads)
         #expect(try !address(target, 6380).leads(to: address(bound, 6379)))
     }
+
+    @Test("every path of a file leads to it", arguments: [("/dev//null", true), ("/proc/self/root/dev/null", true), ("/dev/zero", false)])
+    func unixListener(path: String, leads: Bool) throws {
+        let listener = try #require(SocketAddress(unixPath: "/dev/null"))
+        #expect(SocketAddress(unixPath: path)?.leads(to: listener) == leads)
+    }
 }
