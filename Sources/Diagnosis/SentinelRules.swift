@@ -42,10 +42,12 @@ struct SentinelRules {
         guard let master = pool.topology.master?.endpoint else { return }
         let quorum = reports.first { $0.monitored == master }?.quorum ?? pool.topology.majority
         for sentinel in pool.topology.sentinels where sentinel.isAnswering && sentinel.isContradicting {
+            // A load balancer at that address may pass the operator's connection to a healthy sentinel.
             list.add(
                 .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names another master than the majority",
                 cure: "restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
-                    + "there, and set its auth-pass and timers again")
+                    + "there, and set its auth-pass and timers again; first see on the same connection that `SENTINEL GET-MASTER-ADDR-BY-NAME \(name)` "
+                    + "does not name \(master), since one address may lead to several sentinels")
         }
     }
 

@@ -48,7 +48,7 @@ extension MasterWatch {
 
     private func askSentinel(for planned: PlannedFailover) {
         planned.catchUp?.awaitPromotion()
-        sentinels.failOver(name) { planned.answered(refusal: $0) }
+        sentinels.failOver(self) { planned.answered(refusal: $0) }
     }
 
     /// Pauses or resumes all commands for an operator.

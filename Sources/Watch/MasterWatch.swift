@@ -189,6 +189,11 @@ final class MasterWatch: PoolWatch {
         publishIfChanged()
     }
 
+    /// Returns whether `sentinel` names the adopted server, in any spelling.
+    func isNamed(by sentinel: SentinelConnection) -> Bool {
+        sentinel.claims[name].map { aliases[$0.endpoint] == topology.master?.endpoint } ?? false
+    }
+
     // MARK: What the servers say
 
     private func probe(_ claim: MasterClaim) {

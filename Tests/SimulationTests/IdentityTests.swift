@@ -92,6 +92,33 @@ import Testing
         }
     }
 
+    @Test("a lone sentinel is outvoted by a group that appears behind its Service later") func groupJoinsService() throws {
+        for seed in 0..<3 as Range<UInt64> {
+            try World.run(seed: seed) { world throws in
+                let lone = world.startSentinel(on: world.addHost("lone", "10.9.9.8"), of: world.stranger.endpoint, quorum: 1, installation: 1)
+                Seeding.addService(before: [lone], in: world)
+                let proxy = try firstWrite(in: world, within: 1000).proxy
+                #expect(proxy.master == world.stranger.endpoint)
+                world.network.services = world.network.services.mapValues { $0 + world.sentinels }
+                #expect(world.timeline.run(atMost: 45_000) { proxy.master == world.servers[0].endpoint }, "seed \(seed)")
+            }
+        }
+    }
+
+    @Test("a planned failover leaves the master of a stray sentinel alone", arguments: [0, 7]) func strayLeader(epoch: UInt64) throws {
+        try play { world in
+            let stray = world.startSentinel(on: world.addHost("stray", "10.9.9.8"), of: world.stranger.endpoint, installation: 1)
+            // The lowest id is asked first.
+            stray.runID = "0"
+            stray.lie = MasterClaim(world.stranger.endpoint, epoch: epoch)
+            world.flags["sentinel"] = "sentinel0,sentinel1,sentinel2,stray"
+        } _: { scene in
+            scene.proxy.operate { $0.planFailover($0.pools.all[0], isForced: false) { _ in } }
+            scene.world.timeline.run(for: 2000)
+            #expect(scene.write(within: 10) === scene.world.servers[1], "\(scene.world.lastEvents)")
+        }
+    }
+
     @Test("the epoch of a sentinel that the others do not know wins nothing") func outsider() throws {
         try play(Seeding.addresses.apply) { scene in
             let (outsider, server) = (scene.world.sentinels[2], scene.world.servers[2])

@@ -21,7 +21,7 @@ extension MasterWatch: MasterReplacer {
             guard let self, let claim = topology.master, claim.endpoint == master else { return false }
             return prospects.leaders(replacing: claim, byOneOf: Set(successors)).contains(sentinel.id)
         }
-        sentinels.failOver(name, where: mayLead) { [failovers] refusal in
+        sentinels.failOver(self, where: mayLead) { [failovers] refusal in
             if refusal == nil { failovers.noteTrouble("the master may lack writes that another server has", master: master.description) }
             done(refusal)
         }

@@ -19,6 +19,8 @@ final class SentinelContacts {
     private static let quickSamplesMax = 4
     /// The pause before an address is tried again that has led to a known sentinel.
     private static let restMilliseconds = 2000
+    /// The same while a group of one seems complete. Its address may be a load balancer's that has no others behind it yet.
+    private static let lonelyRestMilliseconds = 10_000
 
     private let context: WatchContext
     private let seeds: SentinelSeeds
@@ -29,7 +31,7 @@ final class SentinelContacts {
     private var quickSamplesLeft = SentinelContacts.quickSamplesMax
     /// While the group grows, more may be found.
     private var voterCountMax = 0
-    private var nextSampleAt = 0
+    private var sampledAt = 0
 
     init(_ context: WatchContext, _ seeds: SentinelSeeds, delegate: any SentinelConnectionDelegate) {
         self.context = context
@@ -96,8 +98,11 @@ final class SentinelContacts {
             context.log.info("sentinel known", metadata: ["sentinel": "\(peer.endpoint)", "source": "another sentinel"])
             open(.peer(peer), peer.endpoint)
         }
-        let isAlone = demand.voters.count == 1 && quickSamplesLeft > 0
-        if !demand.voters.isEmpty, demand.lacksMajority || !missing.isEmpty || isAlone { sample(demand) }
+        if !demand.voters.isEmpty, demand.lacksMajority || !missing.isEmpty {
+            sample(demand, restMilliseconds: Self.restMilliseconds)
+        } else if demand.voters.count == 1 {
+            sample(demand, restMilliseconds: Self.lonelyRestMilliseconds)
+        }
     }
 
     /// Corrects the ids that could not be known when the sentinels first answered.
@@ -135,16 +140,16 @@ final class SentinelContacts {
     }
 
     /// Connects to configured addresses once more, because a load balancer may pass the next connection to another sentinel.
-    private func sample(_ demand: Demand) {
-        guard !isSampleUnderWay, summary.awaitedCount == 0, quickSamplesLeft > 0 || now >= nextSampleAt else { return }
+    private func sample(_ demand: Demand, restMilliseconds: Int) {
+        guard !isSampleUnderWay, summary.awaitedCount == 0, quickSamplesLeft > 0 || now - sampledAt >= restMilliseconds else { return }
         quickSamplesLeft = max(0, quickSamplesLeft - 1)
-        nextSampleAt = now + Self.restMilliseconds
+        sampledAt = now
         let isOnlySeed = summary.count == 1
         // An address that the sentinels announce is that of a single one.
         for seed in seeds.all
         where seed.occupant != nil && !demand.peers.contains(where: { [seed.entry, seed.address.endpoint].contains($0.endpoint) }) {
-            // Beside other seeds, or beside a majority, a liar must not get a vote for each id that it makes up.
-            let origin = SentinelConnection.Origin.sample(seed.address, isSeed: isOnlySeed && demand.lacksMajority)
+            // Beside other seeds, or beside a majority of several, a liar must not get a vote for each id that it makes up.
+            let origin = SentinelConnection.Origin.sample(seed.address, isSeed: isOnlySeed && (demand.lacksMajority || demand.voters.count == 1))
             open(isOnlySeed || isTried(seed) ? origin : .seed(seed.address), seed.entry)
         }
     }

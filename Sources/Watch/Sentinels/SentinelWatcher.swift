@@ -47,18 +47,23 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         for connection in contacts.all { connection.ask() }
     }
 
-    /// Requests an immediate failover of `masterName` from one sentinel, which then leads it.
+    /// Requests an immediate failover of `master` from one sentinel, which then leads it.
     ///
-    /// Its events must be subscribed: it announces the promotion in advance, so that commands can wait from then on.
+    /// The leader must name the adopted server: a stray sentinel would move the master of another installation. Its events must be
+    /// subscribed: it announces the promotion in advance, so that commands can wait from then on.
     ///
     /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
     func failOver(
-        _ masterName: String, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (ServerFailure?) -> Void
+        _ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (ServerFailure?) -> Void
     ) {
-        let usable = monitors(of: masterName).filter { $0.isAnswering && $0.isSubscribed && $0.claims[masterName] != nil }
-        let newest = usable.compactMap { $0.claims[masterName]?.epoch }.max()
-        let informed = usable.filter { $0.claims[masterName]?.epoch == newest && mayLead($0) }
-        guard !informed.isEmpty else { return done(ServerFailure(.other, "no sentinel of that master is connected")) }
+        let masterName = master.name
+        let usable = monitors(of: masterName).filter { $0.isAnswering && $0.isSubscribed }
+        let ofGroup = usable.filter { master.isNamed(by: $0) || electorates[masterName]?.isKnownToOthers($0.id) == true }
+        let newest = ofGroup.compactMap { $0.claims[masterName]?.epoch }.max()
+        let informed = ofGroup.filter { master.isNamed(by: $0) && $0.claims[masterName]?.epoch == newest && mayLead($0) }
+        guard !informed.isEmpty else {
+            return done(ServerFailure(.other, "no sentinel of that master is connected, or one already names another master"))
+        }
         LeaderChoice(among: informed) { leader in
             guard let leader else {
                 return done(ServerFailure(.other, "every sentinel is in TILT mode or does not answer; TILT ends after 30 s, so try again then"))
