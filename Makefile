@@ -2,7 +2,7 @@
 # make test         every unit test, and each promise on one topology; needs only a Swift toolchain and apt
 #                   (ONLY=Sentinel builds and runs only that module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make test-integration   the tests in Swift that run the whole program with real servers
-# make test-matrix  every promise on every topology, by every protocol (CELLS=wide: the part that CI adds to make test)
+# make test-matrix  every promise on every topology, by every protocol (CELLS=wide: the part that CI adds to make test; PROGRAM=/path/to/mastergate)
 # make test-servers the same on Redis 6.2, 7.4, the newest Redis and the newest Valkey (micromamba; SERVERS='redis valkey', CELLS=newer)
 # make isolation    half a minute of vandals among clients of the debug build
 # make format       lays Swift and new Python code out; make lint says what it would change, and checks the types of new tools
@@ -42,7 +42,7 @@
 # make release-check   the long checks that CI leaves out: the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
 #                   browser and kubernetes
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program benchmarks isolation
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -62,9 +62,11 @@ endif
 LTO ?= --experimental-lto-mode full -Xswiftc -use-ld=lld -Xlinker --no-export-dynamic $(PACKED)
 # Packed relocations save a megabyte and a fifteenth of the start. They need glibc 2.36.
 PACKED = $(shell grep -qs GLIBC_ABI_DT_RELR "$$(clang -print-file-name=libc.so.6)" && echo -Xlinker -zpack-relative-relocs)
+# SwiftPM locks its folder, so CI gives the optimised build one of its own, beside the debug build.
+OPTIMISED = .build
 # Loading the C++ library, which Swift's runtime needs, would be a sixth of the start. The linker finds its archive first in .build/static.
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
-    && swift build -c release --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
+    && swift build $(SWIFT_FLAGS) -c release --scratch-path $(OPTIMISED) --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
 
 # $(call has,PROGRAMS) succeeds if all of them are there.
 has = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true
@@ -84,14 +86,14 @@ help:
 
 # Not optimised, which would take most of the time.
 debug-program: libraries
-	swift build --product mastergate
+	swift build $(SWIFT_FLAGS) --product mastergate
 
 demo: redis debug-program
 	@.build/debug/mastergate demo $(DEMO)
 
 build: libraries
 	$(RELEASE) --product mastergate
-	@touch .build/release/mastergate
+	@touch $(OPTIMISED)/release/mastergate
 
 PREFIX ?= /usr/local
 BUILT = $(or $(PROGRAM),.build/release/mastergate)
@@ -145,7 +147,7 @@ ONLY_WORDS = $(foreach name,$(ONLY),'$(subst ','\'',$(name))')
 
 # $(call build-tests,MODULES) builds the tests of those modules, or all.
 build-tests = began=$$(date +%s) \
-    && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) swift build --build-tests \
+    && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) swift build $(SWIFT_FLAGS) --build-tests \
     && echo "the build took $$(($$(date +%s) - began)) s"
 
 test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(MODULES)),dependencies)
@@ -153,16 +155,21 @@ test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(
 	@$(call build-tests,$(MODULES))
 	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY_WORDS))
 
+test-programs: libraries
+	@$(call build-tests)
+
 test-integration: dependencies
 	@python3 Tests/Tools/run-tests.py --check $(ONLY_WORDS)
 	@$(call build-tests)
 	python3 Tests/Tools/run-tests.py --integration $(ONLY_WORDS)
 
-test-matrix: dependencies debug-program
-	pytest-3 Tests/Promises -q -n auto --cells=$(or $(CELLS),all)
+TESTED = $(abspath $(or $(PROGRAM),.build/debug/mastergate))
 
-test-servers: dependencies debug-program
-	python3 Tests/Tools/test-servers.py --cells=$(or $(CELLS),all) $(SERVERS)
+test-matrix: dependencies $(if $(PROGRAM),,debug-program)
+	pytest-3 Tests/Promises -q -n auto --cells=$(or $(CELLS),all) --program='$(TESTED)'
+
+test-servers: dependencies $(if $(PROGRAM),,debug-program)
+	python3 Tests/Tools/test-servers.py --cells=$(or $(CELLS),all) --program='$(TESTED)' $(SERVERS)
 
 # The debug build checks every link that it lends again.
 isolation: dependencies debug-program
@@ -183,7 +190,7 @@ benchmarks: build
 
 # Fails when a hot path allocates.
 allocations: benchmarks
-	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)')
+	$(OPTIMISED)/release/benchmarks $(if $(FILTER),--filter '$(FILTER)')
 
 # The same, after the rest has been measured too; FILTER chooses among the hot paths alone.
 bench: dependencies benchmarks
