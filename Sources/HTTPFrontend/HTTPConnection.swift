@@ -252,7 +252,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         flags[.isPumping] = true
         defer { flags[.isPumping] = false }
         let before = context.unaccountedHTTPCommands
-        while socket != nil, unfinished == nil || beginBacklog(), readRequest() {}
+        startRequests()
+        if isHeld { refuseWhileMasterIsGivenUp() }
         context.accountHTTPCommands(since: before, to: owner)
         guard let socket else { return }
         if let stream, flags[.isDraining] { return stream.finish() }
@@ -266,6 +267,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
         if readsOn { socket.resumeReading() } else { socket.pauseReading() }
     }
+
+    @inline(__always) private func startRequests() { while socket != nil, unfinished == nil || beginBacklog(), readRequest() {} }
 
     /// Starts the steps that are planned. Returns false if nothing more may be read now.
     private func beginBacklog() -> Bool {
@@ -497,11 +500,26 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Refuses everything that is waiting if the hold time is over.
     func giveUpWaiting(now: Int) {
         guard dispatcher.isOverdue(at: pool, now: now), !flags[.isPumping] else { return }
-        sender.stopWaiting()
-        (begunWork.isOverdue, flags[.isPumping]) = (true, true)
-        _ = beginBacklog()
-        (begunWork.isOverdue, flags[.isPumping]) = (false, false)
+        flags[.isPumping] = true
+        refuseBacklog()
+        flags[.isPumping] = false
         pump()
+    }
+
+    @inline(never) private func refuseWhileMasterIsGivenUp() {
+        var refusedBefore = -1
+        while isHeld, pool.isGivenUp, pool.counters.refusedNoMaster > refusedBefore {
+            refusedBefore = pool.counters.refusedNoMaster
+            refuseBacklog()
+            startRequests()
+        }
+    }
+
+    private func refuseBacklog() {
+        sender.stopWaiting()
+        begunWork.isOverdue = true
+        _ = beginBacklog()
+        begunWork.isOverdue = false
     }
 
     /// Ends heads, bodies and connections that take too long.

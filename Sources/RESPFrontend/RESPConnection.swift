@@ -24,7 +24,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case waits
     }
 
-    private enum Flag: UInt8 { case knowsNumber, hasAskedInformation, hasEnded, hasLeft }
+    private enum Flag: UInt8 { case knowsNumber, hasAskedInformation, hasEnded, hasLeft, awaitsOwnLink }
 
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
@@ -130,6 +130,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         noteActivity()
         context.countBytes(bytes.count, from: owner)
+        defer { if dispatcher.wait == .link { refuseIfMasterIsGivenUp() } }
         guard !hasPendingRequests, !session.needsRestoration else {
             begunSlowPath.input.append(bytes)
             return processPending()
@@ -483,19 +484,31 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var isRefusing: Bool { refusal == .overdue }
 
     func waitForLink() { dispatcher.wait(for: .link, at: pool, self) }
-    func stopWaiting() { if isWaiting { dispatcher.stopWaiting(at: pool, self) } }
+    func awaitOwnLink() { flags[.awaitsOwnLink] = true }
+
+    func stopWaiting() {
+        flags[.awaitsOwnLink] = false
+        if isWaiting { dispatcher.stopWaiting(at: pool, self) }
+    }
+
     func masterMayBeReachable() { proceed() }
     func searchEnded() { proceed() }
 
+    private var needsMaster: Bool { flags[.awaitsOwnLink] || session.isPinned || session.needsRestoration }
+
+    @inline(never) private func refuseIfMasterIsGivenUp() {
+        if (needsMaster ? pool.awaited : pool).isGivenUp { giveUpWaiting(now: context.loop.nowMilliseconds) }
+    }
+
     func giveUpWaiting(now: Int) {
-        guard dispatcher.isOverdue(at: pool, now: now) else { return }
+        // Restoring state has no time limit, because nobody is waiting for it.
+        guard hasPendingRequests || !session.needsRestoration, dispatcher.isOverdue(at: pool, needsMaster: needsMaster, now: now) else { return }
         if own?.isPaused == true { own?.giveUp() }
         own?.drop()
         // The rest of an incomplete request cannot be told from a new one.
         if session.isMidRequest { return leave() }
         refusePending(.overdue)
-        // Restoring state has no time limit, because nobody is waiting for it.
-        if session.needsRestoration { waitForLink() }
+        if session.needsRestoration, socket != nil { waitForLink() }
     }
 
     /// Goes on without the link that the client has waited for.

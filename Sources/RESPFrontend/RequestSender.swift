@@ -230,6 +230,7 @@ struct RequestSender {
     func useOwnLink(endsHere: Bool) -> StepResult {
         if case .link(let reply)? = client.refusal, !client.session.needsLinkForLogin { return refuse(reply, endsHere: endsHere) }
         if client.isRefusing { return refuse(overdueReply(count: 1), endsHere: endsHere) }
+        client.awaitOwnLink()
         return OwnLink.take(for: client) ? .again : refuseIfOverdue(1)
     }
 

@@ -1,7 +1,7 @@
 extension SettingKey {
     package static let failoverHold = SettingKey(
         "failover.hold", .duration(SettingBounds.optionalWait), default: "15s",
-        "How long commands wait for a new master before they are refused. Unless set, it grows to what the sentinels or the cluster need")
+        "How long commands wait for a new master, from the beginning of an outage; afterwards they are refused at once. Unless set, it grows to what the sentinels or the cluster need")
     package static let failoverConnections = SettingKey(
         "failover.connections", .choice(["keep", "close"]), default: "keep",
         "What happens to a Redis client whose commands were on their way at a failover: keep it connected and answer each command, or close it")

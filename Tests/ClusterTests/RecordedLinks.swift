@@ -46,6 +46,8 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
 /// What most tests do not need.
 extension ClusterLinks {
     var isMonitored: Bool { false }
+    func isGivenUp(_ node: ClusterMap.Node) -> Bool { false }
+    func hasGivenUpShard(inPool pool: Int) -> Bool { false }
     var restartsScans: Bool { false }
     func splitsTransactions(inPool pool: Int) -> Bool { false }
     var abortsNestedTransactions: Bool { false }

@@ -12,6 +12,10 @@ public protocol ClusterLinks: AnyObject {
     func isServing(_ node: ClusterMap.Node) -> Bool
     /// Returns the policy for requests to `pool`, or to any for nil.
     func recovery(ofPool pool: Int?) -> RecoveryPolicy
+    /// Returns whether the outage of the master `node` has outlasted the hold.
+    func isGivenUp(_ node: ClusterMap.Node) -> Bool
+    /// Returns whether that holds for any shard of `pool`, or for slots without an owner.
+    func hasGivenUpShard(inPool pool: Int) -> Bool
     /// Returns whether the master of the pool `node` is loading its data.
     func isLoading(_ node: ClusterMap.Node) -> Bool
     /// Returns a number that changes when the link to `node` is another one.

@@ -139,11 +139,10 @@ extension ClusterSession {
             return start(probe)
         }
         if request.since > 0, links.recovery(ofPool: map.pool(ofSlot: request.slot)).isOverdue(afterMilliseconds: now - request.since) {
-            if !record.isSilent { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
-            let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
-            failed(request.record, part: request.part, isLoading ? .masterLoading : map.noMaster(for: request.slot))
+            giveUp(request)
             return true
         }
+        if request.foundClusterDown, failsWithShard(request) { return true }
         guard now >= request.notBefore else { return false }
         if transactions.answersForWatch(record) { return true }
         if case .every(let route, let pools) = request.target { return spread(request, route, in: pools) }
@@ -159,7 +158,7 @@ extension ClusterSession {
         }
         var successor: ClusterMap.Node?
         if let answer = record.answer, let (nodes, former) = record.addressees, nodes.indices.contains(request.part) {
-            guard map.cluster(ofSlot: request.slot)?.lacksMaster != true else { return false }
+            guard map.cluster(ofSlot: request.slot)?.lacksMaster != true else { return failsWithShard(request) }
             successor = masters.successor(of: nodes[request.part], among: nodes, in: former)
             guard successor != nil else {
                 if answer.skip(request.part, isObsolete: true) {
@@ -170,17 +169,38 @@ extension ClusterSession {
                 return true
             }
         }
-        guard let node = successor ?? node(for: request) else { return false }
+        guard let node = successor ?? node(for: request) else { return failsWithShard(request) }
         if request.slot >= 0, unsettledUntil > pending.head, isInFlight(request.slot, elsewhereThan: node) { return false }
         guard !unreadyNodes.contains(node) else { return false }
         guard links.canSend(to: node) else {
-            if isRefused(request, by: node) { return true }
+            if isRefused(request, by: node) || fails(request, with: node) { return true }
             unreadyNodes.append(node)
             return false
         }
         // The link may have been replaced just now.
         if transactions.answersForWatch(record) { return true }
         put(request, into: lane(of: node))
+        return true
+    }
+
+    private func giveUp(_ request: WaitingRequest) {
+        if !request.record.isSilent { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
+        let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
+        failed(request.record, part: request.part, isLoading ? .masterLoading : map.noMaster(for: request.slot))
+    }
+
+    /// Gives a request up at once if its master is. Returns whether it has.
+    private func fails(_ request: WaitingRequest, with node: ClusterMap.Node) -> Bool {
+        let needed = request.record.answer?.isAnsweredByFirst == true ? map.pools.first?.masters ?? [] : [node]
+        guard needed.allSatisfy(links.isGivenUp), !links.canSend(to: node) else { return false }
+        giveUp(request)
+        return true
+    }
+
+    /// Does the same for a request that waits for any missing shard of its pools.
+    private func failsWithShard(_ request: WaitingRequest, in pools: [Int]? = nil) -> Bool {
+        guard (pools ?? [map.pool(ofSlot: request.slot)]).contains(where: links.hasGivenUpShard) else { return false }
+        giveUp(request)
         return true
     }
 
@@ -247,7 +267,9 @@ extension ClusterSession {
     private func startWait(_ request: WaitingRequest) -> Bool {
         let written = map.masters.filter(links.hasWritten)
         let targets = written.isEmpty ? map.masters.filter { map.slot(of: $0) != nil } : written
-        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
+        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else {
+            return targets.contains { isRefused(request, by: $0) || fails(request, with: $0) }
+        }
         guard targets.allSatisfy({ awaitedCount(of: $0) == 0 && links.isBetweenReplies($0) }) else { return false }
         request.record.answer = GatheredAnswer(place: request.place, partCount: targets.count, .by(.least), changesData: false)
         lonePlace = request.place
@@ -260,7 +282,7 @@ extension ClusterSession {
 
     /// Sends a request to all masters, or all nodes, once each of them can take it.
     private func spread(_ request: WaitingRequest, _ route: CommandRoute, in pools: [Int]) -> Bool {
-        guard let all = masters.nodes(for: route, in: pools) else { return false }
+        guard let all = masters.nodes(for: route, in: pools) else { return failsWithShard(request, in: pools) }
         // A node that has run the request in a transaction does not get it again.
         let targets = all.filter { request.precondition?.state != .met(at: $0) }
         if targets.isEmpty, !all.isEmpty {
@@ -278,7 +300,9 @@ extension ClusterSession {
         }
         // The number of entries is not the sum: some are the same.
         let sent = if case .by(.slowLogLength) = merge { CommandWriter.encode("SLOWLOG", "GET", "-1") } else { request.request }
-        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else { return targets.contains { isRefused(request, by: $0) } }
+        guard !targets.isEmpty, targets.allSatisfy({ links.canSend(to: $0) }) else {
+            return targets.contains { isRefused(request, by: $0) || fails(request, with: $0) }
+        }
         request.record.answer = GatheredAnswer(
             place: request.place, partCount: targets.count, merge, request: request.request, changesData: request.record.answer?.changesData ?? true
         )

@@ -35,6 +35,8 @@ struct WaitingRequest {
     var mayAskReplica = false
     /// Whether it has no slot and waits for reads at replicas. It may write any key.
     var followsReads = false
+    /// Whether a node has answered it with CLUSTERDOWN.
+    var foundClusterDown = false
 
     /// - Parameter request: empty for a transaction, which its record has.
     init(_ record: PendingRequest, _ request: [UInt8], _ target: Target = .owner, slot: Int = -1, part: Int = -1) {
@@ -74,6 +76,7 @@ struct WaitingRequest {
     /// Decides where to try next.
     mutating func redirect(_ redirection: Redirection?, _ map: ShardMap, by node: ClusterMap.Node, now: Int) {
         record.refusalCounts[part, default: 0] += 1
+        foundClusterDown = redirection == .unavailable
         if record.refusalCounts[part, default: 0] > Self.quickRedirectionsMax { notBefore = now + Self.pauseMilliseconds }
         // The node knows keys that we did not.
         if slot < 0, part < 0, let named = redirection?.slot { slot = ShardMap.slot(named, inPool: map.pool(ofSlot: slot)) }

@@ -35,6 +35,8 @@ final class Worker {
     private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
     private var sweepCount = 0
+    /// The pools that a reload has removed. One that returns gets its index again.
+    private var gonePools: Set<Int> = []
     private var portServices: [LoopPlan.Service] = []
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
     private var doubtCounts: [Int] = []
@@ -92,6 +94,8 @@ final class Worker {
                 context.knownLinkIDs.append(KnownLinkIDs())
                 doubtCounts.append(0)
             }
+            if gonePools.remove(index) != nil { context.pools[index].expectMasterAnew() }
+            if pool.isGone { gonePools.insert(index) }
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
             if let parent = pool.parent, plan.pools[parent].kind == .cluster { context.pools[index].clusterPool = context.pools[parent] }
             PoolCaches.keep(pool.caches, at: context.pools[index])
@@ -172,7 +176,12 @@ final class Worker {
     }
 
     /// Notes the pools whose links a reload is about to cut.
-    func reloadReplaces(_ pools: [Int]) { for pool in context.pools { pool.isBeingReplaced = pools.contains(pool.index) } }
+    func reloadReplaces(_ pools: [Int]) {
+        for pool in context.pools {
+            pool.isBeingReplaced = pools.contains(pool.index)
+            if pool.isBeingReplaced { pool.expectMasterAnew() }
+        }
+    }
 
     /// Adds the pools of new nodes.
     func nodesChanged(_ plan: LoopPlan) { apply(plan) }

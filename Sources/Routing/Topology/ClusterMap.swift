@@ -30,6 +30,7 @@ public final class ClusterMap: Sendable {
     public let states: [Node: MasterState]
     /// Whether the cluster has a master with slots that is not among them, because it does not answer. Its keys must not be left out in silence.
     public let lacksMaster: Bool
+    public let hasUnownedSlots: Bool
     /// The slots that are on their way from one master to another.
     private let movingSlots: Set<Int>
     /// The masters that have a time for ``reshardedAt(_:)``, with it.
@@ -64,6 +65,7 @@ public final class ClusterMap: Sendable {
         self.holdMilliseconds = holdMilliseconds
         var (masters, layout) = ([Node](), "")
         let runs = Self.runs(of: owners)
+        hasUnownedSlots = runs.contains { $0.owner == nil }
         for (slots, owner) in runs {
             layout += "\(slots.lowerBound) \(owner.flatMap { states[$0]?.identity } ?? "") "
             if let owner, !masters.contains(owner) { masters.append(owner) }

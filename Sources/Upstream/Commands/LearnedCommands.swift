@@ -45,14 +45,15 @@ package final class LearnedCommands {
     ///
     /// - Parameters:
     ///   - since: when the command came, in monotonic milliseconds.
+    ///   - clientPool: decides how long it waits.
     ///   - identity: of the client.
-    func verdict(on name: String, at pools: [UpstreamPool], since: Int, _ recovery: RecoveryPolicy, identity: Int) -> Verdict {
+    func verdict(on name: String, at pools: [UpstreamPool], since: Int, for clientPool: UpstreamPool, identity: Int) -> Verdict {
         for pool in pools { inquiry(at: pool).identity = pool.access.isKnownToWantPassword() ? identity : 0 }
-        let verdicts = pools.map { inquiry(at: $0).verdict(on: name, since: since) }
+        let verdicts = pools.map { $0.isGivenUp ? .untold : inquiry(at: $0).verdict(on: name, since: since) }
         guard verdicts.contains(.awaited), let waited = pools.first.map({ $0.loop.nowMilliseconds - since }) else {
             return verdicts.contains(.untold) ? .untold : .absent
         }
-        let isPatient = verdicts.allSatisfy { $0 == .awaited } ? !recovery.isOverdue(afterMilliseconds: waited) : waited < Self.patienceMilliseconds
+        let isPatient = verdicts.allSatisfy { $0 == .awaited } ? !clientPool.isOverdue(since: since) : waited < Self.patienceMilliseconds
         return isPatient ? .awaited : .untold
     }
 

@@ -277,9 +277,12 @@ public struct Dispatcher {
         pool.waiters.remove(waiter)
     }
 
-    /// Returns whether the client has waited so long for a link that its requests are refused.
-    public func isOverdue(at pool: UpstreamPool, now: Int) -> Bool {
-        wait == .link && pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
+    /// Returns whether the client, or the outage, has waited so long for a link that the client's requests are refused.
+    ///
+    /// - Parameter needsMaster: whether replicas cannot serve the client.
+    public func isOverdue(at pool: UpstreamPool, needsMaster: Bool = false, now: Int) -> Bool {
+        guard wait == .link else { return false }
+        return (needsMaster ? pool.awaited : pool).isGivenUp || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
     }
 
     // MARK: Replies, and requests without one

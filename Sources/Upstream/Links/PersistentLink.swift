@@ -207,7 +207,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     public func giveUpWaiting(now: Int) {
-        guard let waitingSince, pool.recovery.isOverdue(afterMilliseconds: now - waitingSince) else { return }
+        guard let waitingSince, pool.isOverdue(since: waitingSince) else { return }
         stop()
         gaveUp()
     }

@@ -26,7 +26,12 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Opens another link if there are too few, one at a time.
     func warmUp() {
-        guard pool.hasRoute, !pool.census.isMonitored, settling == nil, !isOneBorrowed else { return }
+        guard pool.hasRoute, settling == nil else { return }
+        guard !pool.outage.needsTrial else {
+            settling = pool.links.open(carrying: SessionState(), for: self)
+            return
+        }
+        guard !pool.census.isMonitored, !isOneBorrowed else { return }
         // The first client may need a shared link and its own at once. But a loop may never use most nodes of a cluster.
         if !pool.settings.isClusterNode, demand.isEmpty { expect(SessionState()) }
         // Only a new link shows that a lost node is back.

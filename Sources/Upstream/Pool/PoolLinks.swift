@@ -41,6 +41,8 @@ public final class PoolLinks {
         arePlentiful && (identity != 0 || (pool.cluster?.servers ?? [pool]).allSatisfy(\.access.mayServeOwnUser))
     }
 
+    var isAnyReady: Bool { all.values.contains(where: \.isReady) }
+
     var hasRoomToSettle: Bool { settlingCount < min(Self.settlingMax, pool.tls == nil ? .max : Self.firstHandshakesMax + settledCount) }
 
     /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there
@@ -116,6 +118,7 @@ public final class PoolLinks {
             return
         }
         term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
+        pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
         pool.scripts.load()
         pool.renewal.linkSettled(link)
         (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)
@@ -128,38 +131,45 @@ public final class PoolLinks {
         if link.isUnblocking { return }
         switch reason {
         case .fenced: return
-        case .handshake(let failure) where pool.access.note(link, failure) || failure == .passwordMustComeFirst:
-            if failure == .passwordMustComeFirst { pool.access.noteRequiredPassword() }
+        case .handshake(let failure):
             pool.counters.linksFailed += 1
-            return pool.waiters.wakeLater()
-        // A refusal of what a client wants is no reason to doubt the master.
-        case .handshake(.refused):
+            guard noteRefusal(of: link, failure) == .masterIsUnusable else { return pool.outage.masterAnswered(now: pool.loop.nowMilliseconds) }
+            pool.outage.linkFailed(openedAt: link.startedAt)
+        case .unreachable:
             pool.counters.linksFailed += 1
-            return
-        case .handshake(.authentication) where link.carried.identity != 0:
-            pool.counters.linksFailed += 1
-            return
-        case .handshake(.authentication) where pool.users.login.refused(link.ownLogin, now: pool.loop.nowMilliseconds):
-            pool.counters.linksFailed += 1
-            return pool.waiters.wakeLater()
-        case .handshake(.authentication(let words)) where !pool.settings.tellsOfRefusedPassword:
-            pool.counters.linksFailed += 1
-            areRefused = true
-            pool.context.events?.linksRefused(pool, words)
-        case .handshake(.full):
-            pool.counters.linksFailed += 1
-            isServerFull = true
-            if link.isForAccessCheck { pool.access.checkFailed() }
-            return pool.context.boundReached("maxclients of Redis", "new connections to Redis wait")
-        case .handshake, .unreachable: pool.counters.linksFailed += 1
+            pool.outage.linkFailed(openedAt: link.startedAt)
         case .lost:
             pool.sampler?.report()
             term.linkLost(now: pool.loop.nowMilliseconds, pool.census)
             // A restart ends every link.
-            if !all.values.contains(where: \.isReady) { pool.scripts.serverMayBeEmpty() }
+            if !isAnyReady { pool.scripts.serverMayBeEmpty() }
         }
         isLost = true
         pool.context.linkFailed(pool, "\(reason)")
+    }
+
+    private enum Refusal { case masterIsThere, masterIsUnusable }
+
+    private func noteRefusal(of link: UpstreamLink, _ failure: HandshakeFailure) -> Refusal {
+        switch failure {
+        case _ where pool.access.note(link, failure) || failure == .passwordMustComeFirst:
+            if failure == .passwordMustComeFirst { pool.access.noteRequiredPassword() }
+            pool.waiters.wakeLater()
+        // A refusal of what a client wants is no reason to doubt the master.
+        case .refused: break
+        case .authentication where link.carried.identity != 0: break
+        case .authentication where pool.users.login.refused(link.ownLogin, now: pool.loop.nowMilliseconds): pool.waiters.wakeLater()
+        case .authentication(let words) where !pool.settings.tellsOfRefusedPassword:
+            areRefused = true
+            pool.context.events?.linksRefused(pool, words)
+            return .masterIsUnusable
+        case .full:
+            isServerFull = true
+            if link.isForAccessCheck { pool.access.checkFailed() }
+            pool.context.boundReached("maxclients of Redis", "new connections to Redis wait")
+        default: return .masterIsUnusable
+        }
+        return .masterIsThere
     }
 
     /// Removes a link that has ended. After one that did not settle, the next attempt is left to the sweep, because it could fail at once again.
@@ -168,7 +178,11 @@ public final class PoolLinks {
         if all.removeValue(forKey: ObjectKey(link)) != nil { pool.census.addLinks(-1) }
     }
 
-    func settingsChanged() { areRefused = false }
+    func settingsChanged() {
+        // Another password may be accepted.
+        if areRefused { pool.expectMasterAnew() }
+        areRefused = false
+    }
 
     /// Cuts all links but those that end blocking commands.
     func fence() {

@@ -78,7 +78,14 @@ public final class UpstreamPool {
     /// Where links may go, and whether anything may be sent.
     private var gate = RouteGate<MasterRoute>()
     /// The master's state, as last reported by the control loop.
-    package var topology: Topology
+    package var topology: Topology {
+        didSet {
+            if oldValue.isPaused { expectMasterAnew() }
+            guard topology.masterState != oldValue.masterState else { return }
+            outage.watchReported(isGone: [.unreachable, .loading].contains(topology.masterState), now: loop.nowMilliseconds)
+        }
+    }
+    var outage: Outage
     public private(set) lazy var links = PoolLinks(self)
     public private(set) lazy var sharedLinks = SharedLinks(self)
     public private(set) lazy var dedicatedLinks = DedicatedLinks(self)
@@ -110,6 +117,7 @@ public final class UpstreamPool {
         self.settings = settings
         self.census = census
         loop = context.loop
+        outage = Outage(now: context.loop.nowMilliseconds)
         transactions = TransactionTrust(isPossible: settings.keepsClients)
         self.tls = tls
         limitShortScripts()
@@ -133,9 +141,24 @@ public final class UpstreamPool {
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
             keepsClients: settings.keepsClients, closesBlocked: settings.closesBlocked,
-            holdMilliseconds: (topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds) ?? holdMilliseconds,
-            slowServerMilliseconds: pace.slowServerMilliseconds)
+            holdMilliseconds: clusterHoldMilliseconds ?? holdMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds)
     }
+
+    private var clusterHoldMilliseconds: Int? { topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds }
+
+    /// Whether an outage of all that it stands for has outlasted the hold, so that nothing waits for it. A pause has its own limit.
+    public var isGivenUp: Bool { hasOutlastedHold(outage) || !topology.isPaused && cluster?.isGivenUp == true }
+
+    func hasOutlastedHold(_ outage: Outage) -> Bool {
+        let whole = clusterPool ?? self
+        return !whole.topology.isPaused && outage.hasLasted(whole.clusterHoldMilliseconds ?? whole.holdMilliseconds, now: loop.nowMilliseconds)
+    }
+
+    /// Returns whether a request that has waited since `time`, in monotonic milliseconds, is refused.
+    func isOverdue(since time: Int) -> Bool { isGivenUp || recovery.isOverdue(afterMilliseconds: loop.nowMilliseconds - time) }
+
+    /// Lets commands wait for the whole hold again, because a pause has ended or the pool has got other servers.
+    public func expectMasterAnew() { outage.restart(now: loop.nowMilliseconds) }
 
     /// Returns the cache for clients of the loop's service with this index; nil if it has none, or leads to another pool by now.
     @inline(__always) public func hotKeys(of service: Int) -> HotKeys? {
@@ -232,6 +255,7 @@ public final class UpstreamPool {
         // A master that is left on purpose has been held first, and can still be reached.
         let heldRoute = gate.hold == nil ? nil : lastRoute
         gate.closed()
+        outage.routeClosed(now: loop.nowMilliseconds)
         confirmation.fenced()
         sampler?.report()
         noteHeldWrites()
@@ -262,6 +286,7 @@ public final class UpstreamPool {
     /// Allows links to `route`, and resumes those that were suspended in the same generation.
     public func open(_ route: MasterRoute) {
         if gate.generation != route.generation { links.term.masterChanged() }
+        outage.routeOpened(isToAnotherMaster: gate.generation != route.generation, now: loop.nowMilliseconds)
         lastServer = route.server
         gate.opened(route, generation: route.generation, now: loop.nowMilliseconds)
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
@@ -282,6 +307,7 @@ public final class UpstreamPool {
     public func suspend(_ reason: Hold) {
         countHeldClients()
         caches.mastersChanged()
+        outage.routeClosed(now: loop.nowMilliseconds)
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
         for link in Array(links.all.values) {
             // The role reported to an unsettled link may be from before the stall.
@@ -355,6 +381,8 @@ public final class UpstreamPool {
     /// them give up.
     public func sweep(now: Int) {
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
+        // A server that takes no new links may still serve the old ones.
+        if outage.isUnreachable, !outage.isReportedGone, links.isAnyReady { outage.masterAnswered(now: now) }
         roundTrip.timePassed(now: now)
         pace.sweep(now: now)
         shortScripts.travelMicroseconds = pace.usualReplyMicroseconds

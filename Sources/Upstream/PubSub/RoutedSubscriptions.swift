@@ -54,8 +54,12 @@ final class RoutedSubscriptions {
     /// Returns whether the client's next command must wait, because its subscriptions are being restored. Only a PING, which asks about just
     /// that, waits for a master that is gone.
     func delays(isPing: Bool) -> Bool {
-        guard let (since, needs) = doubt, !router.pool.recovery.isOverdue(afterMilliseconds: now - since) else { return false }
+        guard let (since, needs) = doubt, !isOverdue(since: since, needs) else { return false }
         return needs.contains { !isMet($0) && (isPing || $0.contains(where: isPresent)) }
+    }
+
+    private func isOverdue(since: Int, _ needs: Set<[Node]>) -> Bool {
+        router.pool.isOverdue(since: since) || needs.contains { !$0.isEmpty && !isMet($0) && $0.allSatisfy(router.links.isGivenUp) }
     }
 
     // MARK: Requests
@@ -107,6 +111,7 @@ final class RoutedSubscriptions {
         }
         for listener in listeners.values { listener.flush() }
         answerIfConfirmed()
+        failIfOverdue()
     }
 
     private func isPresent(_ node: Node) -> Bool { router.links.isServing(node) && router.context.pools[node].isAnswering }
@@ -228,7 +233,15 @@ final class RoutedSubscriptions {
         guard isActive else { return !listeners.isEmpty && now - unusedSince > UpstreamLink.lingerMilliseconds ? stop() : () }
         if places.isOutdated(for: router.session) { mapChanged() }
         answerIfConfirmed()
-        guard let request, request.isNew, router.pool.recovery.isOverdue(afterMilliseconds: now - request.since) else { return }
+        failIfOverdue()
+    }
+
+    private func failIfOverdue() {
+        guard let request, request.isNew else { return }
+        // Without a hold, masters that are there are still asked.
+        guard isOverdue(since: request.since, request.needs), now > request.since || !request.needs.joined().allSatisfy(router.links.isServing) else {
+            return
+        }
         abandon(request)
         router.session.fail(request.place, router.session.map.noMaster())
     }

@@ -64,7 +64,7 @@ struct CommandLookup {
             let serving = masters.filter(\.isServing)
             return serving.isEmpty ? masters.first : serving[turn % serving.count]
         }
-        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, group.pool.recovery, identity: state.identity)
+        let verdict = router.context.commands.verdict(on: name, at: asked, since: began, for: group.pool, identity: state.identity)
         since = verdict == .awaited ? began : nil
         return verdict
     }

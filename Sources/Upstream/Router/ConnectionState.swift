@@ -215,7 +215,7 @@ final class ConnectionState {
             unfinishedSince = now
             return false
         }
-        guard router.pool.recovery.isOverdue(afterMilliseconds: now - unfinishedSince) else { return false }
+        guard router.pool.isOverdue(since: unfinishedSince) else { return false }
         router.session.fail(router.session.expect(), router.session.map.noMaster())
         return true
     }

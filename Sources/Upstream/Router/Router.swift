@@ -217,9 +217,7 @@ public final class Router: MasterWaiter {
     private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
         guard manner.isSilent || connection?.delays(bytes, classified) != true else { return false }
         // A cursor counts the masters.
-        if classified.kind == .scan, !group.map.isKnown, !pool.recovery.isOverdue(afterMilliseconds: context.loop.nowMilliseconds - busySince) {
-            return false
-        }
+        if classified.kind == .scan, !group.map.isKnown, !pool.isOverdue(since: busySince) { return false }
         if group.map.hasStandaloneRoutes, directory.delays(bytes, classified) { return false }
         var request = classified
         let verdict = lookup.verdict(on: &request, bytes, for: self)

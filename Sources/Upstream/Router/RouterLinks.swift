@@ -283,6 +283,13 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }
     func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
+    func isGivenUp(_ node: ClusterMap.Node) -> Bool { !pool.topology.isPaused && server(node)?.isGivenUp == true }
+
+    func hasGivenUpShard(inPool index: Int) -> Bool {
+        guard !pool.topology.isPaused, let member = server(index) else { return false }
+        return member.isGivenUp || member.cluster?.hasGivenUpShard == true
+    }
+
     func isLoading(_ node: ClusterMap.Node) -> Bool { server(node)?.topology.masterState == .loading }
     func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
 

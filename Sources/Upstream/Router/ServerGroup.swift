@@ -16,6 +16,8 @@ public final class ServerGroup: MasterWaiter {
     /// What the map is made of: the rules of the configuration, or else what the nodes of a cluster report.
     private var rules: RoutingRules?
     private(set) var clusterMap = ClusterMap.empty
+    /// Since when some slots of its cluster have had no owner.
+    private var vacancy: Outage
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
     var routeTally = RouteTally()
@@ -36,6 +38,7 @@ public final class ServerGroup: MasterWaiter {
         self.pool = pool
         self.context = context
         map = ShardMap(.empty, pool: pool.index)
+        vacancy = Outage(now: context.loop.nowMilliseconds)
     }
 
     convenience init(alone pool: UpstreamPool) {
@@ -111,6 +114,15 @@ public final class ServerGroup: MasterWaiter {
 
     /// Whether its only master is gone, and replicas answer reads.
     public var isServedByReplicas: Bool { map.soleMaster != nil && !pool.server.isAnswering && substitute(for: pool.server) != nil }
+
+    /// Whether all its masters are given up, and no replica answers reads.
+    var isGivenUp: Bool {
+        let members = members
+        return !members.isEmpty && members.allSatisfy { $0.isGivenUp && ($0.cluster != nil || substitute(for: $0) == nil) }
+    }
+
+    /// Whether any shard of its cluster has been without a master for longer than the hold.
+    var hasGivenUpShard: Bool { pool.hasOutlastedHold(vacancy) || servers.contains(where: \.isGivenUp) }
 
     /// Returns the policy for requests to one of its pools, or to any for nil.
     func recovery(ofPool index: Int?) -> RecoveryPolicy {
@@ -227,8 +239,19 @@ public final class ServerGroup: MasterWaiter {
             context.pools[successor].dedicatedLinks.forgetLosses()
             context.pools[successor].dedicatedLinks.predecessor = context.pools[node].dedicatedLinks
         }
+        noteOutages(in: next)
         clusterMap = next
         for group in context.pools.compactMap(\.cluster) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
+    }
+
+    private func noteOutages(in next: ClusterMap) {
+        let now = context.loop.nowMilliseconds
+        if next.hasUnownedSlots { vacancy.routeClosed(now: now) } else { vacancy.routeOpened(isToAnotherMaster: true, now: now) }
+        for master in pools(next.masters) {
+            if !clusterMap.masters.contains(master.index) { master.expectMasterAnew() }
+            let state = next.states[master.index]
+            master.outage.watchReported(isGone: state?.isAnswering == false || state?.isLoading == true, now: now)
+        }
     }
 
     /// Takes over other routes, mirrors or faults.

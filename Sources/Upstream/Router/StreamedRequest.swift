@@ -139,7 +139,8 @@ final class StreamedRequest: UpstreamLinkOwner {
         let pool = map.pool(ofSlot: slot)
         let since = waitingSince ?? context.loop.nowMilliseconds
         waitingSince = since
-        guard !router.group.recovery(ofPool: pool).isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
+        let isGivenUp = router.session.masters.master(ofSlot: slot).map(router.links.isGivenUp) ?? router.links.hasGivenUpShard(inPool: pool)
+        guard !isGivenUp, !router.group.recovery(ofPool: pool).isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
             return end(.failed(router.session.map.noMaster(for: slot)))
         }
         if let named = redirection?.node, !map.masters.contains(named) { redirection = nil }
