@@ -35,6 +35,8 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case addressUnreachable = "address-unreachable"
     case fewReplicas = "few-replicas"
     case shortHold = "short-hold"
+    case keyEvents = "key-events"
+    case workersMayExit = "workers-may-exit"
 
     case noPersistence = "no-persistence"
     case writesUnprotected = "writes-unprotected"

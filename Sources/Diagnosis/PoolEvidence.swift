@@ -53,6 +53,10 @@ package struct PoolEvidence {
     /// Whether the pool gets copies only, so that no client notices its failure.
     package var isOnlyMirror = false
     package var dropsCopies = false
+    /// Whether clients have sent commands such as BLPOP.
+    package var hasWorkers = false
+    /// Whether a Redis client can get `-UNKNOWN` at any crash: with `failover.connections: keep`, and without confirmed writes.
+    package var answersUnknown = false
     /// Whether clients log in to Mastergate, and so cannot bring a password for Redis.
     package var checksClientPasswords = false
 

@@ -15,6 +15,7 @@ struct SuccessionRules {
         checkCandidates()
         checkReplicaCounts()
         group.replicas.forEach(check)
+        group.replicas.filter(mayTakeOver).forEach(checkKeyEvents)
         ([group.master] + group.replicas).forEach(checkReplicationPassword)
         ([group.master] + group.replicas).forEach(checkReplicationTLS)
     }
@@ -96,6 +97,23 @@ struct SuccessionRules {
                 .replicaDown, .notice, at: address, "the replica \(address) is not connected to its master",
                 cure: "wait for its sync; if that does not end, see its log, and check its masteruser, masterauth and tls-replication")
         }
+    }
+
+    /// Programs switch key events on by CONFIG SET, which Redis does not replicate.
+    private func checkKeyEvents(of replica: ServerEvidence) {
+        let setting = "notify-keyspace-events"
+        guard let wanted = group.master.configuration[setting], let present = replica.configuration[setting], Set(wanted) != Set(present) else {
+            return
+        }
+        // A is short for most classes of events.
+        let classes = { (flags: String) in Set(flags.contains("A") ? flags.filter { $0 != "A" } + "g$lshzxetd" : flags) }
+        let losesEvents = !classes(wanted).isSubset(of: classes(present))
+        let consequence = losesEvents ? "key events will end without a word when it takes over" : "key events differ after a failover"
+        let both = String(Set(wanted + present).sorted())
+        list.add(
+            .keyEvents, losesEvents ? .warning : .notice, at: replica.address,
+            "\(setting) is '\(wanted)' at the master \(master) and '\(present)' at \(replica.address), so \(consequence)",
+            cure: "run `CONFIG SET \(setting) '\(both)'` at every server, and put that into their configuration files")
     }
 
     private func checkReplicationTLS(of server: ServerEvidence) {

@@ -57,7 +57,7 @@ final class ReturnedCommands: RetryingClient {
 
     func answerReturned(with reply: [UInt8]) { client.responder.respond(commands.removeFirst().shown, reply: reply.span) }
 
-    func answerReturned(with failure: RequestFailure) {
+    func answerReturned(with failure: RequestFailure, awaitsData: Bool) {
         client.context.traffic.sawError(kind: failure == .unknown ? "UNKNOWN" : "NOMASTER", for: client.owner)
         client.responder.respond(GatewayAnswer(failure), commands.removeFirst().shown)
     }

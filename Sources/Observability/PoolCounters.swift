@@ -16,6 +16,8 @@ package struct PoolCounters: Sendable, Equatable {
     /// Scans begun anew because their cursor came from another server.
     package var scansRestarted = 0
     package var readOnlyReplies = 0
+    /// Commands such as BLPOP, which show that there are workers.
+    package var blockingPops = 0
     /// Links that exist now; `linksShared`, `linksIdle` and `linksSettling` of them are shared, ready for use, or being set up.
     package var links = 0
     package var linksShared = 0
@@ -79,6 +81,7 @@ package struct PoolCounters: Sendable, Equatable {
         inFlightWhileHeld += other.inFlightWhileHeld
         scansRestarted += other.scansRestarted
         readOnlyReplies += other.readOnlyReplies
+        blockingPops += other.blockingPops
         links += other.links
         linksShared += other.linksShared
         linksIdle += other.linksIdle

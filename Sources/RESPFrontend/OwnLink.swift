@@ -339,6 +339,7 @@ final class OwnLink: UpstreamLinkOwner {
             context.countBytes(read.passed, to: client.owner)
             socket.sendNow(UnsafeRawBufferPointer(rebasing: rest[..<read.passed]))
             if let replacement = read.replacement { client.answer(replacement) }
+            if read.endsClient { return client.leave(lingering: true) }
             if read.isDisowned { return leave(disowned: link, isFenced: read.isFenced) }
             start += read.handled ?? read.passed
         }
@@ -397,6 +398,8 @@ final class OwnLink: UpstreamLinkOwner {
         var isDisowned = false
         /// Whether that is taken for a migration's fence, behind which no later request has run either.
         var isFenced = false
+        /// Whether that reply is an error of the proxy, in whose place the client is disconnected.
+        var endsClient = false
         /// What the client gets in place of the reply after the passed bytes.
         var replacement: [UInt8]?
     }
@@ -424,6 +427,9 @@ final class OwnLink: UpstreamLinkOwner {
                 return RepliesRead(passed: start, isDisowned: true, isFenced: pool.settings.isMoving && NotMasterReply.isOfFence(reply))
             }
             report(reply, marker: marker, after: earlierBytes)
+            if marker == UInt8(ascii: "-"), isWhole, endsClient(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), on: link) {
+                return RepliesRead(passed: start, endsClient: true)
+            }
             if reply.count > pool.settings.client.largeReplyBytes { client.session.sawLargeReply() }
             var replacement = isWhole && client.session.awaitsInformation ? presentingCluster(reply) : nil
             if isWhole, replacement == nil, client.pool.cluster != nil { replacement = client.session.withListenerNumber(reply) }
@@ -449,6 +455,11 @@ final class OwnLink: UpstreamLinkOwner {
             start = end
         }
         return RepliesRead(passed: start)
+    }
+
+    private func endsClient(_ error: UnsafeRawBufferPointer, on link: UpstreamLink) -> Bool {
+        InsertedError.matches(error, isOfScript: client.session.isNextScript, confirmsWrites: link.confirmsWrites)
+            && client.disconnectsInPlaceOfError(awaitsData: false)
     }
 
     /// Returns whether `reply` says that the server ran nothing because it is not a usable master.
@@ -642,6 +653,7 @@ final class OwnLink: UpstreamLinkOwner {
         client.session.timePassed(now: context.loop.nowMilliseconds)
         let (awaited, wasBlocked) = (client.session.ownAwaitedCount, client.session.isBlocking)
         let replyHasBegun = replies.partialBytes > 0 && replies.restoration == nil
+        let hadUnfinished = client.session.isInTransaction || client.session.isMidRequest
         let lostLink = forget()
         var sent: [[UInt8]] = []
         client.session.withOwnRequests { sent = KeptRequest.all(in: $0) }
@@ -649,7 +661,9 @@ final class OwnLink: UpstreamLinkOwner {
             unsentBytes: unsentBytes, replyHasBegun: replyHasBegun, firstRanNot: firstRanNot,
             isForReload: isFenced || isOutdated || pool.isBeingReplaced)
         for (request, verdict) in zip(sent, verdicts ?? sent.map { _ in .unknown }) { context.traffic.lost(request.span, verdict, of: client.owner) }
-        guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }), !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked)
+        let losesUnfinished = hadUnfinished && !client.session.continuesTransaction
+        guard let requests = verdicts.map({ lostLink?.resuming($0) ?? $0 }),
+            !pool.recovery.disconnects(after: requests, wasBlocked: wasBlocked, losesUnfinished: losesUnfinished)
         else {
             client.pool.counters.unknownOutcomes += awaited
             return client.leave()

@@ -167,6 +167,15 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         reply.withUnsafeBytes(send)
     }
 
+    /// Gives the proxy's error about a lost or missing master to the next request, or ends the connection in its place.
+    func fail(with error: [UInt8], awaitsData: Bool) {
+        guard disconnectsInPlaceOfError(awaitsData: awaitsData) else { return answer(error) }
+        context.traffic.sawError(error.span, for: owner)
+        leave(lingering: true)
+    }
+
+    func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { pool.recovery.disconnectsInPlaceOfError(awaitsData: awaitsData) }
+
     func send(_ bytes: UnsafeRawBufferPointer) {
         context.countBytes(bytes.count, to: owner)
         socket?.send(bytes)
@@ -362,6 +371,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
+        if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return leave(lingering: true) }
         dispatcher.repliesArrived(at: pool, for: owner)
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty)
     }
@@ -462,7 +472,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     var awaitsReplies: Bool { session.awaitedCount > 0 }
     func answerReturned(with reply: [UInt8]) { answer(reply) }
-    func answerReturned(with failure: RequestFailure) { answer(failure.reply) }
+    func answerReturned(with failure: RequestFailure, awaitsData: Bool) { fail(with: failure.reply, awaitsData: awaitsData) }
 
     func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int {
         session.isRerunning = isRerun

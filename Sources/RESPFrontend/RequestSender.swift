@@ -142,7 +142,7 @@ struct RequestSender {
     func route(_ request: UnsafeRawBufferPointer, hasMore: Bool) -> StepResult {
         let answer = router()
         // A refused MULTI must not let the commands after it run.
-        if case .awaitsLink = answer, client.isRefusing { return refuse(overdueReply(count: 1), endsHere: true) }
+        if case .awaitsLink = answer, client.isRefusing { return refuseOverdue(endsHere: true) }
         return route(request, by: answer, count: 1, hasMore: hasMore)
     }
 
@@ -171,7 +171,7 @@ struct RequestSender {
             context.countCommands(1, of: client.owner)
             client.session.beganPassing()
             return .again
-        case .awaitsLink where client.isRefusing: return refuse(overdueReply(count: 1), endsHere: false)
+        case .awaitsLink where client.isRefusing: return refuseOverdue(endsHere: false)
         case .refused(let text): return refuse(Array("-\(text)\r\n".utf8), endsHere: false)
         case let answer: return withoutLink(answer)
         }
@@ -215,7 +215,16 @@ struct RequestSender {
             return .waits
         }
         let reply = overdueReply(count: count)
-        for _ in 0..<count { client.answer(reply) }
+        for _ in 0..<count where client.socket != nil { client.fail(with: reply, awaitsData: false) }
+        return .done
+    }
+
+    /// Refuses a request that cannot share a link, and has waited too long.
+    private func refuseOverdue(endsHere: Bool) -> StepResult {
+        let reply = overdueReply(count: 1)
+        let awaitsData = client.session.needsLinkToAwaitData
+        guard client.disconnectsInPlaceOfError(awaitsData: awaitsData) else { return refuse(reply, endsHere: endsHere) }
+        client.fail(with: reply, awaitsData: awaitsData)
         return .done
     }
 
@@ -229,7 +238,7 @@ struct RequestSender {
     /// - Parameter endsHere: whether the request has arrived whole.
     func useOwnLink(endsHere: Bool) -> StepResult {
         if case .link(let reply)? = client.refusal, !client.session.needsLinkForLogin { return refuse(reply, endsHere: endsHere) }
-        if client.isRefusing { return refuse(overdueReply(count: 1), endsHere: endsHere) }
+        if client.isRefusing { return refuseOverdue(endsHere: endsHere) }
         client.awaitOwnLink()
         return OwnLink.take(for: client) ? .again : refuseIfOverdue(1)
     }

@@ -359,6 +359,8 @@ package struct Settings: Sendable, Equatable {
         package var isHoldDefault: Bool
         /// Whether clients stay connected if their commands were in flight when the master was lost.
         package var keepsConnections: Bool
+        /// Whether a Redis client is disconnected in place of an error about a lost or missing master.
+        package var isDirect: Bool
         /// Whether a client that was blocked in a command when the master was lost is disconnected, instead of being told that
         /// the outcome is unknown.
         package var closesBlocked: Bool

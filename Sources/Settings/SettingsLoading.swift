@@ -99,7 +99,8 @@ extension Settings {
         failover = Failover(
             holdMilliseconds: values[.failoverHold].number,
             isHoldDefault: !values.isSet(.failoverHold),
-            keepsConnections: values[.failoverConnections].text == "keep",
+            keepsConnections: values[.failoverConnections].text != "close",
+            isDirect: values[.failoverConnections].text == "direct",
             closesBlocked: values[.failoverBlocking].text == "close",
             restartsScans: values[.scanRestart].boolean,
             earlyHoldMilliseconds: values[.failoverEarlyHold].number,

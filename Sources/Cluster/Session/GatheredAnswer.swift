@@ -205,7 +205,7 @@ final class GatheredAnswer {
     private func refusalOfPart(where isRefused: (Int) -> Bool) -> [UInt8]? {
         let parts = 0..<replies.count
         guard let refused = parts.first(where: isRefused), !parts.allSatisfy(isRefused) else { return nil }
-        return Array("-UNKNOWN a part of the command was executed, and another refused: ".utf8) + replies[refused].dropFirst()
+        return Array(InsertedError.partlyRefused.description.utf8) + replies[refused].dropFirst()
     }
 
     static let tooLarge = Array("-ERR these keys are in several slots, and hold more than redis.cross_slot_memory allows to compare\r\n".utf8)

@@ -136,6 +136,9 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
         }
     }
 
+    /// Whether it waits for data if it blocks, as a worker does for its next job.
+    public var mayAwaitData: Bool { self == .blocking || self == .readBlocksWhenTold || self == .blocksWhenTold }
+
     /// Returns whether `request`, a whole request of this kind, may block.
     public func blocks(_ request: Span<UInt8>) -> Bool {
         switch self {

@@ -28,6 +28,9 @@ public final class CommandTally {
     /// Counts an error reply to a command of `kind`; ``CommandKind/unknown`` if that is not known.
     public func countError(_ kind: CommandKind) { counts[Self.kindCount + Int(kind.rawValue) & (2 * Self.kindCount - 1)] &+= 1 }
 
+    /// The commands that block until they can take something, such as BLPOP.
+    public var blockingPops: Int { counts[Int(CommandKind.blocking.rawValue)] + counts[Int(CommandKind.blocksWhenTold.rawValue)] }
+
     /// The commands by class, in the order of ``CommandClass/allCases``.
     public var byClass: [Int] { sums(from: 0) }
     /// The errors by class, in the same order.

@@ -10,16 +10,18 @@ public struct RecoveryPolicy: Sendable {
         case fail(RequestFailure)
     }
 
-    /// `failover.connections: keep`.
+    /// `failover.connections: keep` or `direct`.
     private let keepsClients: Bool
+    private let isDirect: Bool
     /// `failover.blocking: close`.
     private let closesBlocked: Bool
     /// How long a request waits for a link.
     private let waitMilliseconds: Int
 
     /// - Parameter slowServerMilliseconds: the least wait while a master is there and slow to set up a link.
-    public init(keepsClients: Bool = true, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0) {
+    public init(keepsClients: Bool = true, isDirect: Bool = false, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0) {
         self.keepsClients = keepsClients
+        self.isDirect = isDirect
         self.closesBlocked = closesBlocked
         waitMilliseconds = max(holdMilliseconds, slowServerMilliseconds)
     }
@@ -29,10 +31,18 @@ public struct RecoveryPolicy: Sendable {
 
     /// Returns whether a Redis client is disconnected together with its link.
     ///
-    /// - Parameter wasBlocked: whether the first of its requests in flight was a blocking command.
-    public func disconnects(after verdicts: [ReturnedRequest], wasBlocked: Bool) -> Bool {
-        !keepsClients || closesBlocked && wasBlocked && verdicts.contains(.unknown)
+    /// - Parameters:
+    ///   - wasBlocked: whether the first of its requests in flight was a blocking command.
+    ///   - losesUnfinished: whether an open transaction, or a request that was still arriving, can only end in an error now.
+    public func disconnects(after verdicts: [ReturnedRequest], wasBlocked: Bool, losesUnfinished: Bool = false) -> Bool {
+        !keepsClients || isDirect && losesUnfinished || closesBlocked && wasBlocked && verdicts.contains(.unknown)
     }
+
+    /// Returns whether a Redis client is disconnected in place of the proxy's own error. Libraries reconnect after a closed connection, but
+    /// many workers exit at an error that Redis never gives.
+    ///
+    /// - Parameter awaitsData: whether the command blocks until there are data.
+    public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { isDirect || closesBlocked && awaitsData }
 
     /// Judges a complete `request`, which is empty if it was not kept. A blocking command goes on with the rest of its timeout, at any age.
     ///

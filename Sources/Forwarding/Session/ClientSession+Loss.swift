@@ -63,6 +63,9 @@ extension ClientSession {
         return returned
     }
 
+    /// Whether the transaction that was open on the lost link is queued again on the next one.
+    public var continuesTransaction: Bool { aftermath?.queued.isEmpty == false }
+
     /// Returns how many replies the server owes on the own link, whose last `heldBytes` are not sent.
     ///
     /// - Parameter blockedBefore: a blocking command that was sent before this time is blocked, and so is all behind it.

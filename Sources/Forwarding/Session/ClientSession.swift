@@ -110,6 +110,7 @@ public struct ClientSession: ~Copyable {
 
     /// Whether the command that needs a link begins a transaction, or watches keys for one.
     public var needsLinkForTransaction: Bool { unsharedKind == .multi || unsharedKind == .watch }
+    public var needsLinkToAwaitData: Bool { unsharedKind.mayAwaitData }
     public var needsLinkForSubscription: Bool { SubscriptionKind.change(by: unsharedKind)?.isNew == true }
 
     /// Whether it is a CLIENT ID that was planned.

@@ -14,6 +14,10 @@ final class Health {
     /// How long a planned failover waits for its checkup.
     private static let patienceMilliseconds = 1000
 
+    private static let auditedKinds: [FindingKind] = [
+        .passwordRefused, .userMissing, .masterauth, .tlsReplication, .rightsMissing, .minReplicas, .fewReplicas, .keyEvents,
+    ]
+
     private unowned let control: ControlPlane
     private var timer: LoopTimer?
     private var tick = 0
@@ -21,6 +25,7 @@ final class Health {
     /// By the index of the pool.
     private var droppedCopies: [Int] = []
     private var droppingPools: Set<Int> = []
+    private var poolsWithWorkers: Set<Int> = []
 
     init(_ control: ControlPlane) { self.control = control }
 
@@ -30,6 +35,7 @@ final class Health {
         let pools = control.pools.current.map { pool in
             var evidence = inspector.evidence(of: pool)
             evidence.dropsCopies = droppingPools.contains(pool.context.pool)
+            evidence.hasWorkers = poolsWithWorkers.contains(pool.context.pool)
             return evidence
         }
         return Diagnosis.findings(
@@ -61,14 +67,16 @@ final class Health {
         }
         let round = tick / Self.ticksPerRound
         // A cure shows in the next round.
-        let audited = [FindingKind.passwordRefused, .userMissing, .masterauth, .tlsReplication, .rightsMissing, .minReplicas, .fewReplicas].map(
-            \.rawValue)
+        let audited = Self.auditedKinds.map(\.rawValue)
         let awaitingCure = Set(findings.filter { $0.severity >= .warning && audited.contains($0.id) }.map(\.pool))
         for pool in control.pools.current {
             let isAuditDue = round.isMultiple(of: Self.roundsPerAudit) || awaitingCure.contains(pool.name)
             pool.checkup.ask(round.isMultiple(of: Self.roundsPerRetrial) ? .everything : isAuditDue ? .audit : .vitals)
         }
-        control.collectCounters { [weak self] in self?.noteDroppedCopies($0.pools.map(\.mirrorDropped)) }
+        control.collectCounters { [weak self] counters in
+            self?.noteDroppedCopies(counters.pools.map(\.mirrorDropped))
+            self?.poolsWithWorkers = Set(counters.pools.indices.filter { counters.pools[$0].blockingPops > 0 })
+        }
     }
 
     private func noteDroppedCopies(_ counts: [Int]) {

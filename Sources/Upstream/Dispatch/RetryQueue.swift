@@ -11,7 +11,8 @@ public protocol RetryingClient: AnyObject {
     func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int
     /// Gives the oldest returned request a reply.
     func answerReturned(with reply: [UInt8])
-    func answerReturned(with failure: RequestFailure)
+    /// - Parameter awaitsData: whether the request blocks until there are data.
+    func answerReturned(with failure: RequestFailure, awaitsData: Bool)
 }
 
 /// The requests of one client that have returned from a link. Each is sent again if that is safe, or answered, before anything that the
@@ -58,8 +59,12 @@ public final class RetryQueue {
             case .answer(let reply): client.answerReturned(with: reply)
             case .fail(let failure):
                 if verdict.isToRun { pool.count(.unknown) }
-                if case .rerun(let request) = verdict { pool.context.traffic.failed(request.span, .unknown, of: owner) }
-                client.answerReturned(with: failure)
+                var awaitsData = false
+                if case .rerun(let request) = verdict {
+                    pool.context.traffic.failed(request.span, .unknown, of: owner)
+                    awaitsData = Request(in: request.span, pool.context.kinds)?.kind.blocks(request.span) == true
+                }
+                client.answerReturned(with: failure, awaitsData: awaitsData)
             }
             verdicts.dropFirst()
         }

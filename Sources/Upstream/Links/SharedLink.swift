@@ -73,6 +73,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
     private let isOwn: Bool
     private let confirmsWrites: Bool
+    /// Whether Redis clients get each reply alone, because a ``ReplicaRefusal`` ends their connections.
+    public let separatesRefusals: Bool
     /// Whether the ``OffsetSampler`` asks at the end of this turn.
     private var isSampleDue = false
     /// What to change in the reply to the one request that the link is for.
@@ -131,6 +133,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         isForNewcomers: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
     ) {
         (self.isOwn, confirmsWrites) = (isOwn, pool.settings.confirmsWrites)
+        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect
         (self.use, isDedicated) = (use, use != nil)
         self.isForNewcomers = isForNewcomers
         hasScripts = use?.isRerun == true
@@ -372,6 +375,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             } else if case .singly = taking, let user {
                 start &+= offerLeading(span, from: start, to: user)
                 if start == bytes.count { break }
+            } else if separatesRefusals, case .together = taking {
+                taking = .singly
             }
             switch session.read(span, from: start, taking, trust: trust(for: user)) {
             case .replies(let count, let end, let next):

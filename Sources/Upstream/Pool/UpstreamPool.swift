@@ -140,7 +140,7 @@ public final class UpstreamPool {
     /// What becomes of requests that have lost their link, or find none.
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
-            keepsClients: settings.keepsClients, closesBlocked: settings.closesBlocked,
+            keepsClients: settings.keepsClients, isDirect: settings.isDirect, closesBlocked: settings.closesBlocked,
             holdMilliseconds: clusterHoldMilliseconds ?? holdMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds)
     }
 
@@ -236,6 +236,7 @@ public final class UpstreamPool {
         counters.linksSettling = links.settlingCount
         counters.linkBufferBytes = links.all.values.reduce(0) { $0 + $1.unsentBytes }
         counters.clientsWaiting = waiters.clientCount
+        counters.blockingPops = tally.blockingPops
         counters.commandsByClass = tally.byClass
         counters.errorsByClass = tally.errorsByClass
         counters.latencies = latencies.counts

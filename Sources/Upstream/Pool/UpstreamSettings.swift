@@ -24,9 +24,10 @@ public struct UpstreamSettings: Sendable {
     public internal(set) var endsKnownClients: Bool
     /// Whether the master must be confirmed after the loop stalled, because another may have been promoted meanwhile.
     public internal(set) var isConfirmedAfterSleep: Bool
-    /// Whether a client with a blocking command is disconnected when its link is lost. Not with a single server, which can only
-    /// come back: nothing else disconnects its clients either.
+    /// Whether a client with a blocking command is disconnected when its link is lost.
     public internal(set) var closesBlocked: Bool
+    /// `failover.connections: direct`.
+    public var isDirect: Bool { failover.isDirect }
     public var nestingDepthMax: Int
     /// Links for the subscriptions of HTTP and WebSocket clients.
     public var subscriptionLinks: Int
@@ -80,7 +81,7 @@ public struct UpstreamSettings: Sendable {
         keepsClients = settings.failover.keepsConnections
         isConfirmedAfterSleep = settings.source == .sentinels
         endsKnownClients = settings.source != .sentinels
-        closesBlocked = settings.failover.closesBlocked && settings.source.hasSeveralServers
+        closesBlocked = settings.failover.closesBlocked
         nestingDepthMax = settings.listen.maxNesting
         subscriptionLinks = settings.http.gateway.subscriptionLinks
         #if DEBUG

@@ -15,6 +15,8 @@ public protocol RouterClient: AnyObject {
     func receivedMessages(_ bytes: UnsafeRawBufferPointer)
     /// The next request has no reply.
     func requestFailed(_ failure: RequestFailure)
+    /// Returns whether it is disconnected in place of such a failure; see ``RecoveryPolicy``.
+    func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool
     /// The rest of the current reply is lost. Returns whether its beginning could be forgotten: then the request is answered anew.
     func forgetsBegunReply() -> Bool
     /// The current reply is a large one.
@@ -26,6 +28,7 @@ public protocol RouterClient: AnyObject {
 }
 
 extension RouterClient {
+    public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { false }
     public func receivesLargeReply() {}
     public func routerTakesPiece() {}
 }
@@ -66,6 +69,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private var (answeredCount, blockingCount, silentCount) = (0, 0, 0)
     /// The first byte of the current reply; nil if it has not begun.
     private var marker: UInt8?
+    /// Whether the current reply is an ``InsertedError``.
+    private var isInsertedError = false
     private(set) var lastWasError = false
     /// One request at a time is timed: its number, and when it came.
     private var timed: (number: Int, since: Int)?
@@ -185,13 +190,26 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
             timed = nil
         }
         (answeredCount, marker) = (answeredCount &+ 1, nil)
-        add(request.isSilent ? .reply : failure.map(Event.failure) ?? .reply, at: end)
+        add(isError ? event(forErrorOf: request, failure) : .reply, at: end)
+    }
+
+    @inline(never) private func event(forErrorOf request: Awaited, _ failure: RequestFailure?) -> Event {
+        guard exchange(&isInsertedError, with: false) || failure != nil, !request.isSilent else { return .reply }
+        if receiver?.disconnectsInPlaceOfError(awaitsData: request.blocks && request.kind.mayAwaitData) == true { return .disconnection }
+        return failure.map(Event.failure) ?? .reply
     }
 
     /// Notes the first bytes of a reply.
     @inline(__always) private func begins(_ reply: UnsafeRawBufferPointer) {
         marker = reply.first
-        if marker == UInt8(ascii: "-"), let client { pool.context.traffic.sawError(reply.bindMemory(to: UInt8.self).span, for: client) }
+        if marker == UInt8(ascii: "-") { beginsError(reply) }
+    }
+
+    @inline(never) private func beginsError(_ reply: UnsafeRawBufferPointer) {
+        guard let client else { return }
+        pool.context.traffic.sawError(reply.bindMemory(to: UInt8.self).span, for: client)
+        isInsertedError = InsertedError.matches(
+            reply, isOfScript: awaited.first?.kind.callsScript == true, confirmsWrites: pool.group.servers.contains(where: \.settings.confirmsWrites))
     }
 
     // MARK: Delivery

@@ -24,6 +24,7 @@ package struct PoolInspector {
         evidence.otherMasterNames = pool.sentinels?.names(inPlaceOf: pool.settings.masterName)
         evidence.moveProblem = moveProblem(of: pool)
         evidence.writes = pools.writeFacts(of: pool)
+        evidence.answersUnknown = answersUnknown(pool)
         let listen = pool.context.settings.listen
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
         let routes = pool.context.settings.pools.flatMap(\.routes)
@@ -34,6 +35,13 @@ package struct PoolInspector {
         evidence.candidates = pool.checkup.evidenceOfCandidates
         evidence.sentinels = witnesses(of: pool).sorted { $0.address < $1.address }
         return evidence
+    }
+
+    private func answersUnknown(_ pool: WatchedPool) -> Bool {
+        let settings = pool.context.settings
+        let routed = settings.pools.filter { target in pool.settings.routes.contains { $0.pool == target.name } }
+        let areWritesConfirmed = (routed.isEmpty ? [pool.settings] : routed).allSatisfy(\.redis.writes.areConfirmed)
+        return settings.failover.keepsConnections && !settings.failover.isDirect && !areWritesConfirmed
     }
 
     private func witnesses(of pool: WatchedPool) -> [PoolEvidence.Witness] {
