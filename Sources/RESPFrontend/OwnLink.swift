@@ -26,6 +26,8 @@ final class OwnLink: UpstreamLinkOwner {
     private var hasClientState = true
     /// Whether the link is kept only because no other client may get it, and this one may need it again.
     private var isLingering = false
+    /// Whether the link has restored the client's state, and so was opened ahead of those for commands.
+    private var wentFirst = false
     private static let listenerPatienceMilliseconds = 2000
 
     /// The pool of the link's master, for which the client's pool may stand.
@@ -54,10 +56,11 @@ final class OwnLink: UpstreamLinkOwner {
 
     var isReady: Bool { link?.isReady == true }
     var takesRequests: Bool {
-        isReady && replies.restoration == nil && (!isPaused && !isOutdated && link?.isDrainingForLogin != true || client.session.isMidRequest)
+        isReady && replies.restoration == nil && (!isHeldBack && !isOutdated && link?.isDrainingForLogin != true || client.session.isMidRequest)
     }
-    /// Whether the client's service is paused, although its master may not be.
-    var isPaused: Bool { pool !== client.pool && !client.pool.hasRoute }
+    /// Whether the client's service is paused, although its master may not be, or other subscribers are still being restored.
+    var isHeldBack: Bool { pool !== client.pool && !client.pool.hasRoute || wentFirst && pool.subscribers.holdBackCommands() }
+    var goesFirst: Bool { client.session.needsRestoration }
     var blockedLink: UpstreamLink? { client.session.isBlocking ? link : nil }
     var isBetweenReplies: Bool { replies.isClean }
     var unsentBytes: Int { link?.unsentBytes ?? 0 }
@@ -178,6 +181,21 @@ final class OwnLink: UpstreamLinkOwner {
         own.replies.restoration = restoration
         own.link?.send(restoration.requests)
         return false
+    }
+
+    /// Holds the commands of all clients back for as long as the subscriptions of `client` are being restored.
+    static func noteRestoration(of client: RESPConnection) {
+        let (state, master) = (client.begunSlowPath, client.pool.server)
+        guard client.socket != nil, client.session.restoresSubscriptions, !client.pool.binding(of: client.owner).fansOut else {
+            state.subscriberTicket = nil
+            return
+        }
+        guard state.subscriberTicket?.pool !== master else { return }
+        state.subscriberTicket = master.subscribers.expect { [weak client, weak state] in
+            state?.subscriberTicket = nil
+            // A paused service restores nothing, and publishes nothing either.
+            if client?.pool.hasRoute == true { client?.leave() }
+        }
     }
 
     private static func restoreAtRouter(_ client: RESPConnection, on link: UpstreamLink?) {
@@ -543,6 +561,7 @@ final class OwnLink: UpstreamLinkOwner {
             client.leave()
         case .restored(let rest):
             replies.restoration = nil
+            wentFirst = true
             client.answer(client.session.restored(by: restoring))
             if client.session.listensToInvalidations, let id = link.serverID { link.isKnown(by: id, as: client.number) }
             if let listener = client.session.listener {
@@ -669,7 +688,10 @@ final class OwnLink: UpstreamLinkOwner {
             return client.leave()
         }
         if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
-        if client.session.needsRestoration { client.waitForLink() }
+        if client.session.needsRestoration {
+            Self.noteRestoration(of: client)
+            client.waitForLink()
+        }
         client.requeue(requests, lostAt: pool)
     }
 

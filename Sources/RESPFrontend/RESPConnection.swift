@@ -201,6 +201,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func processPending() {
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
+        if session.needsRestoration || slowPath?.subscriberTicket != nil { OwnLink.noteRestoration(of: self) }
         if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
@@ -242,7 +243,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if !access.isKnown, !checkAccess() { return offset }
             // The session may already rely on a link that is not settled, but nothing can be sent there yet.
             if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false {
-                if own?.isPaused == true, session.awaitedCount == 0 { waitForLink() }
+                if own?.isHeldBack == true, session.awaitedCount == 0 { waitForLink() }
                 return offset
             }
             let binding = pool.binding(of: owner)
@@ -501,6 +502,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if isWaiting { dispatcher.stopWaiting(at: pool, self) }
     }
 
+    var goesFirst: Bool { session.needsRestoration }
     func masterMayBeReachable() { proceed() }
     func searchEnded() { proceed() }
 
@@ -513,7 +515,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func giveUpWaiting(now: Int) {
         // Restoring state has no time limit, because nobody is waiting for it.
         guard hasPendingRequests || !session.needsRestoration, dispatcher.isOverdue(at: pool, needsMaster: needsMaster, now: now) else { return }
-        if own?.isPaused == true { own?.giveUp() }
+        if own?.isHeldBack == true { own?.giveUp() }
         own?.drop()
         // The rest of an incomplete request cannot be told from a new one.
         if session.isMidRequest { return leave() }
@@ -673,6 +675,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func dropSharedLink() { dispatcher.detach()?.clientLeft(owner, awaiting: session.inFlight) }
 
     private func dropLinks() {
+        slowPath?.subscriberTicket = nil
         own?.drop()
         dropSharedLink()
         router?.close()

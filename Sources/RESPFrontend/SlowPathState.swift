@@ -16,6 +16,8 @@ final class SlowPathState {
     private(set) var retries: RetryQueue?
     /// The login that a master is checking, behind routes or a cluster.
     var login: MasterQuestion?
+    /// Nil unless the client's subscriptions are being restored on its own link.
+    var subscriberTicket: AwaitedSubscribers.Ticket?
     /// Why the client's requests are refused during the current call.
     var refusal: Refusal?
     /// Whether reading is paused because there is no memory for the client's large input.
@@ -33,6 +35,7 @@ final class SlowPathState {
     }
 
     var isOver: Bool {
-        input.isEmpty && own == nil && retries?.isOver != false && login == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil
+            && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

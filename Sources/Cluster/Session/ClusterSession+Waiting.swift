@@ -172,6 +172,7 @@ extension ClusterSession {
         guard let node = successor ?? node(for: request) else { return failsWithShard(request) }
         if request.slot >= 0, unsettledUntil > pending.head, isInFlight(request.slot, elsewhereThan: node) { return false }
         guard !unreadyNodes.contains(node) else { return false }
+        if case .channelMaster = request.target, !links.mayPublish(at: node) { return false }
         guard links.canSend(to: node) else {
             if isRefused(request, by: node) || fails(request, with: node) { return true }
             unreadyNodes.append(node)

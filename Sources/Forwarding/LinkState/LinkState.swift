@@ -51,6 +51,7 @@ public struct LinkState {
     public init() {}
 
     public var isEmpty: Bool { entries.isEmpty && options.isEmpty }
+    public var hasTopics: Bool { !entries.isEmpty }
     /// Whether the server has all that is wanted, and nothing else.
     public var isSettled: Bool { due.isEmpty && asked.isEmpty && options == askedOptions }
     public var topics: [ChannelTopic] { entries.compactMap { $1.isWanted ? $0 : nil } }

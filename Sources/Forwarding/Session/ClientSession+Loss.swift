@@ -162,6 +162,9 @@ extension ClientSession {
     /// Whether the client needs a link to restore its state, even if it sends nothing.
     public var needsRestoration: Bool { aftermath?.restoration != nil }
 
+    /// Whether subscriptions are among that state.
+    public var restoresSubscriptions: Bool { aftermath?.restoration?.hasTopics == true }
+
     /// Whether the client gets the invalidations of others, which must find it on its next link.
     public var listensToInvalidations: Bool { pinBox?.link.isSubscribed(to: ChannelTopic(kind: .channel, name: TrackingRequest.channel)) == true }
 

@@ -19,7 +19,7 @@ protocol ChannelListener: AnyObject {
 /// All subscriptions of HTTP and WebSocket clients that share one link to the master, with the same Redis user.
 ///
 /// The link is opened for the first listener and closed after the last. If it is lost, everything is subscribed to again on the
-/// next one; messages in between are lost, as with any subscription. Long lists of topics are handled in slices, so that other
+/// next one, before any command of this process runs there. Long lists of topics are handled in slices, so that other
 /// clients of the loop need not wait.
 final class ChannelHub {
     /// Topics per slice.
@@ -64,11 +64,15 @@ final class ChannelHub {
         subscriber.received = { [unowned self] in take($0, $1) }
         subscriber.link.readingEnded = { [unowned self] in handOut() }
         subscriber.link.gaveUp = { [unowned self] in forgetAll() }
+        subscriber.missedMessages = { [unowned self] in forgetAll() }
     }
 
     var listenerCount: Int { listeners.count }
 
-    func move(to pool: UpstreamPool) { subscriber.link.move(to: pool) }
+    func move(to pool: UpstreamPool) {
+        subscriber.link.move(to: pool)
+        subscriber.holdBackCommands()
+    }
 
     /// Subscribes `listener` to `topics`. ``ChannelListener/subscribed(to:)`` confirms each of them, possibly before this returns.
     func add(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {

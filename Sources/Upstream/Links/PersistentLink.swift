@@ -8,7 +8,7 @@ import RESP
 ///     (stopped) ──start──▶ waiting ──a link is settled──▶ greeted ──lost, or its server is no master──▶ waiting
 ///                             └──no master for the hold time──▶ given up
 public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter {
-    private unowned var pool: UpstreamPool
+    private(set) unowned var pool: UpstreamPool
     private unowned let context: LoopContext
     /// What the next link must have.
     var state: SessionState
@@ -32,7 +32,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public var lost: () -> Void = {}
     /// Called before ``lost`` if the server has refused the user.
     var loginRefused: () -> Void = {}
-    /// Called when there was no master for too long. Nothing more arrives before the next ``start()``.
+    /// Called when there was no master for too long, or its subscriptions came too late. Nothing more arrives before the next ``start()``.
     public var gaveUp: () -> Void = {}
     /// Tells whether the link can log in again. If its user counts no replies, it is replaced.
     var chanceToLogIn: () -> LoginChance = { .onNewLink }
@@ -200,7 +200,14 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         lost()
     }
 
+    public func missedMessages() {
+        stop()
+        gaveUp()
+    }
+
     // MARK: Waiting
+
+    public var goesFirst: Bool { true }
 
     public func masterMayBeReachable() {
         if isWanted, link == nil, router == nil { connect() }

@@ -17,6 +17,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     func linkIsEnding(_ link: UpstreamLink)
     /// The link is gone; nothing more will be called.
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
+    /// Whether it needs the link to restore subscriptions or other state; see ``AwaitedSubscribers``.
+    var goesFirst: Bool { get }
     /// Whether a blocking command is all that is in flight on the link.
     var hasOnlyBlockingCommand: Bool { get }
     /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
@@ -37,6 +39,7 @@ extension UpstreamLinkOwner {
     public func link(_ link: UpstreamLink, spliced count: Int) {}
     public func linkDrained(_ link: UpstreamLink) {}
     public func linkIsEnding(_ link: UpstreamLink) {}
+    public var goesFirst: Bool { false }
     public var hasOnlyBlockingCommand: Bool { false }
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
     public var awaitedReplyCount: Int? { nil }

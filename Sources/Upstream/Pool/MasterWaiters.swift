@@ -2,31 +2,52 @@ import EventLoop
 
 /// A client or task that waits for a master, on one loop.
 public protocol MasterWaiter: AnyObject {
+    /// Whether it restores subscriptions, or stands for others that may; see ``AwaitedSubscribers``.
+    var goesFirst: Bool { get }
     /// A master may be reachable (again): try.
     func masterMayBeReachable()
     /// Gives up if it has waited for too long.
     func giveUpWaiting(now: Int)
 }
 
-/// Those who wait for the master of one pool, or for a link to it.
+extension MasterWaiter {
+    public var goesFirst: Bool { false }
+}
+
+/// Those who wait for the master of one pool, or for a link to it. Subscribers go on first, then all others in the order of their arrival.
 public final class MasterWaiters {
     private unowned let pool: UpstreamPool
-    private var waiters = [ObjectKey: any MasterWaiter](minimumCapacity: 8)
+    private let subscribers = WaitingLine()
+    private let others = WaitingLine()
     private var isWakingDue = false
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
-    var count: Int { waiters.count }
+    var count: Int { subscribers.count + others.count }
     /// Without the proxy's own tasks, such as the cache's listener.
-    var clientCount: Int { waiters.values.count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) } }
-    public func add(_ waiter: any MasterWaiter) { waiters[ObjectKey(waiter)] = waiter }
-    func contains(_ waiter: any MasterWaiter) -> Bool { waiters[ObjectKey(waiter)] != nil }
-    public func remove(_ waiter: any MasterWaiter) { waiters[ObjectKey(waiter)] = nil }
+    var clientCount: Int { (subscribers.all + others.all).count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) } }
+
+    public func add(_ waiter: any MasterWaiter) {
+        let goesFirst = waiter.goesFirst
+        (goesFirst ? others : subscribers).remove(waiter)
+        (goesFirst ? subscribers : others).add(waiter)
+    }
+
+    func contains(_ waiter: any MasterWaiter) -> Bool { others.contains(waiter) || subscribers.contains(waiter) }
+
+    public func remove(_ waiter: any MasterWaiter) {
+        others.remove(waiter)
+        subscribers.remove(waiter)
+    }
 
     /// Lets them try again.
     func wake() {
-        guard pool.hasRoute, !waiters.isEmpty else { return }
-        for waiter in Array(waiters.values) where pool.links.hasRoomToSettle { waiter.masterMayBeReachable() }
+        guard pool.hasRoute, count > 0 else { return }
+        let (links, masterLinks) = (pool.links, pool.server.links)
+        subscribers.visit(while: { masterLinks.hasRoomToSettle }, { $0.masterMayBeReachable() })
+        // None of the others could get a link, and there may be thousands.
+        if pool.cluster == nil, pool.subscribers.holdBackCommands(), pool.sharedLinks.acceptingCount == 0 { return }
+        others.visit(while: { links.hasRoomToSettle }, { $0.masterMayBeReachable() })
     }
 
     /// The same at the end of the turn, when the next idle link may be opened too.
@@ -41,8 +62,8 @@ public final class MasterWaiters {
     }
 
     func sweep(now: Int) {
-        guard !waiters.isEmpty else { return }
-        for waiter in Array(waiters.values) { waiter.giveUpWaiting(now: now) }
+        guard count > 0 else { return }
+        for line in [subscribers, others] { line.visit { $0.giveUpWaiting(now: now) } }
         wake()
     }
 }

@@ -46,8 +46,8 @@ public final class PoolLinks {
     var hasRoomToSettle: Bool { settlingCount < min(Self.settlingMax, pool.tls == nil ? .max : Self.firstHandshakesMax + settledCount) }
 
     /// Returns a link with `state` for `owner` alone: an idle one, or a new one that must still settle. Returns nil while there
-    /// is no master, if the loop has too many links, or if too many are connecting. Waiting clients are notified when they can
-    /// try again.
+    /// is no master, while subscribers go first, if there are too many links, or if too many are connecting. Waiting clients are notified
+    /// when they can try again.
     ///
     /// - Parameters:
     ///   - mayCallScripts: whether scripts may be called on it, so that a new master must have them first.
@@ -59,6 +59,7 @@ public final class PoolLinks {
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
         guard pool.hasRoute, !mayCallScripts || !pool.scripts.isLoading else { return nil }
+        if !owner.goesFirst, pool.subscribers.holdBackCommands() { return nil }
         guard !isNew, let link = pool.idle.take(carrying: state, isShared: isShared) else { return open(carrying: state, for: owner) }
         if link.carried == state {
             link.lend(to: owner)

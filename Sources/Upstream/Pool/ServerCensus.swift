@@ -6,6 +6,8 @@ public final class ServerCensus: Sendable {
     private let links = Atomic<Int>(0)
     private let monitors = Atomic<Int>(0)
     private let restartCount = Atomic<UInt32>(0)
+    private let restoringLoops = Atomic<Int>(0)
+    private let masterChangesSeen = Atomic<Int>(0)
     /// The watch has one connection to ask the master for its role.
     fileprivate static let watchLinks = 1
 
@@ -20,6 +22,16 @@ public final class ServerCensus: Sendable {
     var restarts: UInt32 { restartCount.load(ordering: .relaxed) }
     /// Counts the restart that followed `count` others, once for all loops that notice it.
     func noteRestart(after count: UInt32) { _ = restartCount.compareExchange(expected: count, desired: count &+ 1, ordering: .relaxed) }
+
+    /// Whether any loop has ``AwaitedSubscribers`` at this master.
+    var isAnyLoopRestoring: Bool { restoringLoops.load(ordering: .acquiring) > 0 }
+    func loopBeganToRestore() { restoringLoops.wrappingAdd(1, ordering: .acquiringAndReleasing) }
+    /// Notes that a loop has none any longer. Returns whether it was the last.
+    func lastLoopEndedRestoring() -> Bool { restoringLoops.wrappingSubtract(1, ordering: .acquiringAndReleasing).newValue == 0 }
+
+    /// How often a loop has taken over other masters of this cluster, summed over all loops.
+    var masterChangeSightings: Int { masterChangesSeen.load(ordering: .acquiring) }
+    func loopSawMasterChange() { masterChangesSeen.wrappingAdd(1, ordering: .acquiringAndReleasing) }
 
     fileprivate func addMonitors(_ difference: Int) { monitors.wrappingAdd(difference, ordering: .relaxed) }
 

@@ -97,6 +97,7 @@ public final class UpstreamPool {
     public private(set) lazy var scripts = MasterScripts(self)
     public private(set) lazy var promotions = PromotionConnections(self)
     public private(set) lazy var waiters = MasterWaiters(self)
+    public private(set) lazy var subscribers = AwaitedSubscribers(self)
     public private(set) lazy var confirmation = WriteConfirmation(self)
     public private(set) lazy var recall = LinkRecall(self)
     /// ``cluster``, or else a group of this pool alone, for routers that a reload has brought here with their clients' state.
@@ -397,6 +398,7 @@ public final class UpstreamPool {
         scripts.load()
         for cache in caches.all { cache.sweep(now: now) }
         idle.warmUp()
+        subscribers.sweep(now: now)
         waiters.sweep(now: now)
     }
 }

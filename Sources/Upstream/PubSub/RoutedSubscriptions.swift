@@ -181,6 +181,7 @@ final class RoutedSubscriptions {
         let listener = router.makeListener(at: node)
         listeners[node] = listener
         listener.received = { [unowned self] in received($0, $1, from: node, in: pool) }
+        listener.missedMessages = { [weak router] in router?.receiver?.missedMessages() }
         listener.lost = { [unowned self] in
             noteDoubt()
             moveHomes()
@@ -212,6 +213,7 @@ final class RoutedSubscriptions {
             }
             for topic in listener.state.topics where !topics.contains(topic) { listener.state.set(topic, isWanted: false) }
             listener.flush()
+            listener.holdBackCommands()
         }
         if let topics = request?.topics { request?.needs = Set(topics.map(places.neededNodes)) }
         noteDoubt()

@@ -8,6 +8,9 @@ public final class SubscriberLink {
     /// Receives each whole reply with its meaning. The bytes are valid during the call only.
     public var received: (LinkState.Event, Span<UInt8>) -> Void = { _, _ in }
     var lost: () -> Void = {}
+    /// Called when commands cannot wait any longer for its subscriptions to be restored.
+    public var missedMessages: () -> Void = {}
+    private var ticket: AwaitedSubscribers.Ticket?
 
     public init(_ pool: UpstreamPool, as session: SessionState) {
         link = PersistentLink(pool, pool.context, state: session)
@@ -16,7 +19,9 @@ public final class SubscriberLink {
             guard let self else { return }
             let event = state.received(reply)
             if event != .message { flush() }
-            received(event, reply)
+            // Commands go on only after the subscriber has learned that it hears this master.
+            let ended = state.isSettled ? ticket.take() : nil
+            withExtendedLifetime(ended) { received(event, reply) }
         }
         link.chanceToLogIn = { [weak self] in
             guard let self, state.isSettled else { return .notNow }
@@ -24,7 +29,22 @@ public final class SubscriberLink {
         }
         link.lost = { [weak self] in
             self?.state.linkWasLost()
+            self?.holdBackCommands()
             self?.lost()
+        }
+    }
+
+    /// Lets the commands of all clients wait until the master has the subscriptions.
+    public func holdBackCommands() {
+        // Behind routes or a cluster, the router's own listeners do that.
+        guard link.pool.cluster == nil, !state.isSettled, state.hasTopics else {
+            ticket = nil
+            return
+        }
+        guard ticket?.pool !== link.pool else { return }
+        ticket = link.pool.subscribers.expect { [weak self] in
+            self?.ticket = nil
+            self?.missedMessages()
         }
     }
 
@@ -33,11 +53,13 @@ public final class SubscriberLink {
         guard link.isReady else { return link.start() }
         let requests = state.takeRequests()
         if !requests.isEmpty { link.send(requests) }
+        if state.isSettled { ticket = nil }
     }
 
     /// Closes the link, and forgets what was wanted.
     public func stop() {
         link.stop()
         state = LinkState()
+        ticket = nil
     }
 }

@@ -64,6 +64,8 @@ public final class Router: MasterWaiter {
     private(set) var isClosed = false
     /// Since when any request has been unanswered, or when the last one came; in monotonic milliseconds.
     private var busySince = 0
+    /// The order of that time among the routers of its group.
+    private(set) var arrival = 0
     /// The row of the last command in the table; nil if it is not listed.
     private var lastRow: Int?
     /// The last command that may block, as the client has sent it.
@@ -203,7 +205,11 @@ public final class Router: MasterWaiter {
 
     private func begin() {
         if group.map.hasStandaloneRoutes, postponed.isEmpty { directory.forgetAbsences() }
-        if session.unansweredCount == 0 { (busySince, links.mayWrite) = (context.loop.nowMilliseconds, false) }
+        if session.unansweredCount == 0 {
+            busySince = context.loop.nowMilliseconds
+            arrival = group.nextArrival()
+            links.mayWrite = false
+        }
         if group.map.hasReplicas, let client { session.reads = context.reads[client] }
     }
 

@@ -222,6 +222,13 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return false
     }
 
+    /// A master that has taken the channels over has had its links for long.
+    func mayPublish(at node: ClusterMap.Node) -> Bool {
+        guard let server = server(node), server.hasRoute, !server.links.isLost, server.subscribers.holdBackCommands() else { return true }
+        server.waiters.add(router)
+        return false
+    }
+
     @inline(__always) private func takesOwnLink(to server: @autoclosure () -> UpstreamPool) -> Bool {
         usesOwn || prefersOwn && server().links.allowOptionalLink(as: state.identity)
     }

@@ -25,12 +25,15 @@ public protocol RouterClient: AnyObject {
     func routerTakesPiece()
     /// The client must be disconnected.
     func routerDisconnects()
+    /// Its subscriptions were not restored in time. It must close the router, and must not subscribe again in silence.
+    func missedMessages()
 }
 
 extension RouterClient {
     public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { false }
     public func receivesLargeReply() {}
     public func routerTakesPiece() {}
+    public func missedMessages() { routerDisconnects() }
 }
 
 /// Collects the answers of a ``Router``, and gives them to its client at the end of the loop's turn, all in one.

@@ -18,6 +18,10 @@ public final class ServerGroup: MasterWaiter {
     private(set) var clusterMap = ClusterMap.empty
     /// Since when some slots of its cluster have had no owner.
     private var vacancy: Outage
+    /// How often its cluster has got other masters, or another one for channels.
+    private var masterChangeCount = 0
+    /// Counts how often a router has begun to await answers.
+    private var arrivalCount = 0
     /// Whether faults are injected into the answers.
     public var hasFaults: Bool { map.faults != nil }
     var routeTally = RouteTally()
@@ -75,6 +79,11 @@ public final class ServerGroup: MasterWaiter {
             start = end
         }
         return row
+    }
+
+    func nextArrival() -> Int {
+        arrivalCount &+= 1
+        return arrivalCount
     }
 
     func add(_ router: Router) { routers[router.links.owner.key] = router }
@@ -162,6 +171,8 @@ public final class ServerGroup: MasterWaiter {
     /// Lets the clients that wait at the group's pool try again when those of `server` do.
     func follow(_ server: UpstreamPool) { server.waiters.add(self) }
 
+    public var goesFirst: Bool { true }
+
     public func masterMayBeReachable() {
         for pool in context.pools { pool.waiters.remove(self) }
         pool.waiters.wake()
@@ -240,9 +251,17 @@ public final class ServerGroup: MasterWaiter {
             context.pools[successor].dedicatedLinks.predecessor = context.pools[node].dedicatedLinks
         }
         noteOutages(in: next)
+        let hasOtherMasters = next.masters != clusterMap.masters || next.channelMaster != clusterMap.channelMaster
+        if hasOtherMasters { masterChangeCount += 1 }
         clusterMap = next
         for group in context.pools.compactMap(\.cluster) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
+        guard hasOtherMasters else { return }
+        pool.census.loopSawMasterChange()
+        if haveAllLoopsItsMasters { context.releaseCommandsOnAllLoops() }
     }
+
+    /// Every loop gets the same maps in the same order.
+    var haveAllLoopsItsMasters: Bool { pool.census.masterChangeSightings >= masterChangeCount * context.loopCount }
 
     private func noteOutages(in next: ClusterMap) {
         let now = context.loop.nowMilliseconds
@@ -271,7 +290,7 @@ public final class ServerGroup: MasterWaiter {
         map = rules.map { ShardMap($0) { context.pools[$0].cluster?.clusterMap } } ?? ShardMap(clusterMap, pool: pool.index)
         pool.caches.mastersChanged()
         scripts.routesChanged(from: former)
-        for router in Array(routers.values) { router.mapChanged(map) }
+        for router in routers.values.sorted(by: { $0.arrival < $1.arrival }) { router.mapChanged(map) }
         pool.waiters.wake()
     }
 
