@@ -92,6 +92,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var isBlocked: Bool { dispatcher.isDedicated && sending.mayBlock && !inFlight.isEmpty }
     /// Whether the client waits for a master.
     private var isHeld: Bool { dispatcher.wait == .link }
+    private var awaitsAbsentMaster: Bool { isHeld && !pool.isServing || context.routers[owner]?.awaitsAbsentMaster == true }
     private var isBacklogEmpty: Bool { unfinished?.hasBacklog != true }
     /// Whether everything is answered.
     private var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }
@@ -531,8 +532,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         if inFlight.isEmpty { inFlight.releaseMemory() }
         if let webSocket { return webSocket.sweep(now: now) }
-        // A blocking command would take an element for nobody.
-        if stream != nil || isBlocked, socket.hasPeerLeftUnread { return leave() }
+        // A blocking command would take an element for nobody, and requests are not kept for a later master.
+        if stream != nil || isBlocked || awaitsAbsentMaster, socket.hasPeerLeftUnread { return leave() }
         if let stream { return stream.sweep(now: now) }
         let (commandTimeout, settings) = (pool.settings.redis.commandTimeoutMilliseconds, context.settings.http)
         if dispatcher.isDedicated, !sending.mayBlock, commandTimeout > 0 { dispatcher.link?.giveUpIfOverdue(now: now, limit: commandTimeout) }

@@ -187,7 +187,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
         let waiting = pendingBytes
         let isFull =
-            waiting > pool.settings.redis.linkBufferBytes && waiting > session.inputBytesMin
+            waiting > pool.settings.redis.linkBufferBytes && waiting > max(session.inputBytesMin, slowPath?.departureCheck?.inputBytesMax ?? 0)
             || (own?.unsentBytes ?? 0) > pool.settings.redis.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
@@ -202,6 +202,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
         defer { balanceReading() }
         if session.needsRestoration || slowPath?.subscriberTicket != nil { OwnLink.noteRestoration(of: self) }
+        if mayHaveLeftUnseen() { return }
         if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
@@ -506,6 +507,22 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func masterMayBeReachable() { proceed() }
     func searchEnded() { proceed() }
 
+    /// Whether requests wait for a master that is not there.
+    private var isHeld: Bool { (isWaiting || session.isPinned) && !pool.awaited.isServing || router?.awaitsAbsentMaster == true }
+
+    @inline(__always) func mayHaveLeftUnseen() -> Bool { slowPath?.departureCheck != nil && checkDeparture() }
+
+    /// Returns whether the check goes on. Without a master nothing can run anyway.
+    @inline(never) private func checkDeparture() -> Bool {
+        guard let slowPath, !isHeld, !isRefusing else { return false }
+        let now = context.loop.nowMilliseconds
+        if slowPath.departureCheck?.hasPassed(inputBytes: pendingBytes, idleMilliseconds: lastActivity.milliseconds(until: now), now: now) == true {
+            slowPath.departureCheck = nil
+        }
+        balanceReading()
+        return slowPath.departureCheck != nil
+    }
+
     private var needsMaster: Bool { flags[.awaitsOwnLink] || session.isPinned || session.needsRestoration }
 
     @inline(never) private func refuseIfMasterIsGivenUp() {
@@ -554,7 +571,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let isQuiet = session.awaitedCount == 0 && !hasReturnedRequests
         if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
         if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
+        if socket?.isReadingWanted == false, isHeld { noteUnreadWhileHeld() }
         guard let slowPath else { return }
+        if slowPath.departureCheck != nil, !isHeld { proceed() }
         slowPath.own?.balanceMessages()
         slowPath.own?.sweep(now: now)
         if slowPath.isDraining { closeWhenSettled() }
@@ -566,6 +585,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             leave(lingering: true)
         }
         if slowPath.isOver { self.slowPath = nil }
+    }
+
+    private func noteUnreadWhileHeld() {
+        if socket?.hasPeerLeft == true { leave() } else { begunSlowPath.departureCheck = DepartureCheck() }
     }
 
     // MARK: Facts for the loop
@@ -623,7 +646,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func closeWhenSettled() {
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
-            if isBlocking || !isMatched || (isWaiting && !pool.awaited.isServing) { return leave() }
+            if isBlocking || !isMatched || (isWaiting && !pool.awaited.isServing) || slowPath?.departureCheck != nil { return leave() }
             if isWaiting || context.searches[owner] != nil { return }
             // An incomplete request is never answered.
             let isCut = session.isMidRequest && router?.takesPiece != false

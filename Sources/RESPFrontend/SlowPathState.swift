@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import Upstream
 
 /// What keeps a client from being served at once on a shared link. Few clients have any of it at a time, and all others pay one word for it.
@@ -18,6 +19,8 @@ final class SlowPathState {
     var login: MasterQuestion?
     /// Nil unless the client's subscriptions are being restored on its own link.
     var subscriberTicket: AwaitedSubscribers.Ticket?
+    /// Nil unless reading was paused while the client was held.
+    var departureCheck: DepartureCheck?
     /// Why the client's requests are refused during the current call.
     var refusal: Refusal?
     /// Whether reading is paused because there is no memory for the client's large input.
@@ -35,7 +38,7 @@ final class SlowPathState {
     }
 
     var isOver: Bool {
-        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil
+        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
             && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

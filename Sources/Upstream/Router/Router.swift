@@ -105,6 +105,11 @@ public final class Router: MasterWaiter {
     public var isBlocking: Bool { output.awaitsBlockingCommand }
     /// Whether the client gets messages, or no replies, so that it is never idle.
     public var isListening: Bool { connection?.isListening == true }
+    /// Whether requests wait for a master that is not there.
+    public var awaitsAbsentMaster: Bool {
+        guard session.holdsRequests || streamed?.takesInput == false else { return false }
+        return !pool.hasRoute || links.awaitedServer.map { !$0.isServing || $0.clusterPool?.hasRoute == false } == true
+    }
     /// Bytes of requests that no link has taken yet.
     var backlogBytes: Int { session.waitingBytes + postponedBytes }
     var heldBytes: Int { backlogBytes + session.queuedBytes + session.heldReplyBytes + output.byteCount }
@@ -376,6 +381,7 @@ public final class Router: MasterWaiter {
         {
             return output.disconnect()
         }
+        if receiver?.mayHaveLeftUnseen() == true { return proceedLater() }
         session.usualReplyMilliseconds = pool.pace.usualReplyMilliseconds
         connection?.proceed()
         session.pump(now: now)

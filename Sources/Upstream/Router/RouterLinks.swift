@@ -49,6 +49,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var sharesScripts = false
     /// Whether anything but reads was submitted since the router was idle.
     var mayWrite = false
+    /// The server for which the last link was wanted.
+    var awaitedServer: UpstreamPool?
 
     init(_ pool: UpstreamPool) {
         (self.pool, context) = (pool, pool.context)
@@ -218,6 +220,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
             return router.connection == nil || giveOptions(toEntry: index)
         }
+        awaitedServer = link.pool
         if link.isReady { server(node)?.waiters.add(router) }
         return false
     }
@@ -241,6 +244,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// Takes a link to `node`, in place of one that cannot be used any longer. Returns whether it takes a request now.
     @inline(never) private func relink(_ node: ClusterMap.Node) -> Bool {
         guard let server = server(node) else { return false }
+        awaitedServer = server
         if let index = index(of: node) {
             let entry = entries[index]
             // A reply on another link could overtake the awaited ones.

@@ -9,6 +9,8 @@ public protocol RouterClient: AnyObject {
     var replyTaking: ReplyTaking { get }
     /// Whether it has closed its connection, and waits only for what is in flight.
     var hasEnded: Bool { get }
+    /// Returns whether held requests must wait until it is known that the client is still there; see ``DepartureCheck``.
+    func mayHaveLeftUnseen() -> Bool
     /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete.
     func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int)
     /// Receives whole messages that answer nothing, between two replies.
@@ -32,6 +34,7 @@ public protocol RouterClient: AnyObject {
 extension RouterClient {
     public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { false }
     public func receivesLargeReply() {}
+    public func mayHaveLeftUnseen() -> Bool { false }
     public func routerTakesPiece() {}
     public func missedMessages() { routerDisconnects() }
 }

@@ -143,6 +143,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         guard !isGivenUp, !router.group.recovery(ofPool: pool).isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
             return end(.failed(router.session.map.noMaster(for: slot)))
         }
+        router.links.awaitedServer = router.session.masters.master(ofSlot: slot).map { context.pools[$0] }
         if let named = redirection?.node, !map.masters.contains(named) { redirection = nil }
         guard router.pool.hasRoute, context.pools[pool].hasRoute, let node = redirection?.node ?? router.session.masters.master(ofSlot: slot) else {
             return
