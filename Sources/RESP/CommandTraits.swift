@@ -21,6 +21,11 @@ public struct CommandTraits: Sendable, Equatable {
     /// Returns whether the command may have `count` arguments, including its name.
     public func accepts(argumentCount count: Int) -> Bool { arity >= 0 ? count == arity : count >= -arity }
 
+    /// Whether a server has described it as being about neither keys nor the server itself, which leaves only its connection.
+    public var setsConnectionState: Bool {
+        flags.contains(.learned) && firstKey == 0 && flags.isDisjoint(with: [.readOnly, .write, .admin, .pubSub, .movableKeys, .module])
+    }
+
     /// Whether the command only reads, so that it can safely be repeated.
     public var isReadOnly: Bool { flags.contains(.readOnly) && !flags.contains(.write) }
 }

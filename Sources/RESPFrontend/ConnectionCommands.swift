@@ -87,6 +87,22 @@ struct ConnectionCommands {
             with: GreetingReply.make(facts, protocolVersion: version, clientID: Int64(client.number.value), presentsCluster: presentsCluster))
     }
 
+    /// Answers a ``LibraryGreeting`` as the master has. Returns nil for any other request, and for one that the master must get.
+    func answerGreeting(_ request: Span<UInt8>) -> StepResult? {
+        let identity = client.session.state.identity
+        guard identity >= 0, client.router?.state.isEmpty != false, let greeting = LibraryGreeting(request) else { return nil }
+        guard client.session.inFlight == 0 else { return .waits }
+        if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
+        let bytes = [UInt8](request)
+        let answer =
+            pool.cluster?.answer(to: greeting, bytes, as: identity) ?? pool.greetingReplies.answer(to: greeting, bytes, as: identity, isForGroup: false)
+        return switch answer {
+        case .reply(let reply): give(reply)
+        case .awaited: sender.refuseIfOverdue(1)
+        case .unshared: nil
+        }
+    }
+
     func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? give(reply) : .waits }
 
     /// Answers CLIENT ID without a link to the master: libraries ask for it before their first read.

@@ -275,6 +275,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Returns where the next request begins if the step is done.
     private func carryOut(_ step: ClientSession.Step, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
         func upTo(_ end: Int) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[start..<end]) }
+        func answerGreeting(_ end: Int) -> StepResult? {
+            session.needsLinkForUnknownCommand && !session.isPinned ? commands.answerGreeting(upTo(end).bindMemory(to: UInt8.self).span) : nil
+        }
         switch step {
         case .needInput, .wait: return (start, .waits)
         case .skip(let end): return (end, .done)
@@ -284,6 +287,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case .shareRewritten(let request, let end, let reads): return (end, request.withUnsafeBytes { sender.share($0, .commands(1), reads: reads) })
         case .translate(let translation, let rewritten, let end): return (end, sender.translate(translation, rewritten ?? Array(upTo(end))))
         case .route(let request, let end):
+            if let result = answerGreeting(end) { return (end, result) }
             return (
                 end, request?.withUnsafeBytes { sender.route($0, hasMore: end < bytes.count) } ?? sender.route(upTo(end), hasMore: end < bytes.count)
             )
@@ -295,7 +299,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if let result = commands.checkRights(question) { return (end, result) }
             return carryOut(session.nextPermitted(bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: owner)), bytes, from: start)
         case .needLink(let end?) where session.needsLinkForID && group?.isServedByReplicas == true: return (end, commands.tellNumber())
-        case .needLink(let end): return (end ?? start, sender.useOwnLink(endsHere: end != nil))
+        case .needLink(let end): return (end ?? start, end.flatMap(answerGreeting) ?? sender.useOwnLink(endsHere: end != nil))
         case .forward(let end): return (end, own?.forward(upTo(end), atOnce: true) ?? .done)
         case .forwardRewritten(let request, let end): return (end, request.withUnsafeBytes { own?.forward($0, atOnce: false) } ?? .done)
         case .waitForReplicas(let request, let isQueued, let end): return (end, own?.waitForReplicas(request, isQueued: isQueued) ?? .done)

@@ -242,6 +242,13 @@ public final class CommandKinds {
         return traits.isReadOnly && !flags.contains(.mayReplicate) ? .read : .plain
     }
 
+    /// Returns whether a whole request of ``CommandKind/unknown`` kind sets state on its connection, which no other link can be given.
+    public func setsConnectionState(_ request: Span<UInt8>) -> Bool {
+        guard let frame = KeptRequest.frame(in: request) else { return false }
+        let name = request.extracting(frame.name)
+        return ASCII.equalsIgnoringCase(name, "CLIENT") || learnedTraits(name, second: request.extracting(frame.second))?.setsConnectionState == true
+    }
+
     /// Returns whether it is harmless to run `request` twice, a whole array of bulk strings: it only reads, or sets the same
     /// connection state again.
     public func isRepeatable(_ request: Span<UInt8>) -> Bool {

@@ -13,7 +13,7 @@ extension ClientSession {
     /// Whether the client's state allows it to continue without its own link.
     public var canLoseOwnLink: Bool {
         guard let box = pinBox else { return true }
-        return !keepsLink && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
+        return !keepsLink && !box.hasUnknownState(rules.kinds) && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
     }
 
     /// Notes that the client's own link was lost. Returns the verdicts on the requests in flight, in the order sent; nil if the
@@ -32,7 +32,7 @@ extension ClientSession {
         let isStreaming = box.session.isStreaming
         let keeps =
             !replyHasBegun && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
-            && !box.lacksTopics && box.failure == nil && box.sent.count == box.session.awaited.count
+            && !box.hasUnknownState(rules.kinds) && !box.lacksTopics && box.failure == nil && box.sent.count == box.session.awaited.count
         var sent = box.sent.all(unsentBytes: unsentBytes)
         _ = takePin()
         forgetLinkID()

@@ -276,6 +276,7 @@ extension ClientSession {
         _ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]], _ bytes: Span<UInt8>, _ box: PinnedBox
     ) {
         if kind == .clientID { noteLinkIDKnown() }
+        if kind == .unknown { box.noteUnknownCommand(bytes) }
         if rules.keepsClients, let event = ScriptEvent(kind, bytes) { box.scripts.append(event) }
         let awaitedBefore = box.session.awaited.count
         box.session.sent(kind, argumentCount: argumentCount, blocks: blocks, arguments: arguments)

@@ -110,6 +110,8 @@ public struct ClientSession: ~Copyable {
 
     /// Whether the command that needs a link begins a transaction, or watches keys for one.
     public var needsLinkForTransaction: Bool { unsharedKind == .multi || unsharedKind == .watch }
+    /// Whether it is one that the table lacks.
+    public var needsLinkForUnknownCommand: Bool { unsharedKind == .unknown }
     public var needsLinkToAwaitData: Bool { unsharedKind.mayAwaitData }
     public var needsLinkForSubscription: Bool { SubscriptionKind.change(by: unsharedKind)?.isNew == true }
 

@@ -39,6 +39,9 @@ final class PinnedBox {
     var lacksQueued = false
     /// Whether any reply was an error.
     var hasError = false
+    /// The first two words of the commands that the table lacks, as requests. The server may describe them only afterwards.
+    private var unknownCommands: Set<[UInt8]> = []
+    private static let unknownCommandsMax = 16
 
     init(bytesMax: Int) {
         sent = SentRequests(bytesMax: bytesMax)
@@ -58,8 +61,19 @@ final class PinnedBox {
         tracking = nil
         failure = nil
         hasError = false
+        if !unknownCommands.isEmpty { unknownCommands = [] }
         forgetQueued()
     }
+
+    func noteUnknownCommand(_ request: Span<UInt8>) {
+        guard unknownCommands.count < Self.unknownCommandsMax, let frame = KeptRequest.frame(in: request),
+            frame.name.count + frame.second.count <= 256
+        else { return }
+        unknownCommands.insert(CommandWriter.encode([[UInt8](request.extracting(frame.name)), [UInt8](request.extracting(frame.second))]))
+    }
+
+    /// Returns whether such a command has set state, which would be lost with the link.
+    func hasUnknownState(_ kinds: CommandKinds) -> Bool { session.tie != .none && unknownCommands.contains { kinds.setsConnectionState($0.span) } }
 
     private func forgetQueued() {
         lacksQueued = false

@@ -132,6 +132,7 @@ public final class CommandRoutes: Sendable {
     }
 
     private static func route(_ traits: CommandTraits) -> CommandRoute {
+        if traits.setsConnectionState, traits.distribution.response == .none { return .everyMaster(.succeeded) }
         switch traits.distribution.request {
         case .allMasters: return .everyMaster(merge(traits))
         case .allNodes: return .everyNode(merge(traits))
@@ -155,6 +156,7 @@ public final class CommandRoutes: Sendable {
         case "script|kill", "function|kill": .everyMaster(.oneSucceeded)
         case "msetnx", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "debug": .keys
         case "spublish", "ssubscribe", "sunsubscribe": .oneMaster
+        case _ where traits.setsConnectionState: route(traits)
         default:
             switch route(traits) {
             case .everyMaster, .everyNode, .everyPresent, .everyServing: .oneMaster

@@ -80,6 +80,8 @@ public final class Greetings {
     /// Returns the server's reply to HELLO; nil if it does not know HELLO.
     public func told(protocolVersion: Int) -> ReplyValue? { facts[protocolVersion]?.told }
 
+    var isStandaloneMaster: Bool { facts.values.contains { $0.told?.fields?["mode"] == "standalone" && $0.told?.fields?["role"] == "master" } }
+
     var abortsNestedTransactions: Bool { facts.values.contains { $0.told?.fields?["server"] == "valkey" } && version?.first ?? 0 >= 8 }
 
     /// Whether the server can show which library a client uses.

@@ -93,6 +93,7 @@ public final class UpstreamPool {
     public let ownReplies = OwnLinkRepliesReserve()
     public private(set) lazy var users = RedisUsers(self)
     public private(set) lazy var greetings = Greetings(self)
+    public private(set) lazy var greetingReplies = GreetingReplies(self)
     public private(set) lazy var access = ServerAccess(self)
     public private(set) lazy var scripts = MasterScripts(self)
     public private(set) lazy var promotions = PromotionConnections(self)
@@ -372,6 +373,7 @@ public final class UpstreamPool {
 
     /// Uses own links for transactions and scripts again, because the server is another one, or may have changed its rules.
     func distrustServer() {
+        greetingReplies.forget()
         transactions.forget()
         shortScripts.forget()
         (shortScripts.server, shortScripts.usersWithoutEval) = (.unknown, [])

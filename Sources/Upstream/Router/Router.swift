@@ -93,7 +93,7 @@ public final class Router: MasterWaiter {
     public var state: Binding.Held {
         var state = connection?.state ?? []
         if session.isInTransaction { state.insert(.transaction) }
-        if session.isWatching || isEnding { state.insert(.other) }
+        if session.isWatching || isEnding || links.keepsUnknownState { state.insert(.other) }
         return state
     }
 
@@ -277,6 +277,9 @@ public final class Router: MasterWaiter {
         if let event = ScriptEvent(kind, bytes) {
             if pool.settings.keepsClients { context.noteScriptEvent(event, pool) }
             if group.map.hasStandaloneRoutes, kind != .eval { directory.note(event) }
+        }
+        if kind == .unknown, context.kinds.setsConnectionState(bytes), client.flatMap({ context.clients[$0] })?.front == .resp {
+            output.ifLastSucceeds { [links] in links.keepOwnForUnknownState() }
         }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }

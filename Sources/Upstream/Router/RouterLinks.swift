@@ -49,6 +49,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var sharesScripts = false
     /// Whether anything but reads was submitted since the router was idle.
     var mayWrite = false
+    /// The own links on which a command has set state that cannot be restored.
+    private var irreplaceable: [SharedLink] = []
     /// The server for which the last link was wanted.
     var awaitedServer: UpstreamPool?
 
@@ -101,6 +103,17 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func useOwn(leavingTraces: Bool) { (usesOwn, leavesTraces) = (true, leavesTraces || leavingTraces) }
+
+    var keepsUnknownState: Bool { !irreplaceable.isEmpty }
+
+    /// Keeps the present own links for the client, which is disconnected with any of them.
+    func keepOwnForUnknownState() { irreplaceable = entries.filter { $0.isOwn && !$0.link.pool.settings.isReplica }.map(\.link) }
+
+    private func hasLostUnknownState() -> Bool {
+        guard irreplaceable.contains(where: { $0.isGone || !session.map.masters.contains($0.pool.index) }) else { return false }
+        router.disconnect()
+        return true
+    }
 
     /// Returns the own links. Nothing may tie the client to them any longer.
     func releaseOwn() {
@@ -210,7 +223,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     // MARK: ClusterLinks
 
     func canSend(to node: ClusterMap.Node) -> Bool {
-        guard pool.hasRoute else { return false }
+        guard pool.hasRoute, irreplaceable.isEmpty || !hasLostUnknownState() else { return false }
         if let cluster = session.map.hasClusters ? server(node)?.clusterPool : nil, !cluster.hasRoute { return false }
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
@@ -360,8 +373,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             router.repliesArrived()
         }
     }
-    /// A replica does not track keys for the client.
-    var mayAskReplicas: Bool { tracking == nil }
+    /// A replica does not track keys for the client, nor has it any other state.
+    var mayAskReplicas: Bool { tracking == nil && irreplaceable.isEmpty }
     func readServers(of master: ClusterMap.Node) -> ReadServers? { server(master)?.readChoices }
     func readCheck(at replica: ClusterMap.Node, of master: ClusterMap.Node) -> ReadCheck? { context.readCheck(at: replica, of: master) }
     func nextTurn(at master: ClusterMap.Node) -> Int { context.pools[master].nextReadTurn() }

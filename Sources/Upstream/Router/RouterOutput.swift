@@ -125,6 +125,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         treatments.append(Treatment(number: answeredCount + awaited.count - 1, translator: translator))
     }
 
+    func ifLastSucceeds(_ effect: @escaping () -> Void) { treatments.append(Treatment(number: answeredCount + awaited.count - 1, effects: [effect])) }
+
     private var treatment: Treatment? { treatments.isEmpty || treatments[0].number != answeredCount ? nil : treatments[0] }
 
     // MARK: ClusterAnswers

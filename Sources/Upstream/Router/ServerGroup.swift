@@ -195,6 +195,15 @@ public final class ServerGroup: MasterWaiter {
         return .map(pairs)
     }
 
+    /// Returns what any master says to a greeting. A cluster's READONLY is refused without one.
+    public func answer(to greeting: LibraryGreeting, _ request: [UInt8], as identity: Int) -> GreetingReplies.Answer {
+        guard greeting != .replicaReads || !map.hasClusters, var server = answeringServer ?? spokesman else { return .unshared }
+        if server.pace.isLate { server = substitute(for: server) ?? server }
+        let answer = server.greetingReplies.answer(to: greeting, request, as: identity, isForGroup: true)
+        if answer == .awaited { follow(server) }
+        return answer
+    }
+
     // MARK: What all clients share
 
     /// Returns the token for what `client`, which has no lasting connection, has written; nil if all reads go to the master.
