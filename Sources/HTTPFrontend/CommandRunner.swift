@@ -352,7 +352,7 @@ struct CommandRunner {
         dropLink()
         pool.counters.refusedNoMaster += 1
         context.traffic.sawError(kind: "NOMASTER", for: client.owner)
-        client.responder.respond(.masterUnavailable, copy shown)
+        client.responder.respond(pool.isOutOfFiles ? .outOfFiles : .masterUnavailable, copy shown)
         return true
     }
 

@@ -64,5 +64,12 @@ final class ReturnedCommands: RetryingClient {
 }
 
 extension GatewayAnswer {
-    init(_ failure: RequestFailure) { self = failure == .unknown ? .outcomeUnknown : .masterUnavailable }
+    init(_ failure: RequestFailure) {
+        self =
+            switch failure {
+            case .unknown: .outcomeUnknown
+            case .outOfFiles: .outOfFiles
+            case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading: .masterUnavailable
+            }
+    }
 }

@@ -152,7 +152,7 @@ private final class ServerLife {
                 log.warning("an inherited socket matches no configured address", metadata: ["address": "\(address)"])
             }
         }
-        startAcceptor(budget)
+        startAcceptor()
         control.beginDrain = { [unowned self] in if !isDraining { drain() } }
         if settings.reloadsOnChange, !configuration.current.files.isEmpty {
             fileCheck = LoopTimer(loop, milliseconds: Self.fileCheckMilliseconds, repeating: true) { [unowned self] in
@@ -209,13 +209,13 @@ private final class ServerLife {
     }
 
     /// Starts to accept connections, on the first worker loop.
-    private func startAcceptor(_ budget: DescriptorBudget) {
+    private func startAcceptor() {
         let mailboxes = workers.map(\.mailbox)
         let admission = Acceptor.Admission(settings)
         for mailbox in mailboxes { mailbox.post { $0.peers.mailboxes = mailboxes } }
         mailboxes.first?.post { [mailboxes, loads, admissions, fronts, tls = control.tls, log] worker in
             worker.acceptor = Acceptor(
-                on: worker.context, fronts, loads: loads, counts: admissions, tls: tls, admission: admission, clientsMax: budget.clientsMax, log: log
+                on: worker.context, fronts, loads: loads, counts: admissions, tls: tls, admission: admission, log: log
             ) { [unowned worker] loop, accepted, front, service in
                 // A client that stays on this loop needs no message.
                 if loop == 0 { return worker.serve(accepted, front, service: service) }

@@ -46,6 +46,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
 /// What most tests do not need.
 extension ClusterLinks {
     var isMonitored: Bool { false }
+    var isOutOfFiles: Bool { false }
     func mayPublish(at node: ClusterMap.Node) -> Bool { true }
     func isGivenUp(_ node: ClusterMap.Node) -> Bool { false }
     func hasGivenUpShard(inPool pool: Int) -> Bool { false }

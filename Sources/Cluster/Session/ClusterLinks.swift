@@ -20,6 +20,8 @@ public protocol ClusterLinks: AnyObject {
     func hasGivenUpShard(inPool pool: Int) -> Bool
     /// Returns whether the master of the pool `node` is loading its data.
     func isLoading(_ node: ClusterMap.Node) -> Bool
+    /// Whether the limit of open files denies links.
+    var isOutOfFiles: Bool { get }
     /// Returns a number that changes when the link to `node` is another one.
     func linkNumber(of node: ClusterMap.Node) -> Int
     /// Sends `count` whole requests.

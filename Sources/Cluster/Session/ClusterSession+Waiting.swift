@@ -187,7 +187,7 @@ extension ClusterSession {
     private func giveUp(_ request: WaitingRequest) {
         if !request.record.isSilent { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
         let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
-        failed(request.record, part: request.part, isLoading ? .masterLoading : map.noMaster(for: request.slot))
+        failed(request.record, part: request.part, links.isOutOfFiles ? .outOfFiles : isLoading ? .masterLoading : map.noMaster(for: request.slot))
     }
 
     /// Gives a request up at once if its master is. Returns whether it has.

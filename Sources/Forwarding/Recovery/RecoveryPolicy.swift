@@ -18,12 +18,17 @@ public struct RecoveryPolicy: Sendable {
     /// How long a request waits for a link.
     private let waitMilliseconds: Int
 
-    /// - Parameter slowServerMilliseconds: the least wait while a master is there and slow to set up a link.
-    public init(keepsClients: Bool = true, isDirect: Bool = false, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0) {
+    /// Long enough for every loop to close its idle links, and for a transaction to give its link back.
+    private static let filesPatienceMilliseconds = 200
+
+    /// - Parameters:
+    ///   - slowServerMilliseconds: the least wait while a master is there and slow to set up a link.
+    ///   - isOutOfFiles: whether the limit of open files denies links.
+    public init(keepsClients: Bool = true, isDirect: Bool = false, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0, isOutOfFiles: Bool = false) {
         self.keepsClients = keepsClients
         self.isDirect = isDirect
         self.closesBlocked = closesBlocked
-        waitMilliseconds = max(holdMilliseconds, slowServerMilliseconds)
+        waitMilliseconds = isOutOfFiles ? Self.filesPatienceMilliseconds : max(holdMilliseconds, slowServerMilliseconds)
     }
 
     /// Returns whether a request that has had no link for so long is refused.

@@ -8,6 +8,10 @@ public enum RequestFailure: Sendable, Hashable {
     case noMasterInPool, noMasterInCluster
     /// It did not run: its master was still loading at the end of the hold time.
     case masterLoading
+    /// It did not run: the process has no file for the link that it needs.
+    case outOfFiles
+
+    public static let lackOfFiles = "the proxy has reached its limit of open files (ulimit -n, LimitNOFILE)"
 
     /// The error for a Redis client. Its first word is meant for programs.
     public var reply: [UInt8] {
@@ -18,6 +22,7 @@ public enum RequestFailure: Sendable, Hashable {
             case .noMasterInPool: "NOMASTER the pool of this command has no master"
             case .noMasterInCluster: "NOMASTER a part of the cluster has no master"
             case .masterLoading: "NOMASTER the master is loading its data"
+            case .outOfFiles: "NOMASTER \(Self.lackOfFiles)"
             }
         return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
     }

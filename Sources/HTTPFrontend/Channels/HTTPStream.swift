@@ -123,7 +123,7 @@ final class HTTPStream: ChannelListener {
         // Without its end, the response is visibly incomplete.
         if hasBegun { return connection.leave() }
         connection.pool.counters.refusedNoMaster += 1
-        end(with: .masterUnavailable)
+        end(with: connection.pool.isOutOfFiles ? .outOfFiles : .masterUnavailable)
     }
 
     // MARK: Channels with a history

@@ -25,8 +25,9 @@ final class Acceptor {
     private let log: Logger
     private var listeners: [Listener] = []
     private var hasWarnedOfFiles = false
-    /// Most clients of all fronts together, limited by the file descriptors.
-    private let clientsMax: Int
+    private var files: OpenFiles { context.files }
+    /// Most clients of all fronts and their links together.
+    private var clientsMax: Int { files.limit(for: .client) }
     private var fullPaces: [Front: LinePace] = [:]
     private var fullReport: LoopTimer?
     private var lastDenialLogged: [IPAddress: Int] = [:]
@@ -42,12 +43,11 @@ final class Acceptor {
     /// - Parameters:
     ///   - context: the context of the first worker loop.
     ///   - loads: the number of clients on each loop.
-    ///   - clientsMax: most clients of all fronts together.
     ///   - deal: passes a client to the loop with this index.
     init(
         on context: LoopContext, _ fronts: [FrontListener], loads: [LoopLoad], counts: AdmissionCounts, tls: TLSContexts,
         admission: Admission,
-        clientsMax: Int, log: Logger, deal: @escaping (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
+        log: Logger, deal: @escaping (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
     ) {
         self.context = context
         self.deal = deal
@@ -55,7 +55,6 @@ final class Acceptor {
         self.counts = counts
         self.tls = tls
         self.admission = admission
-        self.clientsMax = clientsMax
         self.log = log
         listeners = fronts.map { front in
             Listener(context.loop, front.socket) { [unowned self] accepted in receive(accepted, front) }
@@ -99,7 +98,7 @@ final class Acceptor {
             if let ip = accepted.peer.ip { logDenial(ip, listener.front, "peer refused: not in proxy_protocol_from") }
             return accepted.refuse(with: [])
         }
-        guard preambles.count < admission.maxClients(of: listener.front), total + preambles.count < clientsMax else {
+        guard preambles.count < admission.maxClients(of: listener.front), files.usedCount + preambles.count < clientsMax else {
             noteFull(listener.front)
             return accepted.refuse(with: [])
         }
@@ -131,19 +130,17 @@ final class Acceptor {
             logDenial(ip, front, "peer refused by allowlist")
             return accepted.refuse(with: [])
         }
-        guard clientCount(front) < admission.maxClients(of: front), total < clientsMax else {
+        // Without a certificate, a TLS port must not accept plain connections.
+        guard !listener.isSecure || tls[front] != nil else { return accepted.refuse(with: []) }
+        guard clientCount(front) < admission.maxClients(of: front), files.take(for: .client) else {
             counts.add(front, .maxClients)
             noteFull(front)
             let reply = front == .resp ? Self.maxClientsReply : Self.unavailableReply
             return accepted.refuse(with: listener.isSecure ? [] : reply)
         }
-        if !hasWarnedOfFiles, total >= clientsMax / 5 * 4 { warnOfFiles() }
+        if !hasWarnedOfFiles, files.usedCount >= clientsMax / 5 * 4 { warnOfFiles() }
         var accepted = accepted
-        if listener.isSecure {
-            // Without a certificate, a TLS port must not accept plain connections.
-            guard let tls = tls[front] else { return accepted.refuse(with: []) }
-            accepted.tls = tls
-        }
+        if listener.isSecure { accepted.tls = tls[front] }
         // After stop(), keep the connection here: another loop may already have reported that it has none left.
         let loop = hasStopped ? 0 : LoopLoad.next(among: loads)
         loads[loop].clients.add(front, 1)
@@ -152,7 +149,6 @@ final class Acceptor {
 
     private func warnOfFiles() {
         hasWarnedOfFiles = true
-        guard clientsMax < Front.allCases.reduce(0, { $0 + admission.maxClients(of: $1) }) else { return }
         log.warning(
             "clients come near what the limit of open files allows: raise it (ulimit -n, LimitNOFILE)",
             metadata: ["clients": "\(total)", "clients_max": "\(clientsMax)"])

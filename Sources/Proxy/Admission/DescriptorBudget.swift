@@ -1,45 +1,39 @@
 import Logging
 import Settings
+import Upstream
 
-/// Distributes the process's file descriptors, so that clients never use up what the admin port, the watch and the links need.
+/// Sets aside the file descriptors that the admin port, the watch and the loops need. Clients and links share all others.
 struct DescriptorBudget {
     /// Most connections to the admin port at a time.
     static let adminConnectionsMax = 64
     /// For logs, timers, signals, listeners and the watch's connections.
     private static let ownFiles = 40
+    /// Where files are plentiful, up to this many more are left to the watch, which may have a large cluster.
+    private static let watchFilesMax = 256
     /// For each loop: its event base, its mailbox, its ticker, its pipe, and connections that are being accepted.
     private static let filesPerLoop = 10
-    /// Fewest links to a master per loop. With fewer, a loop could serve no clients.
-    private static let linksMin = 4
+    /// With fewer, no client could be served.
+    private static let sharedFilesMin = 16
 
-    /// Most clients of all fronts together; never more than the settings allow.
-    let clientsMax: Int
-    /// Most links of each loop to all masters together.
-    private let linksPerLoop: Int
-    /// Whether ``clientsMax`` is lower than the settings say.
-    let isLowered: Bool
-    /// The number of open files needed for as many clients as the settings allow.
+    let shared: OpenFiles
+    /// Whether fewer clients can connect than the settings allow.
+    private let isLowered: Bool
+    /// The number of open files for as many clients as the settings allow, if half of them have links of their own.
     private let filesWanted: Int
 
     /// - Parameter files: most open files of the process.
     init(files: Int, loops: Int, _ settings: Settings) {
         let wanted = settings.listen.maxClients + settings.http.maxClients
-        let standing = Self.adminConnectionsMax + Self.ownFiles + loops * Self.filesPerLoop
-        let rest = max(0, files - standing)
-        // Most clients share links. A third of the files is for clients that need their own.
-        let possible = max(1, rest / 3 * 2)
-        clientsMax = min(wanted, possible)
-        isLowered = possible < wanted
+        let standing = Self.adminConnectionsMax + Self.ownFiles + min(files / 64, Self.watchFilesMax) + loops * Self.filesPerLoop
+        shared = OpenFiles(countMax: max(Self.sharedFilesMin, files - standing))
+        isLowered = shared.limit(for: .client) < wanted
         filesWanted = standing + wanted / 2 * 3
-        linksPerLoop = (rest - clientsMax) / max(1, loops)
     }
-
-    /// Returns the most links of one loop to each of `masters` masters.
-    func linksMax(masters: Int) -> Int { max(Self.linksMin, linksPerLoop / max(1, masters)) }
 
     /// Logs a warning if fewer clients can be served than somebody has asked for.
     func warn(_ log: Logger, files: Int, _ loaded: LoadedSettings) {
         guard isLowered else { return }
+        let clientsMax = shared.limit(for: .client)
         guard [SettingKey.listenMaxClients, .httpMaxClients].contains(where: { loaded.resolved.source(of: $0) != .standard }) else {
             return log.info("the limit of open files bounds the number of clients", metadata: ["clients_max": "\(clientsMax)"])
         }

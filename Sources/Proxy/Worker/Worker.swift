@@ -24,7 +24,6 @@ final class Worker {
     private let loop: EventLoop
     private let turns = DurationHistogram()
     private let load: LoopLoad
-    private let budget: DescriptorBudget
     private let control: any ControlEvents
     /// All worker loops. What one tells another before it answers a client is known there before that client's next request.
     final class Peers { var mailboxes: [Mailbox<Worker>] = [] }
@@ -54,10 +53,9 @@ final class Worker {
         self.loop = loop
         self.control = control
         self.load = load
-        self.budget = budget
         let peers = Peers()
         self.peers = peers
-        context = LoopContext(loop, index: index, of: loopCount, settings, log) { message in
+        context = LoopContext(loop, index: index, of: loopCount, settings, files: budget.shared, log) { message in
             mailbox.post { message($0.context) }
         } postToLoop: { other, message in
             if peers.mailboxes.indices.contains(other) { peers.mailboxes[other].post { message($0.context) } }
@@ -81,10 +79,8 @@ final class Worker {
     /// Applies the current pools and services. Connected clients follow their service.
     private func apply(_ plan: LoopPlan) {
         let formerMaps = context.services.map { $0.pool.cluster?.map }
-        let linksMax = budget.linksMax(masters: plan.pools.count { !$0.isGone && $0.kind != .node(.standby) })
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
-            upstream.linksMax = min(upstream.linksMax, linksMax)
             upstream.isClusterNode = pool.kind == .node(.master)
             if pool.kind == .node(.replica) || pool.kind == .node(.standby) { upstream.isReplica = true }
             if index < context.pools.count {
@@ -383,6 +379,7 @@ extension Worker: LoopEvents {
         if let front = connection.front {
             context.counters.connections[front] -= 1
             load.clients.add(front, -1)
+            context.files.giveBack()
             noteClient(-1, of: connection.pool)
         }
         loop.atTurnEnd { [self] in

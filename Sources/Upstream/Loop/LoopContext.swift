@@ -33,6 +33,7 @@ public final class LoopContext {
     /// The loop's index, and the number of worker loops.
     public let index: Int
     let loopCount: Int
+    public let files: OpenFiles
     public let log: Logger
     package weak var events: (any LoopEvents)?
     /// Runs a closure on this loop, from any thread.
@@ -95,13 +96,15 @@ public final class LoopContext {
     private var sideThread: LoopThread<SideThread>?
 
     package init(
-        _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, _ log: Logger, post: @escaping LoopPost,
+        _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, files: OpenFiles = OpenFiles(), _ log: Logger,
+        post: @escaping LoopPost,
         postToLoop: @escaping (_ loop: Int, _ message: @escaping @Sendable (LoopContext) -> Void) -> Void
     ) {
         self.loop = loop
         self.index = index
         self.loopCount = loopCount
         self.settings = settings
+        self.files = files
         self.log = log
         self.post = post
         self.postToLoop = postToLoop

@@ -67,7 +67,7 @@ public final class DedicatedLinks {
     /// Returns a link for a client with a name, so that CLIENT LIST shows it; nil if too many are used for names, or if there is
     /// no room for another one. The server shows the name once the link is ready.
     public func namedLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
-        guard namedLinkCount < pool.settings.redis.namedLinks, pool.links.all.count < pool.settings.linksMax,
+        guard namedLinkCount < pool.settings.redis.namedLinks, pool.links.all.count < pool.settings.linksMax, pool.context.files.arePlentiful,
             let link = pool.links.link(carrying: state, confirmsName: true, for: owner)
         else { return nil }
         namedLinkCount += 1

@@ -31,7 +31,7 @@ public final class IdleLinks: UpstreamLinkOwner {
             settling = pool.links.open(carrying: SessionState(), for: self)
             return
         }
-        guard !pool.census.isMonitored, !isOneBorrowed else { return }
+        guard !pool.census.isMonitored, !isOneBorrowed, !pool.context.files.areShort else { return }
         // The first client may need a shared link and its own at once. But a loop may never use most nodes of a cluster.
         if !pool.settings.isClusterNode, demand.isEmpty { expect(SessionState()) }
         // Only a new link shows that a lost node is back.
@@ -163,6 +163,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Closes surplus links that were idle for longer than the timeout, and those that the server may be about to close.
     func sweep(now: Int) {
         while let index = links.firstIndex(where: { $0.isReady && now - $0.idleSince > millisecondsMax }) { links.remove(at: index).release() }
+        while !links.isEmpty, pool.context.files.areShort { releaseOldest() }
         while links.count > warmCount {
             let surplus = links.firstIndex { link in
                 now - link.idleSince > pool.settings.redis.idleLinkTimeoutMilliseconds

@@ -11,6 +11,12 @@ public final class PoolLinks {
     /// and the commands of the first clients.
     static let firstHandshakesMax = 2
 
+    /// Those who wait for a link ask again more often than this.
+    private static let denialMilliseconds = 150
+
+    /// What can deny a link to a master that is there.
+    enum Bound { case openFiles, linksMax }
+
     private unowned let pool: UpstreamPool
     /// Settled or not.
     private(set) var all: [ObjectKey: UpstreamLink] = [:]
@@ -21,6 +27,8 @@ public final class PoolLinks {
     private(set) var isLost = false
     /// Whether the server had no room for the last link.
     private(set) var isServerFull = false
+    /// The bound that has last denied a link, and when, in monotonic milliseconds.
+    private var denial: (bound: Bound, at: Int)?
     /// Whether the proxy's own password was refused on the last link.
     private var areRefused = false { didSet { if oldValue, !areRefused { pool.context.events?.linksRefused(pool, nil) } } }
     var term = MasterTerm()
@@ -33,7 +41,13 @@ public final class PoolLinks {
 
     /// Whether links are so plentiful that a client may have one that it could do without.
     public var arePlentiful: Bool {
-        pool.cluster?.servers.allSatisfy(\.links.arePlentiful) ?? (!isServerFull && all.count < pool.settings.linksMax / 2)
+        pool.cluster?.servers.allSatisfy(\.links.arePlentiful) ?? (!isServerFull && all.count < pool.settings.linksMax / 2 && pool.context.files.arePlentiful)
+    }
+
+    /// The bound that clients wait for now; nil for none.
+    var reachedBound: Bound? {
+        if let servers = pool.cluster?.servers { return servers.lazy.compactMap(\.links.reachedBound).first }
+        return denial.flatMap { pool.loop.nowMilliseconds - $0.at <= Self.denialMilliseconds ? $0.bound : nil }
     }
 
     /// Returns whether a client with `identity` may open such a link. A server that has got a password still serves the older links, but no new one.
@@ -60,7 +74,9 @@ public final class PoolLinks {
     ) -> UpstreamLink? {
         guard pool.hasRoute, !mayCallScripts || !pool.scripts.isLoading else { return nil }
         if !owner.goesFirst, pool.subscribers.holdBackCommands() { return nil }
-        guard !isNew, let link = pool.idle.take(carrying: state, isShared: isShared) else { return open(carrying: state, for: owner) }
+        guard !isNew, let link = pool.idle.take(carrying: state, isShared: isShared) else {
+            return open(carrying: state, use: isShared ? .sharedLink : .ownLink, for: owner)
+        }
         if link.carried == state {
             link.lend(to: owner)
             return link
@@ -75,18 +91,26 @@ public final class PoolLinks {
     }
 
     /// - Parameter former: a route that is closed, for the last commands to its master.
-    func open(carrying state: SessionState, to former: MasterRoute? = nil, isForAccessCheck: Bool = false, for owner: any UpstreamLinkOwner)
-        -> UpstreamLink?
-    {
+    func open(
+        carrying state: SessionState, to former: MasterRoute? = nil, use: OpenFiles.Use = .sharedLink, isForAccessCheck: Bool = false,
+        for owner: any UpstreamLinkOwner
+    ) -> UpstreamLink? {
         guard let route = former ?? pool.route, pool.cluster == nil, hasRoomToSettle else { return nil }
         guard isForAccessCheck || all.count - pool.access.probe.linkCount < pool.settings.linksMax else {
             pool.context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.
-            if owner !== pool.idle { pool.idle.releaseOldest() }
+            guard owner !== pool.idle else { return nil }
+            pool.idle.releaseOldest()
+            denial = (.linksMax, pool.loop.nowMilliseconds)
             return nil
         }
         // No link may be opened for a forgotten identity: it would have the proxy's own.
         guard pool.users.isKnown(state.identity) else { return nil }
+        guard pool.context.files.take(for: use) else {
+            pool.context.boundReached("open files", "the limit of open files allows no more connections to Redis: raise it (ulimit -n, LimitNOFILE)")
+            if owner !== pool.idle { denial = (.openFiles, pool.loop.nowMilliseconds) }
+            return nil
+        }
         settlingCount += 1
         let client = pool.users.credentials(of: state.identity)
         var handshake = UpstreamHandshake(
@@ -176,7 +200,9 @@ public final class PoolLinks {
     /// Removes a link that has ended. After one that did not settle, the next attempt is left to the sweep, because it could fail at once again.
     func forget(_ link: UpstreamLink, wasSettling: Bool) {
         if wasSettling { settlingCount -= 1 }
-        if all.removeValue(forKey: ObjectKey(link)) != nil { pool.census.addLinks(-1) }
+        guard all.removeValue(forKey: ObjectKey(link)) != nil else { return }
+        pool.census.addLinks(-1)
+        pool.context.files.giveBack()
     }
 
     func settingsChanged() {

@@ -143,8 +143,12 @@ public final class UpstreamPool {
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
             keepsClients: settings.keepsClients, isDirect: settings.isDirect, closesBlocked: settings.closesBlocked,
-            holdMilliseconds: clusterHoldMilliseconds ?? holdMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds)
+            holdMilliseconds: clusterHoldMilliseconds ?? holdMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds,
+            isOutOfFiles: isOutOfFiles)
     }
+
+    /// Whether clients wait for a link because the process has no file for it.
+    public var isOutOfFiles: Bool { context.files.areShort && hasRoute && links.reachedBound == .openFiles }
 
     private var clusterHoldMilliseconds: Int? { topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds }
 
@@ -185,6 +189,8 @@ public final class UpstreamPool {
         if let hold = gate.hold { return hold.reason }
         if case .unavailable(let reason) = topology.availability { return reason }
         if !hasRoute { return "the master is being changed" }
+        if isOutOfFiles { return RequestFailure.lackOfFiles }
+        if links.reachedBound == .linksMax { return "all connections to the master that redis.dedicated_links_max allows are in use" }
         return links.isServerFull ? "max number of clients reached at the master" : "the master does not answer"
     }
 

@@ -245,7 +245,7 @@ final class RoutedSubscriptions {
             return
         }
         abandon(request)
-        router.session.fail(request.place, router.session.map.noMaster())
+        router.session.fail(request.place, router.pool.isOutOfFiles ? .outOfFiles : router.session.map.noMaster())
     }
 
     func stop() {

@@ -314,6 +314,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return member.isGivenUp || member.cluster?.hasGivenUpShard == true
     }
 
+    var isOutOfFiles: Bool { pool.isOutOfFiles }
     func isLoading(_ node: ClusterMap.Node) -> Bool { server(node)?.topology.masterState == .loading }
     func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
 

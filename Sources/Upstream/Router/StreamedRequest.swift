@@ -141,7 +141,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         waitingSince = since
         let isGivenUp = router.session.masters.master(ofSlot: slot).map(router.links.isGivenUp) ?? router.links.hasGivenUpShard(inPool: pool)
         guard !isGivenUp, !router.group.recovery(ofPool: pool).isOverdue(afterMilliseconds: context.loop.nowMilliseconds - since) else {
-            return end(.failed(router.session.map.noMaster(for: slot)))
+            return end(.failed(router.pool.isOutOfFiles ? .outOfFiles : router.session.map.noMaster(for: slot)))
         }
         router.links.awaitedServer = router.session.masters.master(ofSlot: slot).map { context.pools[$0] }
         if let named = redirection?.node, !map.masters.contains(named) { redirection = nil }
