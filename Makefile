@@ -32,7 +32,8 @@
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba, containerd, podman)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
 # make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
-# make job-queues   workers of rq, celery, huey, dramatiq, BullMQ, Channels (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed; then applications on a cluster, and a migration
+# make job-queues   workers of rq, celery, huey, dramatiq, BullMQ, Channels (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed;
+#                   then through outages, beside the same workers without Mastergate; 9,000 subscribers and workers; applications on a cluster, and a migration
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks
@@ -250,6 +251,8 @@ sentinel-clients: dependencies build
 
 job-queues: dependencies build
 	python3 Tests/Tools/job-queues.py
+	python3 -B Tests/Tools/queue-outages.py
+	python3 -B Tests/Tools/crowd.py
 	python3 Tests/Tools/cluster-applications.py
 
 containers:

@@ -113,7 +113,7 @@ struct SuccessionRules {
         list.add(
             .keyEvents, losesEvents ? .warning : .notice, at: replica.address,
             "\(setting) is '\(wanted)' at the master \(master) and '\(present)' at \(replica.address), so \(consequence)",
-            cure: "run `CONFIG SET \(setting) '\(both)'` at every server, and put that into their configuration files")
+            cure: "run `CONFIG SET \(setting) \(both)` at every server, and put that into their configuration files")
     }
 
     private func checkReplicationTLS(of server: ServerEvidence) {

@@ -191,6 +191,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             || (own?.unsentBytes ?? 0) > pool.settings.redis.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
+        if isFull || waitsForMemory, isHeld { begunSlowPath.departureCheck = DepartureCheck() }
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
         if isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes { socket.pauseReading() } else { socket.resumeReading() }
     }

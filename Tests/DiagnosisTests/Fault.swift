@@ -53,6 +53,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.slowMaster, .warning, "SCRIPT KILL") { $0.pool.topology.masterState = .slow },
         Fault(.saveFailed, .critical, "BGSAVE") { $0.pool.topology.masterState = .refusingWrites },
         Fault(.paused, .warning, "mastergate resume") { $0.pool.topology.isPaused = true },
+        Fault(.workersMayExit, .notice, "`failover.connections: direct`") {
+            $0.pool.hasWorkers = true
+            $0.pool.answersUnknown = true
+        },
         Fault(.mirrorStuck, .warning, "copies of commands are dropped") { $0.pool.dropsCopies = true },
         Fault(.moveStuck, .warning, "restore the target pool") { $0.pool.moveProblem = "the target does not answer" },
         Fault(.moveStuck, .critical, "--cutover or --abort") {
@@ -194,6 +198,14 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.masterauth, .warning, "has a wrong masterauth") { $0.master.configuration["masterauth"] = "another hash" },
         Fault(.tlsReplication, .warning, "master:6379 would replicate without TLS") {
             $0.changeReplicas { $0.configuration["tls-replication"] = "yes" }
+        },
+        Fault(.keyEvents, .warning, "`CONFIG SET notify-keyspace-events AEK`") {
+            $0.changeServers { $0.configuration["notify-keyspace-events"] = "" }
+            $0.master.configuration["notify-keyspace-events"] = "AKE"
+        },
+        Fault(.keyEvents, .notice, "key events differ") {
+            $0.changeServers { $0.configuration["notify-keyspace-events"] = "AKE" }
+            $0.master.configuration["notify-keyspace-events"] = "xE"
         },
         Fault(.fewReplicas, .warning, "`CONFIG SET min-replicas-to-write 1`") {
             $0.replicas[0].vitals?.goodReplicaCount = 0

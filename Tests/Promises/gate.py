@@ -26,10 +26,15 @@ SETTINGS = {
     "http.idle_timeout": "0",
 }
 
+# Among the settings, the limit of open files for the process.
+OPEN_FILES = "open files"
+
 
 class Gate:
     def __init__(self, workspace, program, settings):
         self.resp_port, self.http_port, self.admin_port = workspace.port(), workspace.port(), workspace.port()
+        settings = dict(settings)
+        launcher = ["prlimit", f"--nofile={settings.pop(OPEN_FILES)}"] if OPEN_FILES in settings else []
         # None stands for Mastergate's default.
         self.settings = {name: value for name, value in (SETTINGS | settings).items() if value is not None}
         for name, port in [("listen", self.resp_port), ("http", self.http_port), ("admin", self.admin_port)]:
@@ -38,7 +43,7 @@ class Gate:
         folder = workspace.subfolder(f"mastergate-{len(workspace.processes)}")
         self.file = folder / "mastergate.yaml"
         self.file.write_text(json.dumps(self.settings, indent=2))
-        self.process = workspace.start([program, "--config", self.file], folder)
+        self.process = workspace.start([*launcher, program, "--config", self.file], folder)
         wait_until(lambda: self.status_of(self.admin_port, "GET", "/livez") == 200, "Mastergate has started")
 
     def await_ready(self):

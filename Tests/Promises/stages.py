@@ -113,7 +113,7 @@ LAGGING = Stage("lagging")
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
-RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN", "TEXT.LENGTH"), ("ZUNIONSTORE", "UNITE")]})
+RENAMED = Stage("renamed", options={"renamed": [("APPEND", "ADDTEXT"), ("STRLEN", "TEXT.LENGTH"), ("ZUNIONSTORE", "UNITE"), ("SELECT", "CHOOSE")]})
 # The servers refuse a longer value as soon as it is announced, and close the connection.
 SMALL_VALUES = Stage("calm", limit_values)
 # As before Redis 6.

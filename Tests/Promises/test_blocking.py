@@ -27,7 +27,7 @@ def test_blocked_pop_follows_the_setting(cell, setting):
     block(cell, client, "BLPOP", cell.key(), 0)
     yield Moment.REPLACED
     reply = client.receive()
-    if setting == "close" and cell.protocol != HTTP and not isinstance(cell.layout, OneServer):
+    if setting == "close" and cell.protocol != HTTP:
         expect_equal(reply, CLOSED, "BLPOP")
     else:
         expect(verdict(reply) == "UNKNOWN", f"BLPOP: {reply}")

@@ -8,7 +8,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from clients import HTTP, RESP, RESP2, RESP3, NoReply, is_error, verdict
+from clients import CLOSED, HTTP, RESP, RESP2, RESP3, NoReply, is_error, verdict
 from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, eventually, wait_until
 from servers import SETTER, WATCHER, Server
@@ -139,6 +139,28 @@ def test_whatever_writes_is_refused_without_a_replica(cell, way):
     reply = client.transaction(["INCR", key]) if way == "transaction" else client.call("SET", key, "x" * (3 << 20))
     expect("NOREPLICAS" in str(reply), f"the reply: {reply}")
     expect_equal(client.call("GET", key), None, "the value")
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror, way=["command", "transaction", "script"])
+def test_direct_connection_ends_without_a_replica(cell, way):
+    gate = cell.gate(CONFIRM | {"failover.hold": "500ms", "failover.connections": "direct"})
+    await_replicas(cell, gate)
+    client, bystander, key = cell.connect(gate), cell.connect(gate), cell.key()
+    writes = {
+        "command": [["INCR", key]],
+        "transaction": [["MULTI"], ["INCR", key], ["EXEC"]],
+        "script": [["EVAL", "return redis.call('INCR', KEYS[1])", 1, key]],
+    }
+    bystander.must("GET", key)
+    cell.home.stop_replication()
+    try:
+        wait_until(lambda: '"no replica is in sync"' in json.dumps(status(gate)), "no replica is in step")
+        replies = client.pipeline(["GET", key], *writes[way], ["GET", key])
+        expect(replies[0] is None and replies[-2:] == [CLOSED, CLOSED] and not any(map(is_error, replies)), f"the replies: {replies}")
+        expect_equal(bystander.call("GET", key), None, "the read of another client")
+    finally:
+        cell.home.allow_replication()
+        cell.home.settle()
 
 
 @promise(CONFIRMED, RESP, where=has_shards)

@@ -68,6 +68,8 @@ def test_replica_that_differs_from_its_master(cell):
         clinic.sees("maxmemory", "warning", replica)
         replica.direct.must("CONFIG", "SET", "maxmemory", "1gb")
         clinic.sees_no("maxmemory")
+        home.master.direct.must("CONFIG", "SET", "notify-keyspace-events", "KEA")
+        clinic.cure(clinic.sees("key-events", "warning", replica), replica)
 
 
 @alone()

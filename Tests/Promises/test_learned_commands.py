@@ -1,7 +1,7 @@
 """A command that only the server knows runs where its keys are, or is refused."""
 
 import servers
-from clients import is_error
+from clients import CLOSED, RESP, is_error
 from matrix import expect, expect_equal, promise
 from stages import RENAMED
 from topologies import Routed
@@ -66,3 +66,19 @@ def test_missing_command_gets_the_servers_error(cell):
     for name in ("NOSUCH", "object|encoding"):
         reply = cell.connect().call(name, cell.key())
         expect(is_error(reply, "ERR") and "unknown command" in reply.text, f"{name}: {reply}")
+
+
+@promise(RENAMED, RESP, where=lambda layout: layout.has_databases)
+def test_state_of_a_new_command_stays_or_ends_the_connection(cell):
+    gate = cell.own_gate()
+    # The first client uses the command before the server has described it.
+    for _ in range(2):
+        client = cell.connect(gate)
+        expect_equal(client.call("CHOOSE", 3), "OK", "the new command")
+        expect_equal([client.call("SET", cell.key(), "chosen"), client.call("GET", cell.key())], ["OK", "chosen"], "the next commands")
+        expect_equal(cell.connect(gate).call("EXISTS", cell.key()), 0, "the key of another client")
+        links = [line for line in cell.home.master.direct.must("CLIENT", "LIST").splitlines() if " db=3 " in line]
+        for line in links:
+            cell.home.master.direct.must("CLIENT", "KILL", "ID", line.split()[0][3:])
+        gate.catch_up()
+        expect_equal(client.call("GET", cell.key()), CLOSED, "a command after the state is lost")

@@ -1,9 +1,21 @@
-"""A client library names itself by CLIENT SETINFO."""
+"""What client libraries send on each new connection."""
 
-from clients import RESP, is_error
-from matrix import expect, needs_version, promise
+from clients import RESP, RESP2, is_error
+from matrix import expect, expect_equal, needs_version, promise
 from servers import WRITER
 from stages import CALM
+
+HELLO, NAME, VERSION = ["HELLO", 3], ["CLIENT", "SETINFO", "LIB-NAME", "library"], ["CLIENT", "SETINFO", "LIB-VER", "1.0"]
+MAINTENANCE = ["CLIENT", "MAINT_NOTIFICATIONS", "ON", "moving-endpoint-type", "internal-ip"]
+# The pipelines of each library. Those of Python were recorded, the others read in their source. Some need an option for READONLY or CAPA.
+GREETINGS = {
+    "redis-py 8.2.1": [[HELLO], [MAINTENANCE], [NAME], [VERSION]],
+    "valkey-py 6.2.0": [[NAME], [VERSION]],
+    "valkey-glide 2.6.0": [[HELLO], [NAME, VERSION], [["INFO", "REPLICATION"]]],
+    "go-redis 9.22.0": [[["hello", 3]], [["readonly"]], [[word.lower() for word in MAINTENANCE]], [NAME, VERSION]],
+    "node-redis 6.2.1": [[HELLO, ["READONLY"], VERSION, NAME, MAINTENANCE]],
+    "valkey-swift": [[HELLO, NAME, VERSION, ["READONLY"], ["CLIENT", "CAPA", "redirect"]]],
+}
 
 
 def named_client(cell, gate=None):
@@ -28,3 +40,24 @@ def test_wrong_password_after_setinfo_is_answered(cell):
     cell.connect(cell.own_gate()).must("BLPOP", cell.key(), 0.01)
     reply = client.call("AUTH", WRITER[0], "wrong")
     expect(is_error(reply, "WRONGPASS"), f"AUTH: {reply}")
+
+
+@promise(CALM, [RESP2])
+def test_greetings_cost_no_connections(cell):
+    gate = cell.relayed_gate()
+
+    def visit(library):
+        client = cell.open(gate)
+        for pipeline in GREETINGS[library]:
+            for command, reply in zip(pipeline, client.pipeline(*pipeline), strict=True):
+                if command[1:2] in (["MAINT_NOTIFICATIONS"], ["CAPA"]):
+                    expect_equal(reply, cell.home.master.direct.call(*command), f"the reply to {library}")
+        client.must("SET", cell.key(), library)
+        client.close()
+
+    for library in GREETINGS:
+        visit(library)
+        before = cell.relays.opened
+        for _ in range(20):
+            visit(library)
+        expect(cell.relays.opened - before < 10, f"20 clients of {library} have cost {cell.relays.opened - before} connections")

@@ -245,8 +245,10 @@ public final class CommandKinds {
     /// Returns whether a whole request of ``CommandKind/unknown`` kind sets state on its connection, which no other link can be given.
     public func setsConnectionState(_ request: Span<UInt8>) -> Bool {
         guard let frame = KeptRequest.frame(in: request) else { return false }
-        let name = request.extracting(frame.name)
-        return ASCII.equalsIgnoringCase(name, "CLIENT") || learnedTraits(name, second: request.extracting(frame.second))?.setsConnectionState == true
+        let (name, second) = (request.extracting(frame.name), request.extracting(frame.second))
+        // What CLIENT CAPA sets matters only at a replica.
+        if ASCII.equalsIgnoringCase(name, "CLIENT") { return !ASCII.equalsIgnoringCase(second, "CAPA") }
+        return learnedTraits(name, second: second)?.setsConnectionState == true
     }
 
     /// Returns whether it is harmless to run `request` twice, a whole array of bulk strings: it only reads, or sets the same

@@ -37,6 +37,8 @@ final class ModelRedis: ModelListener {
     var writesPausedUntil = 0
     /// The end of a script that has run past its time limit.
     var busyUntil = 0
+    /// How long a subscription to each channel takes, in milliseconds.
+    var subscriptionDelays: [String: Int] = [:]
     /// Some compatible servers keep no offset as a master.
     var tellsOffset = true
     /// The reply to CLUSTER NODES; nil outside of a cluster.

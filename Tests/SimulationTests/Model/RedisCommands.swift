@@ -15,7 +15,10 @@ struct RedisCommands {
     func answer(_ words: [String]) {
         let name = words[0].uppercased()
         guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
-        if name == "SUBSCRIBE" { return connection.subscribe(to: words.dropFirst()) }
+        if name == "SUBSCRIBE" {
+            let due = server.network.timeline.now + (server.subscriptionDelays[words[1]] ?? 0)
+            return block(until: { server.network.timeline.now >= due }, then: { connection.subscribe(to: words.dropFirst()) })
+        }
         let read = { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
             if name == "ROLE" { server.roleWasRead(isMaster, now) }
         }
@@ -101,6 +104,10 @@ struct RedisCommands {
             server.propagate(words.joined().utf8.count)
             server.wrote(words[2], connection)
             return .integer(Int64(length(of: words[1])))
+        case "PUBLISH":
+            let listeners = server.openConnections.filter { $0.channels.contains(words[1]) }
+            for listener in listeners { listener.publish(words[2], on: words[1]) }
+            return .integer(Int64(listeners.count))
         case "LLEN": return .integer(Int64(length(of: words[1])))
         case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? length(of: words[1])
         case "UNWATCH": connection.watched = [:]

@@ -65,12 +65,16 @@ final class World {
 
     /// Returns a new client on the proxy's own machine.
     func client(of proxy: VirtualProxy) -> ModelClient {
+        let client = ModelClient(number: clients.count, connect(to: proxy), timeline, judge)
+        clients.append(client)
+        return client
+    }
+
+    func connect(to proxy: VirtualProxy) -> WireEnd {
         guard case .connected(let end) = network.connect(from: proxy.host, to: SocketAddress(proxy.host.addresses[0], port: proxy.port)) else {
             preconditionFailure("Cannot connect to the proxy")
         }
-        let client = ModelClient(number: clients.count, end, timeline, judge)
-        clients.append(client)
-        return client
+        return end
     }
 
     @discardableResult func addServer(following master: ModelRedis?) -> ModelRedis {

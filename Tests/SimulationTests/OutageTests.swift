@@ -1,0 +1,113 @@
+import RESP
+import Testing
+
+@testable import Proxy
+
+/// What clients meet while the master is gone, and right after, with the real proxy on the virtual clock.
+@Suite("Outages") struct OutageTests {
+    private static let holdMilliseconds = 3000
+
+    private func withProxy(flags: [String: String] = [:], _ body: (World, VirtualProxy) throws -> Void) throws {
+        try World.run { world throws in
+            if flags["upstream"] != nil { world.flags = [:] }
+            world.flags.merge(flags) { $1 }
+            world.flags["failover-hold"] = world.flags["failover-hold"] ?? "\(Self.holdMilliseconds)ms"
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 1000)
+            try body(world, proxy)
+        }
+    }
+
+    private func isRefusal(_ reply: ReplyValue?) -> Bool { if case .error(let text)? = reply { text.hasPrefix("NOMASTER") } else { false } }
+
+    @Test(
+        "the hold counts from the beginning of an outage, on every thread, until the master is back",
+        arguments: [[:], ["upstream": "redis0"], ["upstream": "redis0", "redis-warm-links": "0"]])
+    func oneClock(flags: [String: String]) throws {
+        try withProxy(flags: flags) { world, proxy in
+            for server in world.servers { server.crash() }
+            world.timeline.run(for: Self.holdMilliseconds - 1000)
+            let late = PlainClient(of: proxy, in: world).call("LLEN", "list")
+            #expect(isRefusal(late.reply) && (900...1400).contains(late.milliseconds), "\(late)")
+            for command in ["LLEN", "LLEN", "WATCH", "WATCH"] {
+                world.timeline.run(for: 2013)
+                let outcome = PlainClient(of: proxy, in: world).call(command, "list")
+                #expect(isRefusal(outcome.reply) && outcome.milliseconds <= 5, "\(command): \(outcome)")
+            }
+            world.servers[0].restart()
+            world.timeline.run(for: 2000)
+            for _ in 0..<VirtualProxy.workerCount { #expect(PlainClient(of: proxy, in: world).call("LLEN", "list").reply == .integer(0)) }
+        }
+    }
+
+    @Test("the next outage has the whole hold again") func secondOutage() throws {
+        try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
+            world.servers[0].crash()
+            world.timeline.run(for: 2 * Self.holdMilliseconds)
+            world.servers[0].restart()
+            world.timeline.run(for: 500)
+            world.servers[0].crash()
+            world.timeline.after(Self.holdMilliseconds - 500) { world.servers[0].restart() }
+            world.timeline.run(for: 10)
+            #expect(PlainClient(of: proxy, in: world).call("LLEN", "list").reply == .integer(0))
+        }
+    }
+
+    @Test("a pause has its own limit, and the hold begins after it") func pause() throws {
+        try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 100)
+            world.servers[0].crash()
+            world.timeline.run(for: 2 * Self.holdMilliseconds)
+            let paused = PlainClient(of: proxy, in: world)
+            paused.send("LLEN", "list")
+            world.timeline.run(for: 1000)
+            #expect(paused.received == [])
+            proxy.operate { $0.resume(nil) { _ in } }
+            world.timeline.after(1000) { world.servers[0].restart() }
+            #expect(PlainClient(of: proxy, in: world).call("LLEN", "list").reply == .integer(0))
+        }
+    }
+
+    /// Crashes the master while a message is held. Returns one subscriber on each thread, and the publisher.
+    private func publishThroughCrash(_ world: World, _ proxy: VirtualProxy, subscriptionMilliseconds: Int) -> ([PlainClient], PlainClient) {
+        let subscribers = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }
+        subscribers[0].call("SUBSCRIBE", "news")
+        subscribers[1].call("SUBSCRIBE", "late", "news")
+        world.timeline.run(for: 10)
+        for server in world.servers { server.subscriptionDelays = ["late": subscriptionMilliseconds] }
+        world.servers[0].crash()
+        world.timeline.run(for: 10)
+        let publisher = PlainClient(of: proxy, in: world)
+        publisher.call("PUBLISH", "news", "held")
+        world.timeline.run(for: 10)
+        return (subscribers, publisher)
+    }
+
+    @Test("a message waits for the subscribers of another thread") func subscribersFirst() throws {
+        try withProxy(flags: ["failover-hold": "15s"]) { world, proxy in
+            let (subscribers, publisher) = publishThroughCrash(world, proxy, subscriptionMilliseconds: 700)
+            #expect(publisher.received == [.integer(2)])
+            #expect(subscribers.allSatisfy { $0.isOpen && $0.received.last?.words == ["message", "news", "held"] })
+        }
+    }
+
+    @Test("a subscriber that is too late is disconnected, and the message goes on") func lateSubscriber() throws {
+        try withProxy(flags: ["failover-hold": "15s"]) { world, proxy in
+            let (subscribers, publisher) = publishThroughCrash(world, proxy, subscriptionMilliseconds: 60_000)
+            #expect(publisher.received == [.integer(1)])
+            #expect(subscribers.map(\.isOpen) == [true, false] && subscribers[0].received.last?.words == ["message", "news", "held"])
+        }
+    }
+
+    @Test("blocking pops lead to a notice, unless the connections are direct", arguments: ["keep", "direct"]) func notice(setting: String) throws {
+        try withProxy(flags: ["failover-connections": setting]) { world, proxy in
+            func isNoticed() -> Bool { proxy.control.health.findings.contains { $0.id == "workers-may-exit" } }
+            world.timeline.run(for: 6000)
+            #expect(!isNoticed())
+            PlainClient(of: proxy, in: world).call("BLPOP", "jobs", "1")
+            world.timeline.run(for: 11_000)
+            #expect(isNoticed() == (setting == "keep"))
+        }
+    }
+}
