@@ -120,6 +120,11 @@ static inline int mg_peer_has_left(int fd) {
     return poll(&p, 1, 0) == 1 && (p.revents & (rdhup | POLLHUP | POLLERR)) != 0;
 }
 
+static inline int mg_is_readable(int fd) {
+    struct pollfd p = {fd, POLLIN, 0};
+    return poll(&p, 1, 0) == 1;
+}
+
 static inline int mg_socket_error(int fd) {
     int error = 0;
     socklen_t length = sizeof error;

@@ -19,7 +19,8 @@ package enum Diagnosis {
         if pools.contains(where: { $0.hasWorkers && $0.answersUnknown }) {
             process.add(
                 .workersMayExit, .notice, "clients use blocking pops, and many job workers exit at the errors UNKNOWN and NOMASTER",
-                cure: "set `failover.connections: direct`, which closes their connections instead, at the price that libraries may then repeat a write")
+                cure:
+                    "set `failover.connections: direct`, which closes their connections instead, at the price that libraries may then repeat a write")
         }
         return (process.all + pools.flatMap(findings(of:))).sorted { $0.severity > $1.severity }
     }

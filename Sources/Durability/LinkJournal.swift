@@ -19,6 +19,8 @@ public struct LinkJournal: ~Copyable {
         public var mayWrite = true
         /// How long they wait for that, in milliseconds.
         public var holdMilliseconds = 0
+        /// The hold counts from here for all writes, if that is earlier than their own wait.
+        public var lacksReplicasSince: Int?
         /// Returns the marker to make now; nil if there can be none.
         public var marker: (_ database: Int) -> Marker? = { _ in nil }
         /// The tag of the master's markers.
@@ -183,7 +185,9 @@ public struct LinkJournal: ~Copyable {
         // An EXEC that is still to come waits by itself.
         let isEarly = opens && !conditions.mayWrite && !sorter.isWholeTransaction(rest)
         if waits, !isEarly, !sorter.isInTransaction || isExec, !isAdmitted(writes: writes, to: &output, conditions) {
-            guard let waitingSince, conditions.now - waitingSince >= conditions.holdMilliseconds else { return false }
+            guard let waitingSince else { return false }
+            let since = conditions.mayWrite ? waitingSince : min(waitingSince, conditions.lacksReplicasSince ?? .max)
+            guard conditions.now - since >= conditions.holdMilliseconds else { return false }
             // The commands after a refused MULTI would run on their own. Its EXEC is refused.
             if !opens {
                 refused = (isExec, 0)

@@ -92,7 +92,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var isBlocked: Bool { dispatcher.isDedicated && sending.mayBlock && !inFlight.isEmpty }
     /// Whether the client waits for a master.
     private var isHeld: Bool { dispatcher.wait == .link }
-    private var awaitsAbsentMaster: Bool { isHeld && !pool.isServing || context.routers[owner]?.awaitsAbsentMaster == true }
+    private var awaitsAbsentMaster: Bool { isHeld && !pool.isAnswering || context.routers[owner]?.awaitsAbsentMaster == true }
     private var isBacklogEmpty: Bool { unfinished?.hasBacklog != true }
     /// Whether everything is answered.
     private var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }

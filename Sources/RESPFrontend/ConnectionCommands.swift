@@ -95,7 +95,8 @@ struct ConnectionCommands {
         if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
         let bytes = [UInt8](request)
         let answer =
-            pool.cluster?.answer(to: greeting, bytes, as: identity) ?? pool.greetingReplies.answer(to: greeting, bytes, as: identity, isForGroup: false)
+            pool.cluster?.answer(to: greeting, bytes, as: identity)
+            ?? pool.greetingReplies.answer(to: greeting, bytes, as: identity, isForGroup: false)
         return switch answer {
         case .reply(let reply): give(reply)
         case .awaited: sender.refuseIfOverdue(1)

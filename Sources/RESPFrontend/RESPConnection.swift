@@ -513,17 +513,19 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func searchEnded() { proceed() }
 
     /// Whether requests wait for a master that is not there.
-    private var isHeld: Bool { (isWaiting || session.isPinned) && !pool.awaited.isServing || router?.awaitsAbsentMaster == true }
+    private var isHeld: Bool {
+        dispatcher.wait == .link && !pool.awaited.isAnswering || session.isPinned && !pool.awaited.hasRoute || router?.awaitsAbsentMaster == true
+    }
 
     @inline(__always) func mayHaveLeftUnseen() -> Bool { slowPath?.departureCheck != nil && checkDeparture() }
 
     /// Returns whether the check goes on. Without a master nothing can run anyway.
     @inline(never) private func checkDeparture() -> Bool {
         guard let slowPath, !isHeld, !isRefusing else { return false }
-        let now = context.loop.nowMilliseconds
-        if slowPath.departureCheck?.hasPassed(inputBytes: pendingBytes, idleMilliseconds: lastActivity.milliseconds(until: now), now: now) == true {
-            slowPath.departureCheck = nil
-        }
+        let (inputBytes, now) = (pendingBytes, context.loop.nowMilliseconds)
+        // If memory or unread replies keep reading paused, nothing more can be learned.
+        let hasUnread = { [socket] in socket?.isReadingWanted == true && socket?.hasUnreadInput == true }
+        if slowPath.departureCheck?.hasPassed(inputBytes: inputBytes, hasUnread: hasUnread(), now: now) == true { slowPath.departureCheck = nil }
         balanceReading()
         return slowPath.departureCheck != nil
     }

@@ -1,10 +1,12 @@
 extension SettingKey {
     package static let failoverHold = SettingKey(
         "failover.hold", .duration(SettingBounds.optionalWait), default: "15s",
-        "How long commands wait for a new master, from the beginning of an outage; afterwards they are refused at once. Unless set, it grows to what the sentinels or the cluster need")
+        "How long commands wait for a new master, from the beginning of an outage; afterwards they are refused at once. Unless set, it grows to what the sentinels or the cluster need"
+    )
     package static let failoverConnections = SettingKey(
         "failover.connections", .choice(["keep", "direct", "close"]), default: "keep",
-        "What a Redis client gets when its master is lost: keep answers each command, if need be with the error NOMASTER, UNKNOWN or NOREPLICAS; direct closes the connection in place of such an error, as job queues expect; close ends every connection that had commands on their way")
+        "What a Redis client gets when its master is lost: keep answers each command, if need be with the error NOMASTER, UNKNOWN or NOREPLICAS; direct closes the connection in place of such an error, as job queues expect; close ends every connection that had commands on their way"
+    )
     package static let failoverBlocking = SettingKey(
         "failover.blocking", .choice(["close", "unknown"]), default: "close",
         "What a client in BLPOP or the like gets when the master is lost or the hold ends: close ends its connection, after which job queues reconnect; unknown replies with an error, at which many of them end"

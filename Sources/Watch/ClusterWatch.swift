@@ -217,7 +217,8 @@ final class ClusterWatch: PoolWatch {
     private func failed(_ node: Node, _ reason: ServerFailure, isStranger: Bool = false) {
         recordSilence(of: node, reason)
         let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
-        if exchange(&node.state.isAnswering, with: false) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
+        node.state.isAnswering = false
+        if !exchange(&node.state.isUnreachable, with: true) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
         var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
         manner.isAddressTrusted = node.address != nil
         let words = TroubleCause.words(reason, of: .redis, manner) ?? reason.description

@@ -27,13 +27,10 @@ def _claim_templates(size: str, *, labelled: bool, fast: bool) -> str:
 IN_THE_PROGRAM = [
     Accepted("25c6b35", "A plus sign in a path", [Change("answers", "GET /ECHO/a+b", '{"ECHO":"a b"}', '{"ECHO":"a+b"}')]),
     Accepted("25c6b35", "Problems in the status JSON", [Change("status fields", "sentinels: /?format=json .problems[]", "text", "object")]),
-    Accepted(
-        "25c6b35",
-        "Blocked clients in a crash",
-        [
-            Change("answers", "BLPOP when the sentinels' master dies", "-UNKNOWN", "closed"),
-            Change("answers", "BLPOP when a single server dies", "closed", "-UNKNOWN"),
-        ],
+    Accepted("25c6b35", "Blocked clients in a crash", [Change("answers", "BLPOP when the sentinels' master dies", "-UNKNOWN", "closed")]),
+    *(
+        Accepted(release, "Blocked clients in an outage", [Change("answers", "BLPOP when a single server dies", "-UNKNOWN", "closed")])
+        for release in ("eeca4ec", "52833d72", "v0.3.0", "v0.4.0")
     ),
     Accepted("25c6b35", "Idle HTTP connections", [Change("settings", "http.idle_timeout", "60s", "75s")]),
     Accepted(

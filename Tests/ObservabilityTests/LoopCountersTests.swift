@@ -71,6 +71,7 @@ import Testing
         pool.requestsRunAgain = 57
         pool.scansRestarted = 58
         pool.readOnlyReplies = 59
+        pool.blockingPops = 86
         pool.links = 60
         pool.linksShared = 61
         pool.linksIdle = 62
@@ -102,7 +103,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 137)
+        #expect(before.count == 139)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

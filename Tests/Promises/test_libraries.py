@@ -44,7 +44,7 @@ def test_wrong_password_after_setinfo_is_answered(cell):
 
 @promise(CALM, [RESP2])
 def test_greetings_cost_no_connections(cell):
-    gate = cell.relayed_gate()
+    gate = cell.relayed_gate({"redis.warm_links": 0})
 
     def visit(library):
         client = cell.open(gate)

@@ -1,9 +1,10 @@
 """Programs live through an outage as they do on a direct connection, and what was held is released rightly."""
 
 import contextlib
+import select
 import socket
 
-from clients import CLOSED, HTTP, RESP, RESP2, verdict
+from clients import CLOSED, HTTP, RESP, RESP2, path_of, verdict
 from gate import OPEN_FILES
 from matrix import expect, expect_equal, promise
 from processes import PATIENCE, eventually, wait_until
@@ -38,6 +39,19 @@ def test_commands_fail_at_once_after_the_hold(cell, command):
     expect_equal(set(verdicts), {"NOMASTER"}, "the verdicts")
     yield Moment.REPLACED
     expect(eventually(lambda: client.call("INCR", cell.key("count")) == 1), "the new master is not found, or a refused command has run")
+
+
+# Any master of a cluster can carry the channels.
+@promise(CRASH, [RESP2, HTTP], where=lambda layout: layout.has_databases)
+def test_subscription_fails_after_the_hold(cell):
+    client = served(cell, cell.gate(SHORT_HOLD))
+    yield Moment.DEAD
+    if cell.protocol == HTTP:
+        client.request("GET", path_of("PSUBSCRIBE", cell.key()))
+    else:
+        client.send("PSUBSCRIBE", cell.key())
+    reply = client.receive()
+    expect(verdict(reply) == "NOMASTER", f"PSUBSCRIBE: {reply}")
 
 
 @promise(CRASH, [RESP2], setting=["close", "unknown"])
@@ -141,11 +155,17 @@ def test_nothing_runs_for_a_client_that_has_left(cell, request):
     expect_equal(staying.call("LLEN", key), 0, "the jobs of the client that has left")
 
 
+def has_reply(client):
+    poll = select.poll()
+    poll.register(client.socket, select.POLLIN)
+    return bool(poll.poll(0))
+
+
 @promise(CALM, [RESP2, HTTP])
 def test_open_files_serve_whoever_needs_them(cell):
     """Of 400 files, clients and their links can have 254."""
     gate = cell.own_gate({OPEN_FILES: 400, "threads": 2, "failover.blocking": "unknown"})
-    plain, last, *workers = [cell.connect(gate) for _ in range(132)]
+    plain, *workers = [cell.connect(gate) for _ in range(131)]
 
     def blocked():
         return int(cell.home.master.info("clients")["blocked_clients"])
@@ -156,8 +176,8 @@ def test_open_files_serve_whoever_needs_them(cell):
     expect(eventually(lambda: blocked() >= others + 100), f"only {blocked() - others} of 100 workers have got a link")
     for worker in workers[100:]:
         worker.send("BLPOP", cell.key(), 0)
-    wait_until(lambda: "allows no more connections" in gate.log(), "the files are used up")
-    # An idle link may still be left.
-    reply = eventually(lambda: last.call("BLPOP", cell.key(), 0.01))
+    refused = eventually(lambda: [worker for worker in workers if has_reply(worker)])
+    expect(refused, "nobody is refused at the limit")
+    reply = refused[0].receive()
     expect(verdict(reply) == "NOMASTER" and "limit of open files" in reply.text, f"BLPOP at the limit: {reply}")
     expect_equal(plain.call("SET", cell.key("plain"), 1), "OK", "a command that shares its link")

@@ -40,6 +40,29 @@ import Testing
         }
     }
 
+    @Test("a frozen master that the sentinels call down gets no commands after the hold") func frozenMaster() throws {
+        try withProxy { world, proxy in
+            let client = PlainClient(of: proxy, in: world)
+            client.call("LLEN", "list")
+            for replica in world.servers.dropFirst() { replica.crash() }
+            world.servers[0].process.freeze(for: 10_000)
+            world.timeline.run(for: 7000)
+            let outcome = client.call("LLEN", "list")
+            #expect(isRefusal(outcome.reply) && outcome.milliseconds <= 5, "\(outcome)")
+            world.timeline.run(for: 4000)
+            #expect(client.call("LLEN", "list").reply == .integer(0))
+        }
+    }
+
+    @Test("without a replica, confirmed writes wait for one hold together") func noReplica() throws {
+        try withProxy(flags: ["writes-confirm": "replicas"]) { world, proxy in
+            for replica in world.servers.dropFirst() { replica.crash() }
+            world.timeline.run(for: 3 * Self.holdMilliseconds)
+            let outcome = PlainClient(of: proxy, in: world).call("RPUSH", "list", "refused")
+            #expect("\(outcome.reply ?? .null)".contains("NOREPLICAS") && outcome.milliseconds <= 10, "\(outcome)")
+        }
+    }
+
     @Test("the next outage has the whole hold again") func secondOutage() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             world.servers[0].crash()

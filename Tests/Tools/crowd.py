@@ -20,6 +20,7 @@ import time
 from pathlib import Path
 
 import soak
+from blocking_redis import Redis
 from loopback import free_port, wait_for
 
 OPEN_FILES = 20_000
@@ -56,7 +57,7 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
     with (folder / "mastergate.log").open("wb") as log:
         process: int = soak.start(["prlimit", f"--nofile={OPEN_FILES}", program, "run", *flags, "--http", "off"], log).pid
     wait_for(port, folder)
-    sender = soak.Redis(port)
+    sender = Redis(port)
     sender.command("PING")
     memory_before = peak_megabytes(process)
     clients = [socket.create_connection(("127.0.0.1", port)) for _ in range(count)]
@@ -65,7 +66,7 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
     field = "pubsub_clients" if kind == "subscribers" else "blocked_clients"
 
     def are_there() -> bool:
-        master = soak.Redis(cluster.master())
+        master = Redis(cluster.master())
         return bool(master.command("PUBSUB", "NUMSUB", "news")[1] == count or f"{field}:{count}\r" in master.command("INFO", "clients"))
 
     soak.wait(f"{count} {kind}", are_there)

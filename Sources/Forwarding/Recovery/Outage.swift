@@ -1,16 +1,14 @@
 /// Since when one loop has been without a master. The hold counts from then, for all commands together.
 ///
-///     served ──the route closes or is held, or a link cannot be opened──▶ outage
-///        ▲                                                                  │
-///        └──────────── the route is open, and the master answers ───────────┘
+///     served ──the route closes or is held, a link cannot be opened, or the watch loses the master──▶ outage
+///        ▲                                                                                              │
+///        └────────────────────────── the route is open, and the master answers ─────────────────────────┘
 ///
 /// A slow master has no outage, because its links are still being opened. All times are monotonic milliseconds.
 public struct Outage {
     private var closedSince: Int?
     private var unreachableSince: Int?
     private var answeredAt: Int
-    /// Whether the watch has lost the master, and no link has been tried since.
-    private var isDoubted = false
     public private(set) var isReportedGone = false
 
     /// Begins with a closed route.
@@ -19,10 +17,8 @@ public struct Outage {
         answeredAt = now
     }
 
-    /// Whether the last attempt to open a link has failed.
+    /// Whether links must be tried, even without clients, to tell when the master is there.
     public var isUnreachable: Bool { unreachableSince != nil }
-    /// Whether a link must be opened, even without clients, to tell whether the master is there.
-    public var needsTrial: Bool { isDoubted || isUnreachable }
 
     public func hasLasted(_ milliseconds: Int, now: Int) -> Bool {
         min(closedSince ?? .max, unreachableSince ?? .max) <= now - milliseconds
@@ -39,14 +35,13 @@ public struct Outage {
 
     public mutating func masterAnswered(now: Int) {
         unreachableSince = nil
-        isDoubted = false
         answeredAt = now
     }
 
-    /// Takes the watch's word. Only a change counts: the watch may reach a master that refuses every link for clients.
+    /// Takes the watch's word. Only a change counts, because links for clients may fare otherwise than those of the watch.
     public mutating func watchReported(isGone: Bool, now: Int) {
         guard exchange(&isReportedGone, with: isGone) != isGone else { return }
-        if isGone { isDoubted = true } else { masterAnswered(now: now) }
+        if isGone { unreachableSince = unreachableSince ?? now } else { masterAnswered(now: now) }
     }
 
     /// Lets an outage count from now, because a master is expected anew.

@@ -24,7 +24,10 @@ public struct RecoveryPolicy: Sendable {
     /// - Parameters:
     ///   - slowServerMilliseconds: the least wait while a master is there and slow to set up a link.
     ///   - isOutOfFiles: whether the limit of open files denies links.
-    public init(keepsClients: Bool = true, isDirect: Bool = false, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0, isOutOfFiles: Bool = false) {
+    public init(
+        keepsClients: Bool = true, isDirect: Bool = false, closesBlocked: Bool = false, holdMilliseconds: Int, slowServerMilliseconds: Int = 0,
+        isOutOfFiles: Bool = false
+    ) {
         self.keepsClients = keepsClients
         self.isDirect = isDirect
         self.closesBlocked = closesBlocked

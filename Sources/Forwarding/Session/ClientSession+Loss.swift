@@ -13,7 +13,8 @@ extension ClientSession {
     /// Whether the client's state allows it to continue without its own link.
     public var canLoseOwnLink: Bool {
         guard let box = pinBox else { return true }
-        return !keepsLink && !box.hasUnknownState(rules.kinds) && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
+        return !keepsLink && !box.hasUnknownState(rules.kinds)
+            && box.session.canLoseLink(protocolVersion: state.protocolVersion, tracking: box.tracking)
     }
 
     /// Notes that the client's own link was lost. Returns the verdicts on the requests in flight, in the order sent; nil if the

@@ -5,25 +5,27 @@
 ///                                   └──the end comes──▶ the client has left
 public struct DepartureCheck {
     /// More than the buffers of both kernels hold, by Linux's defaults.
-    private static let leftBehindBytesMax = 16 << 20
+    private static let leftBehindBytesMax = 40 << 20
     /// The rest would follow at once, since it waits only for room.
     private static let silenceMilliseconds = 100
 
-    private var reading: (since: Int, bytesMax: Int)?
+    /// How many bytes of input may wait meanwhile; 0 until the check has begun.
+    public private(set) var inputBytesMax = 0
+    /// How much input there was at the last look, and since when.
+    private var seen = (inputBytes: 0, since: 0)
 
     public init() {}
 
-    /// How many bytes of input may wait meanwhile.
-    public var inputBytesMax: Int { reading?.bytesMax ?? 0 }
-
     /// Returns whether the client is there. Call it once a master is back, and then whenever input or time may have changed.
     ///
-    /// - Parameter idleMilliseconds: the time since the last input.
-    public mutating func hasPassed(inputBytes: Int, idleMilliseconds: Int, now: Int) -> Bool {
-        guard let (since, bytesMax) = reading else {
-            reading = (now, inputBytes + Self.leftBehindBytesMax)
-            return false
+    /// - Parameter hasUnread: whether the kernel has input that a busy loop has not read yet.
+    public mutating func hasPassed(inputBytes: Int, hasUnread: @autoclosure () -> Bool, now: Int) -> Bool {
+        if inputBytesMax == 0 {
+            inputBytesMax = inputBytes + Self.leftBehindBytesMax
+        } else if inputBytes == seen.inputBytes {
+            return now - seen.since >= Self.silenceMilliseconds && !hasUnread()
         }
-        return inputBytes > bytesMax || min(idleMilliseconds, now - since) >= Self.silenceMilliseconds
+        seen = (inputBytes, now)
+        return inputBytes > inputBytesMax
     }
 }

@@ -10,10 +10,16 @@ protocol ChannelListener: AnyObject {
     func subscribed(to topic: ChannelTopic)
     /// Redis refused a subscription to this user; with its error reply.
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8])
+    /// No master has taken a subscription.
+    func subscriptionFailed(to topic: ChannelTopic, _ failure: RequestFailure)
     /// Messages were published.
     func published(_ messages: MessageRun, by hub: ChannelHub)
     /// All subscriptions of the listener are over, because there was no master for too long.
     func subscriptionsLost()
+}
+
+extension ChannelListener {
+    func subscriptionFailed(to topic: ChannelTopic, _ failure: RequestFailure) { refusedSubscription(to: topic, failure.reply) }
 }
 
 /// All subscriptions of HTTP and WebSocket clients that share one link to the master, with the same Redis user.
@@ -155,7 +161,13 @@ final class ChannelHub {
         case .subscribed(let topic): for id in table.listeners(to: topic) { listeners[id]?.subscribed(to: topic) }
         case .refused(let topic):
             let error = [UInt8](reply)
-            for id in table.refused(topic) { listeners[id]?.refusedSubscription(to: topic, error) }
+            for id in table.refused(topic) {
+                if let failure = subscriber.link.failure {
+                    listeners[id]?.subscriptionFailed(to: topic, failure)
+                } else {
+                    listeners[id]?.refusedSubscription(to: topic, error)
+                }
+            }
             if table.isEmpty { subscriber.stop() }
         case .dropped: forgetAll()
         case .message, .progress, .optionRefused: break

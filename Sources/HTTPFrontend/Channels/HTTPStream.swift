@@ -117,6 +117,8 @@ final class HTTPStream: ChannelListener {
 
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) { if hasBegun { subscriptionsLost() } else { refuse(with: error) } }
 
+    func subscriptionFailed(to topic: ChannelTopic, _ failure: RequestFailure) { subscriptionsLost() }
+
     func published(_ messages: MessageRun, by hub: ChannelHub) { if hasBegun { send(hub.rendering(.stream(events), messages, rules)) } }
 
     func subscriptionsLost() {

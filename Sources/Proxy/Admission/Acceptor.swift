@@ -151,7 +151,7 @@ final class Acceptor {
         hasWarnedOfFiles = true
         log.warning(
             "clients come near what the limit of open files allows: raise it (ulimit -n, LimitNOFILE)",
-            metadata: ["clients": "\(total)", "clients_max": "\(clientsMax)"])
+            metadata: ["clients": "\(total)", "clients_max": "\(clientsMax - (files.usedCount - total))"])
     }
 
     private func clientCount(_ front: Front) -> Int {
@@ -186,7 +186,7 @@ final class Acceptor {
             "no more clients are accepted",
             metadata: [
                 "front": "\(front.name)", "refused": "\(refused)", "limit": "\(isOwn ? "max_clients" : "open files")",
-                "clients_max": "\(isOwn ? ownMax : clientsMax)",
+                "clients_max": "\(isOwn ? ownMax : total)",
             ])
     }
 

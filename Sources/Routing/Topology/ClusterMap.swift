@@ -12,6 +12,8 @@ public final class ClusterMap: Sendable {
         public var epoch: UInt64 = 0
         public var (migrating, importing): ([Int], [Int]) = ([], [])
         public var isAnswering = true
+        /// Whether it is more than slow.
+        public var isUnreachable = false
         public var isLoading = false
         /// A time after it has last got slots from another shard, in monotonic milliseconds; 0 for never.
         public var gainedAt = 0

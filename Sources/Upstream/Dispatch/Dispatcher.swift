@@ -282,7 +282,8 @@ public struct Dispatcher {
     /// - Parameter needsMaster: whether replicas cannot serve the client.
     public func isOverdue(at pool: UpstreamPool, needsMaster: Bool = false, now: Int) -> Bool {
         guard wait == .link else { return false }
-        return (needsMaster ? pool.awaited : pool).isGivenUp || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
+        return (needsMaster ? pool.awaited : pool).isGivenUp
+            || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
     }
 
     // MARK: Replies, and requests without one

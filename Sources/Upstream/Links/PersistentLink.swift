@@ -22,6 +22,8 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     /// Neither channel messages nor stream entries nest deeper.
     private static let nestingDepthMax = 8
 
+    /// While ``received`` gets the error of a router that has no reply: the cause.
+    public private(set) var failure: RequestFailure?
     /// Returns the first requests on each new link.
     public var greeting: () -> [UInt8] = { [] }
     /// Receives each message or reply. The bytes are valid during the call only.
@@ -191,7 +193,12 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public var hasEnded: Bool { false }
     public func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) { read(bytes) }
     public func receivedMessages(_ bytes: UnsafeRawBufferPointer) { read(bytes) }
-    public func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes(read) }
+    public func requestFailed(_ failure: RequestFailure) {
+        self.failure = failure
+        failure.reply.withUnsafeBytes(read)
+        self.failure = nil
+    }
+
     public func forgetsBegunReply() -> Bool { false }
 
     public func routerDisconnects() {

@@ -27,7 +27,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Opens another link if there are too few, one at a time.
     func warmUp() {
         guard pool.hasRoute, settling == nil else { return }
-        guard !pool.outage.needsTrial else {
+        guard !pool.outage.isUnreachable else {
             settling = pool.links.open(carrying: SessionState(), for: self)
             return
         }
@@ -148,6 +148,8 @@ public final class IdleLinks: UpstreamLinkOwner {
         if !links.isEmpty { links.removeFirst().release() }
     }
 
+    func releaseAll() { while !links.isEmpty { releaseOldest() } }
+
     /// Closes links that nobody may get any longer.
     func releaseSpent() {
         while let index = links.firstIndex(where: \.isSpent) { links.remove(at: index).release() }
@@ -163,7 +165,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Closes surplus links that were idle for longer than the timeout, and those that the server may be about to close.
     func sweep(now: Int) {
         while let index = links.firstIndex(where: { $0.isReady && now - $0.idleSince > millisecondsMax }) { links.remove(at: index).release() }
-        while !links.isEmpty, pool.context.files.areShort { releaseOldest() }
+        if pool.context.files.areShort { releaseAll() }
         while links.count > warmCount {
             let surplus = links.firstIndex { link in
                 now - link.idleSince > pool.settings.redis.idleLinkTimeoutMilliseconds

@@ -41,7 +41,8 @@ public final class PoolLinks {
 
     /// Whether links are so plentiful that a client may have one that it could do without.
     public var arePlentiful: Bool {
-        pool.cluster?.servers.allSatisfy(\.links.arePlentiful) ?? (!isServerFull && all.count < pool.settings.linksMax / 2 && pool.context.files.arePlentiful)
+        pool.cluster?.servers.allSatisfy(\.links.arePlentiful)
+            ?? (!isServerFull && all.count < pool.settings.linksMax / 2 && pool.context.files.arePlentiful)
     }
 
     /// The bound that clients wait for now; nil for none.

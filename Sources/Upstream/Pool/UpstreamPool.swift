@@ -206,7 +206,14 @@ public final class UpstreamPool {
     /// Whether writes would hold up a shared link.
     public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds || context.poolsHoldingWrites > 0 && leadsToHeldWrites }
     /// See ``WriteConfirmation/holdsWrites``.
-    private(set) var holdsWrites = false { didSet { context.poolsHoldingWrites += (holdsWrites ? 1 : 0) - (oldValue ? 1 : 0) } }
+    private(set) var holdsWrites = false {
+        didSet {
+            guard holdsWrites != oldValue else { return }
+            context.poolsHoldingWrites += holdsWrites ? 1 : -1
+            writesHeldSince = holdsWrites ? loop.nowMilliseconds : nil
+        }
+    }
+    private(set) var writesHeldSince: Int?
     private var leadsToHeldWrites: Bool { holdsWrites || cluster?.members.contains(where: \.leadsToHeldWrites) == true }
 
     func noteHeldWrites() { holdsWrites = cluster == nil && confirmation.holdsWrites }
@@ -224,7 +231,7 @@ public final class UpstreamPool {
     public var isServing: Bool { hasRoute && !links.isLost }
 
     /// Whether a question would probably be answered now.
-    var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!links.isLost || sharedLinks.acceptingCount > 0) }
+    public var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!links.isLost || sharedLinks.acceptingCount > 0) }
 
     /// The replies that a pause or a reload waits for.
     public var owedReplyCount: Int { links.all.values.reduce(cluster?.owedCopyCount ?? 0) { $0 + $1.owedReplyCount } }
@@ -387,12 +394,21 @@ public final class UpstreamPool {
 
     // MARK: Time
 
+    /// A server that takes no new links may still serve the old ones. Those to a frozen one get no more commands once it is given up.
+    private func reviewOldLinks(now: Int) {
+        if !outage.isReportedGone {
+            if links.isAnyReady { outage.masterAnswered(now: now) }
+        } else if hasRoute, isGivenUp {
+            if sharedLinks.acceptingCount > 0 { sharedLinks.replace() }
+            idle.releaseAll()
+        }
+    }
+
     /// Cuts shared links with an overdue reply, and all links after too long a suspension, and notifies waiting clients or lets
     /// them give up.
     public func sweep(now: Int) {
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
-        // A server that takes no new links may still serve the old ones.
-        if outage.isUnreachable, !outage.isReportedGone, links.isAnyReady { outage.masterAnswered(now: now) }
+        if outage.isUnreachable { reviewOldLinks(now: now) }
         roundTrip.timePassed(now: now)
         pace.sweep(now: now)
         shortScripts.travelMicroseconds = pace.usualReplyMicroseconds

@@ -213,12 +213,18 @@ final class RoutedSubscriptions {
             }
             for topic in listener.state.topics where !topics.contains(topic) { listener.state.set(topic, isWanted: false) }
             listener.flush()
-            listener.holdBackCommands()
+            if !listener.state.isSettled, mustHear(node) { listener.holdBackCommands() }
         }
         if let topics = request?.topics { request?.needs = Set(topics.map(places.neededNodes)) }
         noteDoubt()
         moveHomes()
         answerIfConfirmed()
+    }
+
+    /// A further pool may never have accepted the client.
+    private func mustHear(_ node: Node) -> Bool {
+        router.group.map.pool(of: node).map { heardPools.contains($0.index) } == true
+            || table.inOrder.contains { places.neededNodes(for: $0).contains(node) }
     }
 
     private func noteDoubt() { doubt = (doubt?.since ?? now, Set(table.inOrder.map(places.neededNodes))) }

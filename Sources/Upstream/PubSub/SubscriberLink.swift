@@ -10,6 +10,8 @@ public final class SubscriberLink {
     var lost: () -> Void = {}
     /// Called when commands cannot wait any longer for its subscriptions to be restored.
     public var missedMessages: () -> Void = {}
+    /// Nobody waits for a link that the server has never accepted.
+    private var hasSubscribed = false
     private var ticket: AwaitedSubscribers.Ticket?
 
     public init(_ pool: UpstreamPool, as session: SessionState) {
@@ -19,9 +21,8 @@ public final class SubscriberLink {
             guard let self else { return }
             let event = state.received(reply)
             if event != .message { flush() }
-            // Commands go on only after the subscriber has learned that it hears this master.
-            let ended = state.isSettled ? ticket.take() : nil
-            withExtendedLifetime(ended) { received(event, reply) }
+            if case .subscribed = event { hasSubscribed = true }
+            received(event, reply)
         }
         link.chanceToLogIn = { [weak self] in
             guard let self, state.isSettled else { return .notNow }
@@ -29,7 +30,7 @@ public final class SubscriberLink {
         }
         link.lost = { [weak self] in
             self?.state.linkWasLost()
-            self?.holdBackCommands()
+            if self?.hasSubscribed == true { self?.holdBackCommands() }
             self?.lost()
         }
     }
@@ -60,6 +61,7 @@ public final class SubscriberLink {
     public func stop() {
         link.stop()
         state = LinkState()
+        hasSubscribed = false
         ticket = nil
     }
 }

@@ -108,7 +108,7 @@ public final class Router: MasterWaiter {
     /// Whether requests wait for a master that is not there.
     public var awaitsAbsentMaster: Bool {
         guard session.holdsRequests || streamed?.takesInput == false else { return false }
-        return !pool.hasRoute || links.awaitedServer.map { !$0.isServing || $0.clusterPool?.hasRoute == false } == true
+        return !pool.hasRoute || links.awaitedServer.map { !$0.isAnswering || $0.clusterPool?.hasRoute == false } == true
     }
     /// Bytes of requests that no link has taken yet.
     var backlogBytes: Int { session.waitingBytes + postponedBytes }

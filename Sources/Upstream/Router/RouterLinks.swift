@@ -258,6 +258,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     @inline(never) private func relink(_ node: ClusterMap.Node) -> Bool {
         guard let server = server(node) else { return false }
         awaitedServer = server
+        // A new map sends what waits without a look at the client.
+        if server.isAnswering, router.receiver?.mayHaveLeftUnseen() == true { return false }
         if let index = index(of: node) {
             let entry = entries[index]
             // A reply on another link could overtake the awaited ones.

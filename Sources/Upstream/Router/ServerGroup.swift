@@ -197,7 +197,7 @@ public final class ServerGroup: MasterWaiter {
 
     /// Returns what any master says to a greeting. A cluster's READONLY is refused without one.
     public func answer(to greeting: LibraryGreeting, _ request: [UInt8], as identity: Int) -> GreetingReplies.Answer {
-        guard greeting != .replicaReads || !map.hasClusters, var server = answeringServer ?? spokesman else { return .unshared }
+        guard greeting != .replicaReads || map.isRouted, var server = answeringServer ?? spokesman else { return .unshared }
         if server.pace.isLate { server = substitute(for: server) ?? server }
         let answer = server.greetingReplies.answer(to: greeting, request, as: identity, isForGroup: true)
         if answer == .awaited { follow(server) }
@@ -278,7 +278,7 @@ public final class ServerGroup: MasterWaiter {
         for master in pools(next.masters) {
             if !clusterMap.masters.contains(master.index) { master.expectMasterAnew() }
             let state = next.states[master.index]
-            master.outage.watchReported(isGone: state?.isAnswering == false || state?.isLoading == true, now: now)
+            master.outage.watchReported(isGone: state?.isUnreachable == true || state?.isLoading == true, now: now)
         }
     }
 

@@ -86,6 +86,7 @@ final class ConfirmedLink: TurnEndWorker {
         var conditions = LinkJournal.Conditions()
         (conditions.now, conditions.wallMilliseconds) = (now, MonotonicClock.wallMilliseconds())
         (conditions.mayWrite, conditions.holdMilliseconds) = (confirmation.mayWrite(generation), confirmation.holdMilliseconds)
+        conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
         journal.send(to: &output, conditions)

@@ -16,7 +16,8 @@ final class ServerAudit {
     }
 
     private static let passwords = ["masterauth", "requirepass"]
-    private static let parameters = ["masteruser", "min-replicas-to-write", "notify-keyspace-events", "repl-diskless-sync*", "tls-replication"] + passwords
+    private static let parameters =
+        ["masteruser", "min-replicas-to-write", "notify-keyspace-events", "repl-diskless-sync*", "tls-replication"] + passwords
 
     private(set) var configuration: [String: String] = [:]
     private(set) var missingRights: [String: [RedisRight]] = [:]
