@@ -123,9 +123,9 @@ final class MasterWatch: PoolWatch {
         let master = topology.master?.endpoint
         let subject = event.masterAddress.map { aliases[$0] }
         // A sentinel that learned late of an earlier failover reports it with that failover's master.
-        let isNews = master == nil || subject == nil || subject == master
-        if event.masterName == name, event.isSignOfTrouble, isNews {
-            failovers.noteTrouble(text, from: "sentinel \(address)", master: master?.description)
+        let isNews = subject == nil || subject == master
+        if let master, event.masterName == name, event.isSignOfTrouble, isNews {
+            failovers.noteTrouble(text, from: "sentinel \(address)", master: master.description)
         } else {
             failovers.note(text, from: "sentinel \(address)")
         }
@@ -390,7 +390,9 @@ final class MasterWatch: PoolWatch {
     /// Asks the master and all sentinels. Earlier questions do not count.
     private func confirmMaster(_ reason: String) {
         context.log.warning("nothing is sent before the master is confirmed", metadata: ["master": "\(name)", "reason": "\(reason)"])
-        failovers.noteTrouble("nothing is sent before the master is confirmed: \(reason)", master: topology.master?.endpoint.description)
+        if let master = topology.master?.endpoint {
+            failovers.noteTrouble("nothing is sent before the master is confirmed: \(reason)", master: master.description)
+        }
         monitor?.topics = [.role, .condition]
         monitor?.askAfresh()
         monitor?.observer.checkAddress()

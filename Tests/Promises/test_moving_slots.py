@@ -54,11 +54,17 @@ def test_keys_of_a_moving_slot_are_answered_one_by_one(cell):
         move.finish(slot.masters)
 
 
+def await_read_at(replica, client, key):
+    """With the policy `replica`, reads are refused until the replica is known to be fit."""
+    before = replica.calls().get("get", 0)
+    wait_until(lambda: not is_error(client.call("GET", key)) and replica.calls().get("get", 0) > before, "the replica answers reads")
+
+
 @on_a_cluster(policy=["prefer_replica", "replica"])
 def test_moving_slot_is_read_at_its_master(cell, policy):
     client, slot = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home)
     cell.home.master.direct.must("MSET", slot.tag + "gone", "value", slot.tag + "stays", "value")
-    wait_until(lambda: client.must("GET", slot.tag + "gone") and cell.home.replicas[0].calls().get("get"), "the replica answers reads")
+    await_read_at(cell.home.replicas[0], client, slot.tag + "gone")
     cursor = client.must("SCAN", 0, "COUNT", 10_000)[0]
     move = slot.begin(cell.layout.other.master)
     move.carry(slot.tag + "gone")
@@ -105,8 +111,7 @@ def test_moved_key_is_not_read_at_a_replica_that_lacks_it(cell, policy):
     client, slot, other = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home), cell.layout.other
     replica = other.replicas[0]
     cell.home.master.direct.must("SET", slot.tag, "value")
-    reads = replica.calls().get("get", 0)
-    wait_until(lambda: client.must("GET", cell.key(shard=other)) or replica.calls().get("get", 0) > reads, "the replica answers reads")
+    await_read_at(replica, client, cell.key(shard=other))
     # A client that has used a cursor stays with the master for a while.
     scanner = cell.connect(cell.last_gate)
     cursor = scanner.must("SCAN", 0, "COUNT", 10_000)[0]
@@ -119,8 +124,7 @@ def test_moved_key_is_not_read_at_a_replica_that_lacks_it(cell, policy):
         expect_equal([client.call("GET", slot.tag), client.call("MGET", slot.tag, cell.key())], ["value", ["value", None]], "the replies")
     finally:
         replica.direct.must("CLIENT", "UNPAUSE")
-    reads = replica.calls()["get"]
-    expect(eventually(lambda: client.must("GET", slot.tag) and replica.calls()["get"] > reads), "reads do not return to the replica")
+    await_read_at(replica, client, slot.tag)
 
 
 @on_a_cluster([RESP2, HTTP], command=["XREAD", "XREADGROUP"])

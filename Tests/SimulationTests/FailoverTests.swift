@@ -29,6 +29,15 @@ import Testing
         }
     }
 
+    @Test("a stall before the first master begins no record of a failover") func stallAtTheStart() throws {
+        try World.run { world in
+            let proxy = try world.startProxy()
+            for thread in proxy.threads { thread.process.freeze(for: 1000) }
+            world.timeline.run(for: 2000)
+            #expect(proxy.isServing && proxy.pool.failovers.isEmpty)
+        }
+    }
+
     enum Disturbance: CaseIterable { case stall, announcedPromotion, forgedHello, refusedFailover, pause }
 
     @Test("a hold ends when its reason does", arguments: Disturbance.allCases) func holdEnds(disturbance: Disturbance) throws {
