@@ -40,6 +40,8 @@ package enum FindingKind: String, CaseIterable, Sendable {
 
     case noPersistence = "no-persistence"
     case writesUnprotected = "writes-unprotected"
+    case writesStalled = "writes-stalled"
+    case staleMaster = "stale-master"
     case confirmationLimited = "confirmation-limited"
     case rightsMissing = "rights-missing"
     case commandMissing = "command-missing"
@@ -56,7 +58,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     package var isLoggedAsEvent: Bool {
         switch self {
         case .notServing, .documentRefused, .noMaster, .unknownMaster, .loading, .slowMaster, .moveStuck, .paused: true
-        case .sentinelDown, .sentinelsDisarmed, .shortHold: true
+        case .sentinelDown, .sentinelsDisarmed, .shortHold, .staleMaster: true
         default: false
         }
     }

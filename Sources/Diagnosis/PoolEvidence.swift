@@ -50,6 +50,8 @@ package struct PoolEvidence {
     /// Empty before the first checkup.
     package var sentinels: [Witness] = []
     package var writes: [WriteFacts] = []
+    /// What has become of a master that lacked writes, if that was recent.
+    package var rescue: RescueOutcome?
     /// Whether the pool gets copies only, so that no client notices its failure.
     package var isOnlyMirror = false
     package var dropsCopies = false

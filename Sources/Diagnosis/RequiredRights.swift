@@ -31,12 +31,15 @@ package struct RequiredRights: Equatable {
     }
 
     private mutating func addWrites(_ writes: Settings.Writes, isCluster: Bool) {
+        let key = RedisRight.markerKey
         if writes.replacesEmptyMaster {
             watch += Self.needed("failover.empty_master", "info", "client|pause 0", "client|unpause", "client|kill id 0")
             if isCluster { watch += Self.needed("failover.empty_master", "cluster|failover") }
+            watch += Self.optional("mastergate allow-restore", "set \(key) 1", "pexpire \(key) 0", "exists \(key)")
+            if isCluster { watch += Self.optional("mastergate allow-restore", "readonly") }
+            if writes.areConfirmed { watch += Self.optional("failover.empty_master", "eval_ro x 0", "zrange \(key) 0 0") }
         }
         guard writes.areConfirmed else { return }
-        let key = RedisRight.markerKey
         let purpose = "writes.confirm"
         watch += Self.needed(
             purpose, "role", "info", "wait 0 1", "set \(key) 1", "pexpire \(key) 0", "pexpiretime \(key)", "select 0", "client|kill id 0")

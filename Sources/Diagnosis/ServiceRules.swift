@@ -21,6 +21,7 @@ struct ServiceRules {
                 cure: "restore the mirror's server or mirror fewer commands, then copy the data again")
         }
         pool.writes.forEach(check)
+        if let rescue = pool.rescue { check(rescue) }
         checkHold()
     }
 
@@ -86,7 +87,27 @@ struct ServiceRules {
             + "only slots that never had data need `redis-cli --cluster fix`"
     }
 
+    private func check(_ rescue: RescueOutcome) {
+        let fate = rescue.obstacle.map { "lacks writes, and was not replaced: \($0)" } ?? "was replaced, to keep the last writes"
+        let advice = rescue.obstacle == nil ? "after a crash, nothing is left to do" : "check what your applications have lost"
+        list.add(
+            .staleMaster, .notice, at: rescue.master, "\(rescue.master) \(fate) (failover.empty_master)",
+            cure: "\(advice); \(RescueOutcome.restoreHint)")
+    }
+
+    private func check(_ laggard: WriteFacts.Laggard, of master: String) {
+        let cause = laggard.callsItselfMaster ? "calls itself a master" : "does not acknowledge them, and may be about to be promoted"
+        let deciders = pool.cluster == nil ? "sentinels" : "other masters"
+        let cure =
+            laggard.callsItselfMaster
+            ? "if you have taken it out, stop its process; if it is being promoted, wait for the failover"
+            : "restore its connection to the master, or that of most \(deciders) to the master and to Mastergate"
+        list.add(
+            .writesStalled, .critical, at: laggard.address, "writes to \(master) stand still: the replica \(laggard.address) \(cause)", cure: cure)
+    }
+
     private func check(_ writes: WriteFacts) {
+        for laggard in writes.laggards { check(laggard, of: writes.master) }
         if let problem = writes.problem {
             let areRefused = writes.replicasInStep.isEmpty && pool.settings.redis.writes.refusesWithoutReplica
             list.add(

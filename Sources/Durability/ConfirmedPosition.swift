@@ -4,10 +4,12 @@
 struct ConfirmedPosition {
     private static let staleStreamsMax = 16
 
-    private var streamID: String
+    private(set) var streamID: String
     private(set) var offset: UInt64
-    /// Streams that ended, or branched off, before this position.
-    private var staleStreamIDs: [String] = []
+    /// Whether this instance has followed the stream itself. Otherwise a replica has told the position, and that replica may be long outdated.
+    var isWitnessed = true
+    /// Streams that ended, or branched off, before this position, and how much of the present stream they have.
+    private var staleStreams: [(id: String, offset: UInt64)] = []
 
     init(_ offset: UInt64, of streamID: String) {
         self.offset = offset
@@ -19,14 +21,15 @@ struct ConfirmedPosition {
             offset = max(offset, next)
             return
         }
-        noteStale(streamID)
+        staleStreams = staleStreams.filter { $0.id != nextStreamID }.map { ($0.id, 0) }
+        noteStale(streamID, having: 0)
         streamID = nextStreamID
         offset = next
     }
 
-    mutating func noteStale(_ id: String) {
-        guard !staleStreamIDs.contains(id) else { return }
-        staleStreamIDs = staleStreamIDs.suffix(Self.staleStreamsMax - 1) + [id]
+    mutating func noteStale(_ id: String, having offset: UInt64) {
+        guard !staleStreams.contains(where: { $0.id == id }) else { return }
+        staleStreams = staleStreams.suffix(Self.staleStreamsMax - 1) + [(id, offset)]
     }
 
     /// Returns how much of the stream a server can show; nil if the server neither follows nor continues it.
@@ -35,13 +38,12 @@ struct ConfirmedPosition {
         return server.former?.id == streamID ? server.former?.offset : nil
     }
 
-    /// Returns how much of the stream a master may have; nil if its data come without an offset, as from an append-only file.
+    /// Returns how much of the stream a master may have; nil if its offset does not tell, as after a start from an append-only file.
     func possibleOffset(of master: ReplicationHistory.Sample) -> UInt64? {
         if let proven = provenOffset(of: master) { return proven }
-        if let former = master.former {
-            // Offsets go on from stream to stream, so an unknown stream with a later offset stands for failovers that were missed.
-            return staleStreamIDs.contains(master.id) || staleStreamIDs.contains(former.id) || former.offset < offset ? 0 : offset
-        }
-        return master.hasStartedEmpty == true ? 0 : nil
+        guard let former = master.former else { return nil }
+        if let stale = staleStreams.first(where: { $0.id == master.id || $0.id == former.id }) { return stale.offset }
+        // Offsets go on from stream to stream, so an unknown stream with a later offset stands for failovers that were missed.
+        return former.offset >= offset ? offset : nil
     }
 }

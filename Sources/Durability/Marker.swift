@@ -33,6 +33,12 @@ public struct Marker: Sendable, Equatable {
     /// Returns the number that an expiry time stands for, which is none after `last`.
     static func number(of time: Int, last: Int) -> Int { last - (last &- time) & counterMask }
 
+    /// Returns whether `time` was set after `other`. The counter wraps around.
+    static func isLater(_ time: Int, than other: Int) -> Bool {
+        guard time >> counterBits == other >> counterBits else { return time > other }
+        return (1...counterMask / 2).contains((time &- other) & counterMask)
+    }
+
     func creation(at time: Int) -> [UInt8] { OwnCommand.encode("SET", key, "1", "PXAT", "\(time)") }
     /// The last reply tells whether the key is gone. A time in the past needs no right to DEL.
     public var removal: [UInt8] { MarkerIndex(tag: tag).removal(self) + OwnCommand.encode("PEXPIREAT", key, "1") }

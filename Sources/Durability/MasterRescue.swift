@@ -2,95 +2,116 @@ import Bytes
 
 /// Decides that a master which lacks confirmed writes is not served while another server has them. Pure: it receives the time.
 ///
-///     serving ──a master lacks the confirmed position, or loads──▶ searching ──a server has more──▶ replacing
-///        ▲                                                            ▲───────the next master lacks it too──┤
-///        └──a master has the position; or nobody has more, the failover is refused, or the time is over────┘
+///     serving ──a master does not show the confirmed position──▶ searching ──a ``LossProof``──▶ replacing
+///        ▲                                                          ▲─────the next master lacks it too──┤
+///        └──a master has the position; or there is no proof, no safe failover, or the time is over──────┘
 ///
-/// Every instance decides alone. A master needs a replica to confirm writes of its own, so one that has had none can be replaced without harm.
+/// Every instance decides alone. A master that may have writes of its own is left alone, because a replacement would discard them.
 public struct MasterRescue: ~Copyable {
-    /// What a master that has not been served yet says of itself.
-    public struct Master {
-        public var sample: ReplicationHistory.Sample
-        public var isLoading: Bool
-        public var hasReplica: Bool
-
-        public init(_ sample: ReplicationHistory.Sample, isLoading: Bool, hasReplica: Bool) {
-            self.sample = sample
-            self.isLoading = isLoading
-            self.hasReplica = hasReplica
-        }
-    }
-
     public enum Action: Equatable {
         case serve
         /// Keep the clients waiting, ask the other servers, and have one of ``MasterRescue/holders`` promoted.
         case hold
-        /// Serve the master as it is, for this reason.
+        /// Serve the master although it lacks writes, for this reason.
         case giveUp(String)
+        /// Serve the master, because an operator has allowed the restoration of a backup.
+        case acceptBackup
+    }
+
+    public enum Answer {
+        case told(LossProof.Server)
+        /// The server has the key by which an operator allows the restoration of a backup.
+        case allowsRestore
+        /// It is gone, or cannot be promoted.
+        case unfit
+        /// It may answer later.
+        case silent
     }
 
     private struct Attempt {
-        /// The offset with which another server is better than the master.
-        var neededOffset: UInt64 = 0
+        var master: LossProof.Master
         var servers: Set<Endpoint> = []
-        var offsets: [Endpoint: UInt64] = [:]
+        var answers: [Endpoint: Answer] = [:]
         /// Nil while the master loads: it could not be served anyway.
-        var deadline: Int?
+        var beganAt: Int?
         var obstacle: String?
+        var lastRefusal: String?
+        var isRestoreAllowed = false
     }
 
-    /// How long a stale master may have had a replica unseen. After that another instance may have given up and confirmed writes there.
-    static let unseenMillisecondsMax = 5000
+    /// How long a master may have been writable unseen, or may have had a replica. After that its own writes count.
+    private static let unseenMillisecondsMax = 5000
+    /// How long clients wait while no loss is shown. A restarted node of a cluster refuses to read its markers for 2 s.
+    private static let examinationMillisecondsMax = 3000
 
     private var position: ConfirmedPosition?
     private var attempt: Attempt?
-    /// When it was last certain that no other master confirms writes.
-    private var certainAt = 0
+    /// When it was last certain that no other master is in use.
+    private var certainAt = Int.min / 2
     /// Whether nothing has been confirmed since the last rescue. Two instances with different positions must not undo each other for ever.
     private var hasJustRescued = false
-    /// Whether the replicas are known to have had the position. Otherwise any of them is preferred to a master that shows no offset.
-    private var isReplicated = true
 
     public init() {}
 
     public var hasPosition: Bool { position != nil }
 
     /// The servers that have writes which the master lacks, the best first; empty unless one of them is to be promoted.
-    public var holders: [Endpoint] {
-        guard let attempt, attempt.obstacle == nil else { return [] }
-        let offsets = attempt.offsets.filter { attempt.servers.contains($0.key) && $0.value >= attempt.neededOffset }
-        return offsets.sorted { ($1.value, $0.key.description) < ($0.value, $1.key.description) }.map(\.key)
+    public var holders: [Endpoint] { attempt?.obstacle == nil && attempt?.isRestoreAllowed == false ? serversAhead : [] }
+
+    /// Whether each server has answered, or is known to be gone.
+    public var haveAllReported: Bool {
+        guard let attempt else { return false }
+        return attempt.servers.allSatisfy { server in if case .silent? = attempt.answers[server] { false } else { attempt.answers[server] != nil } }
     }
 
-    public var haveAllReported: Bool { attempt.map { $0.servers.isSubset(of: $0.offsets.keys) } ?? false }
+    private var serversAhead: [Endpoint] {
+        guard let attempt, let position else { return [] }
+        let proof = LossProof(position: position, master: attempt.master)
+        let leads = attempt.servers.compactMap { server -> (server: Endpoint, offset: UInt64)? in
+            guard case .told(let data)? = attempt.answers[server] else { return nil }
+            return proof.lead(of: data).map { (server, $0) }
+        }
+        return leads.sorted { ($1.offset, $0.server.description) < ($0.offset, $1.server.description) }.map(\.server)
+    }
 
     /// Records that clients may have been told of the writes before `offset`, at the master that is served.
-    public mutating func streamAdvanced(to offset: UInt64, of streamID: String, isReplicated: Bool, now: Int) {
+    public mutating func streamAdvanced(to offset: UInt64, of streamID: String, now: Int) {
         guard offset > 0 else { return }
         position = position ?? ConfirmedPosition(offset, of: streamID)
         position?.advance(to: offset, of: streamID)
-        self.isReplicated = isReplicated
+        position?.isWitnessed = true
         certainAt = now
         hasJustRescued = false
     }
 
+    /// Takes the position of a replica that has lost the master's former process; see ``OrphanSearch``.
+    public mutating func orphanFound(_ orphan: ReplicationHistory.Sample) {
+        position = ConfirmedPosition(orphan.offset, of: orphan.id)
+        position?.isWitnessed = false
+    }
+
     /// - Parameter servers: the other servers that could be promoted.
-    public mutating func masterReported(_ master: Master, servers: Set<Endpoint>, limitMilliseconds: Int, now: Int) -> Action {
+    public mutating func masterReported(_ master: LossProof.Master, servers: Set<Endpoint>, limitMilliseconds: Int, now: Int) -> Action {
         guard let position else { return .serve }
-        let offset = master.isLoading ? nil : position.possibleOffset(of: master.sample)
-        if let offset, offset >= position.offset {
+        let proof = LossProof(position: position, master: master)
+        guard !proof.isMasterWhole else {
             masterAccepted()
             return .serve
         }
-        if !master.hasReplica { certainAt = now }
-        var next = attempt ?? Attempt(obstacle: hasJustRescued ? "the last replacement was undone" : nil)
+        var next = attempt ?? Attempt(master: master, obstacle: hasJustRescued ? "the last replacement was undone" : nil)
+        next.master = master
         next.servers = servers
-        next.neededOffset = offset.map { $0 + 1 } ?? (isReplicated ? position.offset : 1)
-        next.deadline = master.isLoading ? nil : next.deadline ?? now + limitMilliseconds
+        next.beganAt = master.isLoading ? nil : next.beganAt ?? now
+        if mayBeInUse(master, now: now) { next.obstacle = "it may have been in use for more than 5 s, and a replacement would discard those writes" }
         attempt = next
-        guard !master.isLoading else { return .hold }
-        self.position?.noteStale(master.sample.id)
-        guard let reason = reasonToGiveUp(next, now: now) else { return .hold }
+        guard let beganAt = next.beganAt else { return .hold }
+        if next.isRestoreAllowed {
+            self = MasterRescue()
+            return .acceptBackup
+        }
+        guard proof.isEvident || !serversAhead.isEmpty else { return examine(next, waited: now - beganAt) }
+        self.position?.noteStale(master.sample.id, having: position.possibleOffset(of: master.sample) ?? 0)
+        guard let reason = reasonToGiveUp(next, isOverdue: now - beganAt >= limitMilliseconds) else { return .hold }
         self = MasterRescue()
         return .giveUp(reason)
     }
@@ -101,22 +122,40 @@ public struct MasterRescue: ~Copyable {
         attempt = nil
     }
 
-    /// - Parameter sample: nil if the server is gone, or cannot be promoted.
-    public mutating func serverReported(_ server: Endpoint, _ sample: ReplicationHistory.Sample?) {
-        let offset = sample.flatMap { position?.provenOffset(of: $0) }
-        attempt?.offsets[server] = offset ?? 0
+    public mutating func serverAnswered(_ server: Endpoint, _ answer: Answer) {
+        attempt?.answers[server] = answer
+        if case .allowsRestore = answer { attempt?.isRestoreAllowed = true }
     }
 
-    /// Records that no failover will begin, however often it is asked for.
-    public mutating func failoverForbidden(_ error: String) {
-        attempt?.obstacle = "the failover is refused, so allow it to Mastergate's user: \(error)"
+    /// Records why no failover has begun.
+    ///
+    /// - Parameter isFinal: whether none will, however often it is asked for.
+    public mutating func failoverRefused(_ error: String, isFinal: Bool) {
+        attempt?.lastRefusal = error
+        if isFinal { attempt?.obstacle = "the failover is refused, so allow it to Mastergate's user: \(error)" }
     }
 
-    private func reasonToGiveUp(_ attempt: Attempt, now: Int) -> String? {
+    private mutating func mayBeInUse(_ master: LossProof.Master, now: Int) -> Bool {
+        certainAt = max(certainAt, master.isLoading ? now : master.writableSince ?? now)
+        guard now - certainAt <= Self.unseenMillisecondsMax else { return true }
+        // With a replica, another instance may have given up, and confirmed writes there.
+        if !master.hasReplica { certainAt = now }
+        return false
+    }
+
+    /// Without a sign of a loss, clients wait only for the servers that answer at once.
+    private mutating func examine(_ attempt: Attempt, waited: Int) -> Action {
+        let isOver = !attempt.master.awaitsMarkers && attempt.servers.isSubset(of: attempt.answers.keys)
+        guard isOver || waited >= Self.examinationMillisecondsMax else { return .hold }
+        self.attempt = nil
+        return .serve
+    }
+
+    private func reasonToGiveUp(_ attempt: Attempt, isOverdue: Bool) -> String? {
         if let obstacle = attempt.obstacle { return obstacle }
         if holders.isEmpty, haveAllReported { return "no replica that can take over has the former data" }
-        if now - certainAt > Self.unseenMillisecondsMax { return "it has a replica, so it may have confirmed writes of its own" }
-        guard now >= attempt.deadline ?? .max else { return nil }
-        return holders.isEmpty ? "no server with the former data has answered in time" : "it was not replaced in time"
+        guard isOverdue else { return nil }
+        guard !holders.isEmpty else { return "no server with the former data has answered in time" }
+        return "it was not replaced in time" + (attempt.lastRefusal.map { ": \($0)" } ?? "")
     }
 }

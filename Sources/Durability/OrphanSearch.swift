@@ -16,7 +16,7 @@ public struct OrphanSearch {
     public private(set) var best: ReplicationHistory.Sample?
 
     /// Returns nil if the master may be in use.
-    public init?(_ master: MasterRescue.Master, uptimeSeconds: Int, servers: Set<Endpoint>, now: Int) {
+    public init?(_ master: LossProof.Master, uptimeSeconds: Int, servers: Set<Endpoint>, now: Int) {
         guard !master.hasReplica, master.isLoading || uptimeSeconds <= Self.uptimeSecondsMax else { return nil }
         self.uptimeSeconds = max(0, uptimeSeconds)
         deadline = now + Self.patienceMilliseconds

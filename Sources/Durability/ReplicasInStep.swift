@@ -52,6 +52,7 @@ public struct ReplicasInStep {
     private static let patienceMilliseconds = 500
     /// The same for a replica that is known to be slow.
     public static let shortPatienceMilliseconds = 50
+    private static let standstillMilliseconds = 1000
     private static let slownessMemoryMilliseconds = 120_000
     /// A replica that is not asked tells its offset once a second.
     private static let unaskedMilliseconds = 1100
@@ -130,6 +131,11 @@ public struct ReplicasInStep {
             guard replica.isInStep, let debt = replica.debt else { return nil }
             return now - debt.dueAt >= replica.patience / 2 ? endpoint : nil
         }
+    }
+
+    /// Returns the replicas for which writes have stood still for a second, because nothing has allowed dropping them.
+    public func laggards(now: Int) -> [Endpoint] {
+        replicas.filter { $0.value.isInStep && $0.value.debt.map { now - $0.dueAt >= Self.standstillMilliseconds } == true }.map(\.key)
     }
 
     /// Drops the replicas that are silent and cannot have been promoted, and returns them.

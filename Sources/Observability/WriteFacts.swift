@@ -35,17 +35,30 @@ package struct WriteLosses: Sendable {
 
 /// How the writes to one master are confirmed.
 package struct WriteFacts: Sendable {
+    /// A replica that acknowledges nothing, and cannot be left out because it may have been promoted.
+    package struct Laggard: Sendable {
+        package let address: String
+        package let callsItselfMaster: Bool
+
+        package init(_ address: String, callsItselfMaster: Bool) {
+            self.address = address
+            self.callsItselfMaster = callsItselfMaster
+        }
+    }
+
     package let master: String
     package let replicasInStep: [String]
     package let concerns: [WriteConcern]
+    package let laggards: [Laggard]
     private let refusesWithoutReplica: Bool
     /// Whether a replica in step can be promoted.
     private let hasSuccessor: Bool
 
     package init(
         master: String, replicasInStep: [String], concerns: [WriteConcern], refusesWithoutReplica: Bool = false,
-        hasSuccessor: Bool = true
+        hasSuccessor: Bool = true, laggards: [Laggard] = []
     ) {
+        self.laggards = laggards.sorted { $0.address < $1.address }
         (self.refusesWithoutReplica, self.hasSuccessor) = (refusesWithoutReplica, hasSuccessor)
         (self.master, self.replicasInStep, self.concerns) = (master, replicasInStep, concerns)
     }

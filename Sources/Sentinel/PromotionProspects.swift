@@ -2,13 +2,24 @@ import Bytes
 
 /// Which servers each sentinel could promote, by its last report. Pure.
 package struct PromotionProspects: Sendable {
+    /// Sentinels promote no replica that has been without its master for this many times `down-after-milliseconds`.
+    package static let linkDownFactor = 10
+
     private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
+    /// The sentinels that the others do not know.
+    private var outsiders: Set<SentinelID> = []
 
     package init() {}
 
-    package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int) { reports[sentinel] = (report, askedAt) }
+    package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int, isOutsider: Bool = false) {
+        reports[sentinel] = (report, askedAt)
+        if isOutsider { outsiders.insert(sentinel) } else { outsiders.remove(sentinel) }
+    }
 
-    package mutating func forget(before time: Int) { reports = reports.filter { $0.value.askedAt >= time } }
+    package mutating func forget(before time: Int) {
+        reports = reports.filter { $0.value.askedAt >= time }
+        outsiders.formIntersection(reports.keys)
+    }
 
     /// Returns whether any sentinel would consider `server`; nil if none has had an answer from it.
     package func mayPromote(_ server: Endpoint) -> Bool? {
@@ -27,21 +38,41 @@ package struct PromotionProspects: Sendable {
         return Set(informed.flatMap(\.replicas).map(\.endpoint) + informed.compactMap(\.monitored)).subtracting([master])
     }
 
-    /// Returns the sentinels that could replace `master` by one of `successors` now.
+    /// Whether a sentinel is still at work on a failover.
+    package var isFailoverUnderWay: Bool { reports.values.contains { $0.report.flags.contains("failover_in_progress") } }
+
+    /// Returns the sentinels that may be asked to replace `master` now, because they would choose one of `successors`.
     ///
     /// There are none while a failover of `master` is under way or done: a forced one takes no vote, so a second would promote another server.
-    /// The leader that has promoted `master` is left out. It still monitors the predecessor, until the replicas have copied `master`.
-    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>) -> Set<SentinelID> {
-        let claims = reports.values.compactMap(\.report.claim)
+    ///
+    /// The leader that has promoted `master` still monitors the predecessor, until the replicas have copied `master`. A failover to any other
+    /// server makes that leader drop its work. One to the predecessor does not: the leader finishes, and the sentinels are split for good.
+    ///
+    /// - Parameter successors: nil for any server.
+    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?) -> Set<SentinelID> {
+        let claims = reports.filter { !outsiders.contains($0.key) }.values.compactMap(\.report.claim)
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
         guard !informed.values.contains(where: { $0.flags.contains("failover_in_progress") }) else { return [] }
-        // A sentinel promotes a replica with `replica-announced no` without listing it.
-        let listed = informed.values.flatMap(\.replicas).map(\.endpoint)
-        if !successors.isEmpty, successors.isDisjoint(with: listed) { return Set(informed.keys) }
+        let predecessors = reports.values.map(\.report).filter { $0.flags.contains("failover_in_progress") }.compactMap(\.monitored)
         let able = informed.filter { _, report in
-            report.replicas.contains { successors.contains($0.endpoint) && $0.isAnswering && $0.isIdentified && $0.mayBePromoted }
+            let favourites = Self.favourites(of: report)
+            return favourites.isDisjoint(with: predecessors) && favourites.isSubset(of: successors ?? favourites)
         }
         return Set(able.keys)
+    }
+
+    /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.
+    ///
+    /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
+    private static func favourites(of report: SentinelReport) -> Set<Endpoint> {
+        let usable = report.replicas.filter { replica in
+            replica.isAnswering && replica.mayBePromoted && replica.linkDownMilliseconds / linkDownFactor <= report.downAfterMilliseconds ?? .max
+        }
+        let known = usable.filter(\.isIdentified)
+        let priority = known.map(\.priority).min()
+        let offset = known.filter { $0.priority == priority }.compactMap(\.offset).max()
+        // A replica that has not answered the sentinel yet may do so before the choice.
+        return Set(usable.filter { !$0.isIdentified || $0.priority == priority && ($0.offset ?? offset) == offset }.map(\.endpoint))
     }
 }

@@ -69,6 +69,8 @@ package struct ReplicaState: Sendable, Equatable {
     package var priority = 100
     /// Whether it has answered the sentinel's INFO, which a migration tool never does.
     package var isIdentified = true
+    /// For how long it has been without its master, in milliseconds; 0 if it is connected, or never was.
+    package var linkDownMilliseconds = 0
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
@@ -115,7 +117,8 @@ extension SentinelReport {
                 ReplicaState(
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
                     offset: fields["slave-repl-offset"].flatMap(UInt64.init), mayBePromoted: fields["slave-priority"] != "0",
-                    priority: fields["slave-priority"].flatMap(Int.init) ?? 100, isIdentified: fields["runid"] != ""))
+                    priority: fields["slave-priority"].flatMap(Int.init) ?? 100, isIdentified: fields["runid"] != "",
+                    linkDownMilliseconds: fields["master-link-down-time"].flatMap(Int.init).map { max(0, $0) } ?? 0))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }

@@ -401,7 +401,7 @@ final class ClusterWatch: PoolWatch {
     }
 
     /// Returns a hash tag of a slot that stays with `node`; nil if it has none.
-    private func markerTag(of node: Node, former: String?) -> String? {
+    func markerTag(of node: Node, former: String?) -> String? {
         func fits(_ tag: String) -> Bool {
             let bytes = Array(tag.utf8)
             let slot = HashSlot.of(bytes.span)

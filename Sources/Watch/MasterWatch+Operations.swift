@@ -19,22 +19,27 @@ extension MasterWatch {
             )
         }
         failovers.noteTrouble("an operator asks for a failover", master: master.endpoint.description)
+        let change = changeMaster(master.endpoint)
         let planned = PlannedFailover(context.loop, from: master) { [weak self] outcome in
             // After a switch the hold ends with the adoption, when the route leads to the new master.
-            if let self, case .failed = outcome { expectFailover(false) }
+            if case .failed = outcome {
+                change.end(successor: nil)
+                self?.expectFailover(false)
+            }
             done(outcome)
         }
         self.planned = planned
-        guard context.settings.failover.earlyHoldMilliseconds > 0 else { return askSentinel(for: planned) }
+        let askSentinel = { [weak planned] in change.request(successors: nil) { planned?.answered(refusal: $0) } }
+        guard context.settings.failover.earlyHoldMilliseconds > 0 else { return askSentinel() }
         expectFailover(true)
-        planned.catchUp = CatchUp(self, master: master.endpoint) { [unowned self, unowned planned] outcome in
+        planned.catchUp = CatchUp(self, for: change) { [unowned self, unowned planned] outcome in
             switch outcome {
-            case .complete: askSentinel(for: planned)
+            case .complete: askSentinel()
             case .late(let replica): planned.found(late: replica)
             case .unknown where isForced:
                 context.log.warning(
                     "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(name)"])
-                askSentinel(for: planned)
+                askSentinel()
             case .unknown: planned.foundNoOffset()
             }
         }
@@ -44,11 +49,6 @@ extension MasterWatch {
         let limit = context.settings.failover.earlyHoldMilliseconds
         guard isExpected, limit > 0 else { return apply(policy.handoverEnded(.aborted)) }
         apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
-    }
-
-    private func askSentinel(for planned: PlannedFailover) {
-        planned.catchUp?.awaitPromotion()
-        sentinels.failOver(self) { planned.answered(refusal: $0) }
     }
 
     /// Pauses or resumes all commands for an operator.

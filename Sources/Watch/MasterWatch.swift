@@ -45,6 +45,10 @@ final class MasterWatch: PoolWatch {
     var recorder: FailoverRecorder? { failovers }
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
     var planned: PlannedFailover?
+    private var change: MasterChange?
+    /// When a majority has last named the adopted master, and the master before it; in monotonic milliseconds.
+    private var backedAt = Int.min
+    private(set) var predecessorBackedAt = Int.min
     var noticing = NoticingTime()
     private(set) var sightings = MasterSightings()
     private(set) var prospects = PromotionProspects()
@@ -107,6 +111,7 @@ final class MasterWatch: PoolWatch {
 
     func stop() {
         planned?.watchEnded()
+        change.take()?.end(successor: nil)
         context.replication.follow(nil)
         tick = nil
         inheritance = nil
@@ -140,6 +145,7 @@ final class MasterWatch: PoolWatch {
         case .isGivenUp:
             apply(policy.promotionAborted(by: sentinel, now: now))
             planned?.aborted()
+            change.take()?.end(successor: nil)
         case nil: break
         }
     }
@@ -171,7 +177,7 @@ final class MasterWatch: PoolWatch {
             !agreement.knows(spelling) && (agreement.knows(other) || context.isName(spelling, of: other))
         }
         prospects.forget(before: askedAt - agreement.freshnessMilliseconds)
-        prospects.reported(report, by: sentinel, askedAt: askedAt)
+        prospects.reported(report, by: sentinel, askedAt: askedAt, isOutsider: isOutsider)
         let named = report.replicas.map(\.endpoint)
         follow(agreement.sentinelReported(sentinel, report.claim, replicas: named, askedAt: askedAt, isOutsider: isOutsider, now: now))
         // Only a sentinel that names the adopted master knows its replicas. Those that it alone names don't count.
@@ -314,6 +320,14 @@ final class MasterWatch: PoolWatch {
         apply(policy.masterDoubted(reason))
     }
 
+    /// Returns the change of `master` that is under way, or begins one.
+    func changeMaster(_ master: Endpoint) -> MasterChange {
+        if let change, !change.isOver, change.master == master { return change }
+        let next = MasterChange(self, from: master)
+        exchange(&change, with: next)?.end(successor: nil)
+        return next
+    }
+
     // MARK: Decisions
 
     /// Carries out what the agreement has decided, and then what follows from it for the clients' commands.
@@ -342,7 +356,9 @@ final class MasterWatch: PoolWatch {
             case .contradicted(let sentinel, let claim): noteContradiction(sentinel, claim)
             }
         }
-        apply(policy.agreementChanged(decisions, agreement.backing(now: now), now: now))
+        let backing = agreement.backing(now: now)
+        backedAt = backing.confirmedAt ?? backedAt
+        apply(policy.agreementChanged(decisions, backing, now: now))
     }
 
     private func adopt(_ claim: MasterClaim) {
@@ -356,6 +372,8 @@ final class MasterWatch: PoolWatch {
         if let old, old.endpoint != claim.endpoint {
             failovers.noteTrouble("decided for \(claim), which says that it is a master", master: old.endpoint.description)
             failovers.switched(to: claim.endpoint.description)
+            predecessorBackedAt = backedAt
+            change.take()?.end(successor: claim.endpoint)
             planned?.adopted(claim)
             planned = nil
             hasFormerReplicas = true

@@ -43,6 +43,7 @@ package final class WatchContext {
     lazy var observers = ServerObservers(self)
     /// For a Redis Cluster, those of all its masters.
     package internal(set) var losses = WriteLosses()
+    var lastRescue: RescueOutcome?
     unowned let events: any WatchEvents
     private let lookups: NameLookups
     /// The group of settings for connections to the pool's servers: `redis` or `pools.NAME`.

@@ -251,6 +251,19 @@ package final class WatchedPools {
         return watchers
     }
 
+    /// Lets the masters of `pool` come back with older data, or ends that; see ``RestorePermit``. `done` gets what has failed.
+    package func allowRestore(_ isAllowed: Bool, of pool: WatchedPool, _ done: @escaping ([String]) -> Void) {
+        let shards = pool.watch.shards.map(\.pool)
+        guard !shards.isEmpty else { return done(["there is no master at the moment"]) }
+        var problems: [String?] = []
+        for shard in shards {
+            RestorePermit.set(isAllowed, at: all[shard].context) { problem in
+                problems.append(problem)
+                if problems.count == shards.count { done(problems.compactMap(\.self)) }
+            }
+        }
+    }
+
     /// Returns how writes are confirmed at the master of `pool`, or at each of its cluster.
     package func writeFacts(of pool: WatchedPool) -> [WriteFacts] {
         let shards = pool.watch.cluster?.shards.compactMap(\.pool) ?? [pool.context.pool]

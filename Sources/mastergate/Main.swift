@@ -66,7 +66,7 @@ struct Mastergate: ParsableCommand {
             RunCommand.self, DemoCommand.self, CheckConfigCommand.self, DoctorCommand.self, ConvertConfigCommand.self, ReferenceCommand.self,
             HealthCommand.self,
             StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self, ResumeCommand.self,
-            RulesCommand.self, MigrateCommand.self,
+            AllowRestoreCommand.self, RulesCommand.self, MigrateCommand.self,
         ],
         defaultSubcommand: RunCommand.self)
 

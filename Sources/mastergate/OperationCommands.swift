@@ -58,11 +58,13 @@ struct OperationOptions: ParsableArguments {
         String?
 
     /// Sends the command and prints the response. Exits with an error if the command was refused.
-    func give(_ command: String, isForced: Bool = false) throws {
-        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, isForced ? "force=true" : nil].compactMap(\.self)
+    ///
+    /// - Parameter path: on the admin port, if it differs from the command.
+    func give(_ command: String, at path: String? = nil, parameter: String? = nil) throws {
+        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, parameter].compactMap(\.self)
         let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
         // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
-        let answer = try admin.ask("PUT", "/\(command)\(query)", timeoutMilliseconds: 40_000)
+        let answer = try admin.ask("PUT", "/\(path ?? command)\(query)", timeoutMilliseconds: 40_000)
         if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
         StandardStreams.writeError("\(command): \(answer.text)")
         throw ExitCode.failure
@@ -83,7 +85,20 @@ struct FailoverCommand: ParsableCommand {
         discussion: "Asks a running Mastergate by its admin port, and says which server is the master then.")
     @OptionGroup var options: OperationOptions
     @Flag(help: "Move the master even if a finding says that commands or replication will fail afterwards") var force = false
-    func run() throws { try options.give("failover", isForced: force) }
+    func run() throws { try options.give("failover", parameter: force ? "force=true" : nil) }
+}
+
+/// `mastergate allow-restore`: keeps every instance from undoing the restoration of a backup.
+struct AllowRestoreCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "allow-restore", abstract: "Let the master come back with older data, to restore a backup.",
+        discussion: """
+            With confirmed writes or failover.empty_master: replace, a master that lacks writes is replaced by a replica. Run this at \
+            one instance before you stop the master. It holds for all instances, for an hour or until the replicas have copied the backup.
+            """)
+    @OptionGroup var options: OperationOptions
+    @Flag(help: "End the permission") var revoke = false
+    func run() throws { try options.give("allow-restore", at: "allow_restore", parameter: revoke ? "state=off" : nil) }
 }
 
 /// `mastergate pause`: holds commands back.

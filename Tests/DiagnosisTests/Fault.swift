@@ -79,6 +79,16 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.writesUnprotected, .warning, "start a replica", settings: confirming + "\nwrites.without_replica: accept") {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [], concerns: [])]
         },
+        Fault(.writesStalled, .critical, "if you have taken it out", settings: confirming) {
+            let laggard = WriteFacts.Laggard("replica1:6379", callsItselfMaster: true)
+            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [laggard.address], concerns: [], laggards: [laggard])]
+        },
+        Fault(.staleMaster, .notice, "`mastergate allow-restore`") {
+            $0.pool.rescue = RescueOutcome(master: "replica1:6379", obstacle: nil, atMilliseconds: 0)
+        },
+        Fault(.staleMaster, .notice, "was not replaced: no time") {
+            $0.pool.rescue = RescueOutcome(master: "master:6379", obstacle: "no time", atMilliseconds: 0)
+        },
         Fault(.confirmationLimited, .notice, "its cure", settings: confirming) {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", cure: "its cure")])]
         },

@@ -1,12 +1,16 @@
 """A master that lacks confirmed writes is not served while another server has them."""
 
+import json
 import os
+import shutil
+import subprocess
 import time
 
 from clients import RESP2
 from groups import Group, await_in_step, concerns
 from matrix import expect, expect_equal, needs_version, promise
-from processes import eventually, wait_until
+from processes import HOST, PATIENCE, eventually, wait_until
+from selection import thorough, version_dependent
 from stages import RESCUE
 from topologies import OneServer
 
@@ -24,25 +28,93 @@ def restart(master, *configuration, sync_delay=600):
 
 def count_past_a_snapshot(group, client):
     """The snapshot has 1, and 2 is acknowledged."""
+    needs_version(7, 0, feature="an offset in the master's dump")
     client.must("INCR", "count")
     group.master.direct.must("SAVE")
     client.must("INCR", "count")
 
 
-@promise(RESCUE, [RESP2], where=once, start=["old snapshot", "endless loading", "append-only file"])
+def findings(gate):
+    return {finding["id"]: finding for finding in json.loads(gate.admin("GET", "/status"))["findings"]}
+
+
+def allow_restore(cell, gate, *flags):
+    command = [cell.scene.program, "allow-restore", "--admin", f"{HOST}:{gate.admin_port}", *flags]
+    subprocess.run(command, capture_output=True, timeout=PATIENCE, check=True)
+
+
+@promise(RESCUE, [RESP2], where=once, start=["old snapshot", "slow loading"])
 def test_restarted_master_is_replaced_once(cell, start):
-    with Group(cell, append_only=start == "append-only file") as group:
+    with Group(cell) as group:
         gates = [group.gate({"threads": threads}) for threads in (1, 2)]
         clients = [cell.connect(gate) for gate in gates]
         clients[1].pipeline(*[["SET", number, os.urandom(1000).hex()] for number in range(2000)])
         count_past_a_snapshot(group, clients[0])
         clients[1].must("INCR", "count")
-        restart(group.master, *(["key-load-delay 100000", "loading-process-events-interval-bytes 1024"] if start == "endless loading" else []))
+        restart(group.master, *(["key-load-delay 500", "loading-process-events-interval-bytes 1024"] if start == "slow loading" else []))
         wait_until(lambda: any("is being replaced" in gate.log() for gate in gates), "Mastergate has noticed")
         expect_equal([client.call("GET", "count") for client in clients], ["3", "3"], "the reads")
         expect_equal([client.call("INCR", "count") for client in clients], [4, 5], "the writes")
         expect_equal(group.epoch(), 1, "the number of failovers")
         expect(not any("were lost" in gate.log() for gate in gates), "a loss is reported")
+        cures = [findings(gate).get("stale-master", {}).get("cure", "") for gate in gates]
+        expect(any("allow-restore" in cure for cure in cures), f"the cures: {cures}")
+
+
+@promise(RESCUE, [RESP2], where=once)
+@thorough
+@version_dependent
+def test_master_with_an_append_only_file_is_replaced_only_if_that_lacks_writes(cell):
+    needs_version(7, 0, feature="markers")
+    with Group(cell, append_only=True) as group:
+        gate = group.gate()
+        client = cell.connect(gate)
+        client.must("SELECT", 3)
+        client.must("INCR", "count")
+        restart(group.master, sync_delay=1)
+        expect_equal([client.call("INCR", "count"), group.epoch()], [2, 0], "the count, and the number of failovers")
+        await_in_step(gate, group.replicas)
+        (log,) = group.master.folder.glob("appendonlydir/*.incr.aof")
+        size = log.stat().st_size
+        client.must("INCR", "count")
+        group.master.kill()
+        os.truncate(log, size)
+        restart(group.master)
+        expect_equal([client.call("INCR", "count"), group.epoch()], [4, 1], "the count, and the number of failovers")
+
+
+@promise(RESCUE, [RESP2], where=once, permit=["given", "revoked"])
+@thorough
+def test_one_instance_allows_a_restore_for_all(cell, permit):
+    with Group(cell) as group:
+        told, other = (group.gate({"threads": threads}) for threads in (1, 2))
+        client = cell.connect(other)
+        count_past_a_snapshot(group, client)
+        backup = shutil.copy(group.master.folder / "dump.rdb", group.master.folder / "backup")
+        allow_restore(cell, told)
+        if permit == "revoked":
+            allow_restore(cell, told, "--revoke")
+        # The replicas have the permit when they have this write.
+        client.must("INCR", "count")
+        group.master.direct.must("SAVE")
+        shutil.copy(backup, group.master.folder / "dump.rdb")
+        restart(group.master, sync_delay=1)
+        expected = [2, 0] if permit == "given" else [4, 1]
+        expect_equal([client.call("INCR", "count"), group.epoch()], expected, "the count, and the number of failovers")
+
+
+@promise(RESCUE, [RESP2], where=once)
+@thorough
+def test_writes_that_stand_still_for_a_detached_replica_are_a_finding(cell):
+    with Group(cell) as group:
+        gate, detached = group.gate(), group.replicas[1]
+        detached.direct.must("REPLICAOF", "NO", "ONE")
+        finding = eventually(lambda: findings(gate).get("writes-stalled"))
+        expect_equal([finding["server"], finding["severity"]], [detached.address, "critical"], "the finding")
+        expect("stop its process" in finding["cure"], f"the cure: {finding['cure']}")
+        detached.kill()
+        expect(eventually(lambda: "writes-stalled" not in findings(gate)), "the finding stays")
+        expect_equal(cell.connect(gate).call("INCR", "count"), 1, "INCR")
 
 
 @promise(RESCUE, [RESP2], where=once)
@@ -102,7 +174,6 @@ def test_replicas_keep_their_data_during_a_rescue_which_leaves_nothing_behind(ce
 
 @promise(RESCUE, [RESP2], where=once, cause=["serve is set", "no replica is left", "sentinels refuse"])
 def test_stale_master_is_served_and_reported_if_it_is_not_replaced(cell, cause):
-    needs_version(7, 0, feature="an offset in the master's dump")
     with Group(cell) as group:
         gate = group.gate({"failover.empty_master": "serve"} if cause == "serve is set" else {})
         client = cell.connect(gate)

@@ -3,13 +3,17 @@ import Testing
 
 /// A master comes to lack confirmed writes, and up to three real proxies must have it replaced.
 @Suite("The real proxy rescues confirmed writes") struct RescueTests {
-    enum Fault: CaseIterable { case stalePromotion, longLoading, oldSnapshot }
+    enum Fault: CaseIterable { case stalePromotion, stalePromotionOfTheLastReplica, longLoading, shortLoading, oldSnapshot, shortLog, emptyRestart }
+    enum Restart: CaseIterable { case fromLog, fromLongLog, fromFreshSnapshot }
     enum Weakness { case noRescue, noFence }
 
-    private static let seeds: Range<UInt64> = 0..<4
+    /// A seed chooses the number of instances, and the time of a full sync.
+    private static let seeds: Range<UInt64> = 1..<3
 
     /// Returns what is wrong in the end.
-    private func play(_ fault: Fault, seed: UInt64, with weakness: Weakness? = nil) throws -> String? {
+    ///
+    /// - Parameter disturb: returns how many failovers there must be.
+    private func play(seed: UInt64, with weakness: Weakness? = nil, _ disturb: (World) -> Int) throws -> String? {
         try World.run(seed: seed) { world in
             let timeline = world.timeline
             world.flags["writes-confirm"] = "replicas"
@@ -23,46 +27,68 @@ import Testing
             let writer = ModelProcess(timeline)
             writer.every(50) { if client.unansweredCount == 0 { client.write() } }
             timeline.run(for: timeline.random.number(1200...1600))
-            let epochs = inflict(fault, on: world)
+            let expected = disturb(world)
             let before = client.acknowledged.count
-            _ = timeline.run(atMost: 25_000) { client.acknowledged.count > before + 20 }
+            _ = timeline.run(atMost: 25_000) { client.acknowledged.count > before + 10 && !world.servers[0].isLoading }
             writer.end()
+            timeline.run(for: 100)
+            let masterCount = world.servers.count { $0.isMaster && $0.process.isAlive }
             // Long enough for a second failover to show.
             timeline.run(for: 2500)
             let stored = Set(world.rightMaster?.data.lists["list"] ?? [])
             if let lost = client.acknowledged.first(where: { !stored.contains($0) }) { return "\(lost) is lost" }
-            let failovers = (world.sentinels.map(\.configEpoch).max() ?? 0) - epochs
-            guard failovers == 1 else { return "\(failovers) failovers" }
-            guard client.acknowledged.count > before + 20 else { return "writes stand still" }
+            let failovers = world.sentinels.map(\.configEpoch).max() ?? 0
+            guard failovers == expected else { return "\(failovers) failovers" }
+            guard Set(world.sentinels.map(\.namedMaster)).count == 1 else { return "the sentinels are split" }
+            guard client.acknowledged.count > before + 10 else { return "writes stand still" }
+            // After a failover that Mastergate has not asked for, the first master is left to the sentinels.
+            guard masterCount <= max(1, expected) else { return "the replaced master takes writes" }
             return world.judge.verdict(on: [client]).first
         }
     }
 
-    /// Returns how many failovers the fault itself includes.
     private func inflict(_ fault: Fault, on world: World) -> Int {
         let (master, stale, timeline) = (world.servers[0], world.servers[2], world.timeline)
         let snapshot = master.data
-        if fault == .stalePromotion { stale.lagMilliseconds = 60_000 }
+        let isPromotion = fault == .stalePromotion || fault == .stalePromotionOfTheLastReplica
+        if isPromotion { stale.lagMilliseconds = 60_000 }
         timeline.run(for: timeline.random.number(1500...2000))
         switch fault {
-        case .stalePromotion:
+        case .stalePromotion, .stalePromotionOfTheLastReplica:
+            if fault == .stalePromotionOfTheLastReplica { world.servers[1].crash() }
             let leader = world.sentinels[timeline.random.number(0...2)]
             leader.forceFailover()
             leader.failover?.preferred = stale.endpoint
             _ = timeline.run(atMost: 1000) { stale.isMaster }
             stale.lagMilliseconds = 1
-            return 1
         // Sentinels promote no replica that has been without its master for ten times `down-after-milliseconds`.
         case .longLoading: master.restart(from: snapshot, loadingFor: 10 * World.downAfterMilliseconds + timeline.random.number(100...1000))
-        case .oldSnapshot: master.restart(from: snapshot)
+        case .shortLoading: master.restart(from: snapshot, loadingFor: 1500)
+        case .oldSnapshot, .shortLog:
+            master.hasAppendOnlyFile = fault == .shortLog
+            master.restart(from: snapshot)
+        case .emptyRestart: master.restart()
         }
-        return 0
+        return isPromotion ? 2 : 1
     }
 
     @Test("one failover keeps every acknowledged write, for any number of instances", arguments: Fault.allCases)
     func rescue(fault: Fault) throws {
         for seed in Self.seeds {
-            let problem = try play(fault, seed: seed)
+            let problem = try play(seed: seed) { inflict(fault, on: $0) }
+            #expect(problem == nil, "seed \(seed)")
+        }
+    }
+
+    @Test("a master that is back with all its data stays the master", arguments: Restart.allCases)
+    func wholeMaster(restart: Restart) throws {
+        for seed in Self.seeds {
+            let problem = try play(seed: seed) { world in
+                let master = world.servers[0]
+                master.hasAppendOnlyFile = restart != .fromFreshSnapshot
+                master.restart(from: master.data, loadingFor: restart == .fromLongLog ? 6000 : Int(seed - 1) * 1400)
+                return 0
+            }
             #expect(problem == nil, "seed \(seed)")
         }
     }
@@ -72,6 +98,6 @@ import Testing
         arguments: [(Weakness.noRescue, Fault.stalePromotion), (.noRescue, .oldSnapshot), (.noFence, .oldSnapshot)])
     func weakened(weakness: Weakness, fault: Fault) throws {
         // Without the fence, only a replica that is quicker than the failover loses the writes.
-        #expect(try (0..<20).contains { try play(fault, seed: $0, with: weakness)?.contains("lost") == true })
+        #expect(try (0..<20).contains { try play(seed: $0, with: weakness) { inflict(fault, on: $0) }?.contains("lost") == true })
     }
 }

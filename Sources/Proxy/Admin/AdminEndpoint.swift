@@ -125,7 +125,7 @@ final class AdminEndpoint {
         case "/try":
             let port = control.settings.http.effectiveAddresses.lazy.compactMap { $0.endpoint.unixPath == nil ? Int($0.endpoint.port) : nil }.first
             done(document { TryPage.html(nonce: $0, port: port) })
-        case "/failover", "/pause", "/resume", "/reload", "/drain", "/upgrade", "/log_level", "/faults":
+        case "/failover", "/pause", "/resume", "/reload", "/drain", "/upgrade", "/log_level", "/faults", "/allow_restore":
             done(AdminPage(status: 405, text: "this is a command: use PUT\n"))
         default: done(AdminPage(status: 404, text: "no such page; there are / /try /livez /readyz /healthz /status /metrics /openapi.json\n"))
         }
@@ -228,16 +228,41 @@ final class AdminEndpoint {
         case "/failover": failOver(poolName, isForced: Self.value("force", in: query) == "true", done)
         case "/pause": pause(poolName, done)
         case "/resume": resume(poolName, done)
+        case "/allow_restore": allowRestore(poolName, state: Self.value("state", in: query) ?? "on", done)
         default:
-            done(AdminPage(status: 404, text: "no such command; there are /failover /pause /resume /reload /drain /upgrade /log_level /faults\n"))
+            let commands = "/failover /pause /resume /reload /drain /upgrade /log_level /faults /allow_restore"
+            done(AdminPage(status: 404, text: "no such command; there are \(commands)\n"))
+        }
+    }
+
+    /// Returns the pool `name`, or the only one with servers.
+    private func pool(named name: String?) -> WatchedPool? {
+        let candidates = control.pools.current.filter { name == nil ? $0.settings.routes.isEmpty : $0.name == name }
+        return candidates.count == 1 ? candidates.first : nil
+    }
+
+    private func allowRestore(_ name: String?, state: String, _ done: @escaping (AdminPage) -> Void) {
+        guard state == "on" || state == "off" else { return done(AdminPage(status: 400, text: "state= must be on or off\n")) }
+        guard let pool = pool(named: name) else { return done(noSuchPool(name == nil ? "no master is named" : "no such master")) }
+        guard pool.settings.source == .sentinels || pool.watch.cluster != nil else {
+            let cause = "only a pool with sentinels or a cluster has its master replaced, so only such a pool needs this"
+            return done(AdminPage(conflict: "\(pool.name): \(cause)"))
+        }
+        let isAllowed = state == "on"
+        let success =
+            isAllowed
+            ? "for an hour, every instance serves a master that comes back with older data; `mastergate allow-restore --revoke` ends that"
+            : "a master that comes back with older data can be replaced again"
+        control.pools.allowRestore(isAllowed, of: pool) { problems in
+            let cure = isAllowed ? ["in its place, set `failover.empty_master: serve` at every instance"] : []
+            guard problems.isEmpty else { return done(AdminPage(conflict: "\(pool.name): " + (problems + cure).joined(separator: "; "))) }
+            pool.context.log.notice("\(success)", metadata: ["master": "\(pool.name)"])
+            done(AdminPage(status: 200, text: "\(pool.name): \(success)\n"))
         }
     }
 
     private func failOver(_ name: String?, isForced: Bool, _ done: @escaping (AdminPage) -> Void) {
-        let candidates = control.pools.current.filter { name == nil ? $0.settings.routes.isEmpty : $0.name == name }
-        guard let pool = candidates.first, candidates.count == 1 else {
-            return done(noSuchPool(name == nil ? "no master is named" : "no such master"))
-        }
+        guard let pool = pool(named: name) else { return done(noSuchPool(name == nil ? "no master is named" : "no such master")) }
         control.planFailover(pool, isForced: isForced) { outcome in
             switch outcome {
             case .switched(let old, let new, let milliseconds):

@@ -64,7 +64,8 @@ public final class MarkerCollector {
     /// Returns nil if it must wait. The proxy's own user needs the fewest links, but may lack the rights, so it takes turns with the maker.
     private func destination(of orphan: Orphan) -> Destination? {
         let server = orphan.placed.server
-        guard server.hasRoute, orphan.dueAt <= now else { return nil }
+        // While a restarted master has no replica, another instance would take a missing marker for lost writes.
+        guard server.hasRoute, !server.confirmation.holdsWrites, orphan.dueAt <= now else { return nil }
         let identity = server.access.mayServeOwnUser && orphan.failureCount.isMultiple(of: 2) ? 0 : orphan.placed.maker
         return Destination(pool: server.index, state: SessionState(identity: identity, database: orphan.placed.marker.database))
     }

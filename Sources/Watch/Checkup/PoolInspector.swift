@@ -1,4 +1,5 @@
 import Diagnosis
+import EventLoop
 import Forwarding
 import Observability
 import Sentinel
@@ -6,6 +7,9 @@ import Settings
 
 /// Reads the state of pools from their watches and checkups, without asking a server.
 package struct PoolInspector {
+    /// How long a rescue stays a finding.
+    private static let rescueMemoryMilliseconds = 3_600_000
+
     private let pools: WatchedPools
     private let moves: [MoveWatch]
 
@@ -24,6 +28,9 @@ package struct PoolInspector {
         evidence.otherMasterNames = pool.sentinels?.names(inPlaceOf: pool.settings.masterName)
         evidence.moveProblem = moveProblem(of: pool)
         evidence.writes = pools.writeFacts(of: pool)
+        if let rescue = pool.context.lastRescue, MonotonicClock.wallMilliseconds() - rescue.atMilliseconds < Self.rescueMemoryMilliseconds {
+            evidence.rescue = rescue
+        }
         evidence.answersUnknown = answersUnknown(pool)
         let listen = pool.context.settings.listen
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty

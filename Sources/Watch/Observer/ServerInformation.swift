@@ -59,6 +59,9 @@ struct ServerInformation {
     /// Clients may have written since.
     var hasStartedEmpty: Bool { !hasKeys || self["rdb_last_load_keys_loaded:"] == "0" && self["aof_enabled:"] == "0" && sample.former == nil }
 
+    /// Whether the data have not changed since they were loaded.
+    var isUntouched: Bool { self["rdb_changes_since_last_save:"] == "0" && self["rdb_saves:"] == "0" }
+
     var sample: ReplicationHistory.Sample {
         var sample = ReplicationHistory.Sample()
         (sample.id, sample.offset) = (self["master_replid:"] ?? "", UInt64(clamping: number("master_repl_offset:") ?? 0))

@@ -2,11 +2,14 @@ import Bytes
 import Durability
 import EventLoop
 import Logs
+import Observability
 
 /// Keeps the ``ReplicasInStep`` of one master, and gathers the evidence by which replicas count or are dropped.
 final class ReplicaRoster {
     private unowned let context: WatchContext
     private(set) var inStep = ReplicasInStep()
+    /// The replicas for which writes stood still at the end of the last round.
+    private(set) var laggards: [WriteFacts.Laggard] = []
     let census: FollowerCensus
     /// Ask silent replicas whether they have been promoted.
     private var probes: [Endpoint: ServerInterest] = [:]
@@ -29,6 +32,7 @@ final class ReplicaRoster {
     }
 
     func closeProbes() {
+        laggards = []
         for probe in exchange(&probes, with: [:]).values { probe.cancel() }
         census.closeProbes()
     }
@@ -42,6 +46,11 @@ final class ReplicaRoster {
         }
         inStep.roundEnded(round, now: now)
         dropSilent(arbiter, limit: limit)
+        laggards = inStep.laggards(now: now).map { WriteFacts.Laggard("\($0)", callsItselfMaster: callsItselfMaster($0)) }
+    }
+
+    private func callsItselfMaster(_ replica: Endpoint) -> Bool {
+        probes[replica]?.record?.role?.isMaster == true && probes[replica]?.observer.failure?.kind != .refused
     }
 
     private func dropSilent(_ arbiter: any FailoverArbiter, limit: Int) {
@@ -56,7 +65,7 @@ final class ReplicaRoster {
         let dropped = inStep.dropSilent(now: now, limit: limit) { replica, since in
             if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, backing: .reached) }
             let backing = arbiter.backing(ofMasterAt: context, since: since, against: replica)
-            return ReplicasInStep.Evidence(callsItselfMaster: probes[replica]?.record?.role?.isMaster == true, backing: backing)
+            return ReplicasInStep.Evidence(callsItselfMaster: callsItselfMaster(replica), backing: backing)
         }
         for replica in dropped where logPace.takes(now: now) {
             context.log.warning(

@@ -89,7 +89,7 @@ package final class ReplicationWatch {
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.roster.inStep.members.map { "\($0)" }.sorted() : [],
             concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
-            hasSuccessor: rounds.roster.hasSuccessor)
+            hasSuccessor: rounds.roster.hasSuccessor, laggards: isIdentified && rounds.isMaster ? rounds.roster.laggards : [])
     }
 
     // MARK: The route
@@ -364,11 +364,10 @@ package final class ReplicationWatch {
         // Without confirmed writes, every failover may lose some, and only a restart is worth another.
         let isSuspect = confirms ? id != process?.id || wasReplica : hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
         if isSuspect, !concerns.isBlind, let master {
-            let report = MasterRescue.Master(sample, isLoading: survey.isLoading, hasReplica: survey.replication?.replicas.isEmpty == false)
             let applicant = MasterAdmission.Applicant(
-                endpoint: master, address: place.address, report: report, uptimeSeconds: survey.number("uptime_in_seconds:"),
+                endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
                 formerReplicas: hasRestarted ? rounds.roster.inStep.members : [])
-            guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: admission.pauseMilliseconds) }
+            guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
         guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
         if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }

@@ -7,7 +7,9 @@ extension WriteConcern {
     private static let rightsCure = "grant the rights that `mastergate doctor --acl` prints"
     private static let addressCure = "if that is a replica, correct its replica-announce-ip and replica-announce-port, or set redis.address_map"
 
-    static let oldServer = WriteConcern("writes in flight end as -UNKNOWN before Redis 7", cure: "upgrade to Redis 7 or later, or to Valkey")
+    static let oldServer = WriteConcern(
+        "writes in flight end as -UNKNOWN before Redis 7, and a restart from an older snapshot is not undone",
+        cure: "upgrade to Redis 7 or later, or to Valkey")
     static let noReplica = WriteConcern("no replica is in sync", cure: "start a replica")
     static let singleReplica = WriteConcern(
         "only one replica is in sync", cure: "add a second replica, so that one is left to confirm writes after a failover")

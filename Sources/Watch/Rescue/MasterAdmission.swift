@@ -2,6 +2,7 @@ import Bytes
 import Durability
 import EventLoop
 import Forwarding
+import Observability
 
 /// Withholds its clearance until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
 ///
@@ -11,19 +12,22 @@ final class MasterAdmission {
     struct Applicant {
         let endpoint: Endpoint
         let address: SocketAddress
-        let report: MasterRescue.Master
-        let uptimeSeconds: Int?
+        let survey: ServerInformation
+        let sample: ReplicationHistory.Sample
+        /// When the survey came, in monotonic milliseconds.
+        let at: Int
         /// The replicas that were in step before it restarted. Sentinels do not list those with `replica-announced no`.
         let formerReplicas: [Endpoint]
     }
 
     /// With confirmed writes, a rescue may outlast `failover.hold`: an error is better than a loss. A failed election takes 10 s.
     private static let limitMillisecondsMin = 20_000
-    private static let urgentMilliseconds = 50
-    /// How long a better successor may take to answer after the first.
-    private static let searchMilliseconds = 500
-    /// How long a failover that has begun may take to show.
-    private static let requestPauseMilliseconds = 1000
+    /// The limit while no sentinel answers.
+    private static let lonelyLimitMilliseconds = 3000
+    /// The time until a master that was not admitted is asked again. The replicas may copy it as soon as it has loaded.
+    static let pauseMilliseconds = 20
+    /// How old the master's report may be for an action. This process may have stood still since.
+    private static let trustMilliseconds = 1000
 
     private unowned let context: WatchContext
     weak var replacer: (any MasterReplacer)?
@@ -32,13 +36,11 @@ final class MasterAdmission {
     private var isStarting = true
     private var search: OrphanSearch?
     private var applicant: Applicant?
-    private var servers: [Endpoint: ServerInterest] = [:]
-    private var fences: [SocketAddress: SyncFence] = [:]
+    /// What the applicant has told besides its survey.
+    private var testimony: DataInquiry.Testimony?
+    private var attempt: RescueAttempt?
     /// Looks for the process that was served, while the watch's own connection is lost.
     private var witness: ServerInterest?
-    private var nextRequestAt = 0
-    /// When the first server with the writes was found.
-    private var foundAt: Int?
     /// The term in which the master has last shown its data; nil while another process may answer, or a rescue is under way.
     private var admittedTerm: Int? = 0 { didSet { context.routes.update() } }
 
@@ -48,10 +50,6 @@ final class MasterAdmission {
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
 
     var isOn: Bool { replacer != nil && context.settings.redis.writes.replacesEmptyMaster }
-    /// The time until a master that was not admitted is asked again.
-    var pauseMilliseconds: Int {
-        rescue.holders.isEmpty && search == nil ? context.settings.redis.probeIntervalMilliseconds : Self.urgentMilliseconds
-    }
 
     /// Without confirmed writes, a new master is served while it is being examined.
     var clearance: RoutePublisher.Access.Clearance {
@@ -61,9 +59,7 @@ final class MasterAdmission {
 
     private func admit() { admittedTerm = context.routes.term }
 
-    func streamAdvanced(to offset: UInt64, of streamID: String?) {
-        if let streamID { rescue.streamAdvanced(to: offset, of: streamID, isReplicated: confirms, now: now) }
-    }
+    func streamAdvanced(to offset: UInt64, of streamID: String?) { if let streamID { rescue.streamAdvanced(to: offset, of: streamID, now: now) } }
 
     func forgetStream() {
         rescue = MasterRescue()
@@ -95,24 +91,29 @@ final class MasterAdmission {
 
     /// Returns whether the master may be served. Call ``open()`` then.
     func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
-        guard isOn else { return true }
-        let candidates = replacer?.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
+        guard isOn, let replacer else { return true }
+        let candidates = replacer.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
         let others = Set(candidates + master.formerReplicas)
-        if isSearching(for: master, among: others) { return false }
-        let limit = max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0)
-        switch rescue.masterReported(master.report, servers: others, limitMilliseconds: limit, now: now) {
+        let report = report(of: master, to: replacer)
+        let limit = replacer.canBeAsked ? max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0) : Self.lonelyLimitMilliseconds
+        let isSearching = isSearching(for: report, uptimeSeconds: master.survey.number("uptime_in_seconds:"), among: others)
+        switch isSearching ? .hold : rescue.masterReported(report, servers: others, limitMilliseconds: limit, now: now) {
         case .serve: return true
+        case .acceptBackup:
+            attempt.take()?.close()
+            context.log.notice(
+                "the master is served with older data, as `mastergate allow-restore` has allowed", metadata: ["master": "\(master.endpoint)"])
+            return true
         case .giveUp(let reason):
-            // Data without an offset may be whole.
-            let isCertain = master.report.sample.former != nil || master.report.sample.hasStartedEmpty == true
-            context.log.log(
-                level: isCertain ? .error : .warning, "the master is served \(isCertain ? "without its data" : "as it has restarted")",
-                metadata: ["master": "\(master.endpoint)", "reason": "\(reason)"])
+            attempt.take()?.close()
+            context.log.error("the master is served without its data", metadata: ["master": "\(master.endpoint)", "reason": "\(reason)"])
+            replacer.rescueEnded(RescueOutcome(master: "\(master.endpoint)", obstacle: reason, atMilliseconds: MonotonicClock.wallMilliseconds()))
             return true
         case .hold:
             applicant = master
             admittedTerm = nil
-            for server in others { ask(server) }
+            attempt = attempt ?? RescueAttempt(context)
+            attempt?.ask(others.union([master.endpoint]), isLoading: report.isLoading, of: replacer) { [unowned self] in observed($0, $1) }
             replace(master)
             return false
         }
@@ -120,74 +121,84 @@ final class MasterAdmission {
 
     /// Ends a rescue, and lets the clients go on.
     func open() {
+        if let stale = attempt?.stale?.master, stale != context.replication.master || context.replication.hasEnded {
+            replacer?.rescueEnded(RescueOutcome(master: "\(stale)", obstacle: nil, atMilliseconds: MonotonicClock.wallMilliseconds()))
+        }
         rescue.masterAccepted()
         routeClosed()
-        foundAt = nil
-        for server in exchange(&servers, with: [:]).values { server.cancel() }
-        for fence in exchange(&fences, with: [:]).values { fence.close() }
+        testimony = nil
+        attempt.take()?.close()
         admit()
     }
 
     /// Notes that the master shows no data, as a replica or a busy server. A script may have to be killed there, unless a rescue is under way.
     func masterWithheldData() { if !isOn || rescue.holders.isEmpty { admit() } }
 
+    private func report(of master: Applicant, to replacer: any MasterReplacer) -> LossProof.Master {
+        let survey = master.survey
+        let told = testimony?.information["run_id:"] == survey["run_id:"] ? testimony : nil
+        var report = LossProof.Master(master.sample)
+        report.isLoading = survey.isLoading
+        report.hasReplica = survey.replication?.replicas.isEmpty == false
+        report.hasAppendOnlyFile = survey.isLoading ? told?.hasAppendOnlyFile : survey.number("aof_enabled:") == 1
+        // The uptime is in whole seconds.
+        let startedAt = survey.number("uptime_in_seconds:").map { now - (min(max(0, $0), 1 << 32) + 1) * 1000 } ?? .min
+        report.writableSince = survey.isUntouched ? nil : max(startedAt, replacer.predecessorBackedAt)
+        report.loadingLimitMilliseconds = replacer.loadingLimitMilliseconds
+        report.markers = told?.markers
+        report.awaitsMarkers = confirms && told?.areMarkersPostponed != false
+        report.hasEvicted = told?.information.number("evicted_keys:") != 0
+        return report
+    }
+
     /// Returns whether the replicas are still being asked for the position that this instance lacks.
-    private func isSearching(for master: Applicant, among others: Set<Endpoint>) -> Bool {
-        if exchange(&isStarting, with: false), !rescue.hasPosition, let uptime = master.uptimeSeconds {
-            search = OrphanSearch(master.report, uptimeSeconds: uptime, servers: others, now: now)
+    private func isSearching(for master: LossProof.Master, uptimeSeconds: Int?, among others: Set<Endpoint>) -> Bool {
+        if exchange(&isStarting, with: false), !rescue.hasPosition, let uptimeSeconds {
+            search = OrphanSearch(master, uptimeSeconds: uptimeSeconds, servers: others, now: now)
         }
-        if search?.isOver(now: now) == false {
-            admittedTerm = nil
-            for server in others { ask(server) }
-            return true
-        }
-        if let orphan = search.take()?.best { streamAdvanced(to: orphan.offset, of: orphan.id) }
+        if search?.isOver(now: now) == false { return true }
+        if let orphan = search.take()?.best { rescue.orphanFound(orphan) }
         return false
     }
 
-    private func ask(_ server: Endpoint) {
-        servers[server] = servers[server] ?? context.observers.observe(server, .replication) { [unowned self] in observed(server, $0) }
-        servers[server]?.ask()
+    private func observed(_ server: Endpoint, _ event: DataInquiry.Event) {
+        guard server != context.replication.master else {
+            if case .answered(let told) = event { testimony = told }
+            return
+        }
+        let formerHolders = rescue.holders
+        let answer = answer(for: event)
+        switch answer {
+        case .told(let data): search?.serverReported(server, data.sample, linkDownSeconds: data.linkDownSeconds)
+        case .allowsRestore, .unfit: search?.serverReported(server, nil, linkDownSeconds: nil)
+        case .silent: break
+        }
+        rescue.serverAnswered(server, answer)
+        if rescue.holders != formerHolders, let applicant, now - applicant.at < Self.trustMilliseconds { replace(applicant) }
     }
 
-    private func observed(_ server: Endpoint, _ event: ServerInterest.Event) {
-        let formerHolders = rescue.holders
+    private func answer(for event: DataInquiry.Event) -> MasterRescue.Answer {
         switch event {
-        case .answered(let report, _):
+        case .answered(let told):
+            if told.allowsRestore { return .allowsRestore }
             // A replica that loads a copy has dropped its data, and still shows their offset.
-            let isUsable = !report.information.isLoading && report.information.mayBePromoted
-            let sample = isUsable ? report.information.sample : nil
-            search?.serverReported(server, sample, linkDownSeconds: report.information.number("master_link_down_since_seconds:"))
-            rescue.serverReported(server, sample)
-        case .lost, .overdue:
-            if case .lost = event { search?.serverReported(server, nil, linkDownSeconds: nil) }
-            // Confirmed writes are worth waiting for the end of a partition.
-            if !confirms || servers[server]?.observer.isOverdue != true { rescue.serverReported(server, nil) }
-        case .interrupted: break
+            guard !told.information.isLoading, told.information.mayBePromoted else { return .unfit }
+            var data = LossProof.Server(told.information.sample)
+            data.sample.hasKeys = told.information.hasKeys
+            data.markers = told.markers
+            data.linkDownSeconds = told.information.number("master_link_down_since_seconds:")
+            return .told(data)
+        // Confirmed writes are worth waiting for the end of a partition.
+        case .silent: return confirms ? .silent : .unfit
+        case .gone: return .unfit
         }
-        if rescue.holders != formerHolders, let applicant { replace(applicant) }
     }
 
     private func replace(_ master: Applicant) {
         let holders = rescue.holders
         guard !holders.isEmpty, let replacer else { return }
-        // A loading master refuses its replicas by itself, and would not end a pause.
-        if fences[master.address] == nil, !master.report.isLoading {
-            fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address)
-        }
-        for fence in fences.values { fence.extend() }
-        if foundAt == nil {
-            foundAt = now
-            context.log.warning(
-                "the master may lack writes that another server has, and is being replaced",
-                metadata: ["master": "\(master.endpoint)", "by": "\(holders.map(\.description).joined(separator: ", "))"])
-        }
-        guard now >= nextRequestAt, rescue.haveAllReported || now - (foundAt ?? now) >= Self.searchMilliseconds else { return }
-        nextRequestAt = now + Self.requestPauseMilliseconds
-        replacer.replace(master.endpoint, byOneOf: holders) { [weak self] refusal in
-            guard let self, let refusal else { return }
-            nextRequestAt = 0
-            if refusal.kind == .forbidden || refusal.kind == .unknownCommand { rescue.failoverForbidden(refusal.description) }
+        attempt?.replace(master, byOneOf: holders, haveAllReported: rescue.haveAllReported, through: replacer) { [weak self] refusal in
+            self?.rescue.failoverRefused(refusal.description, isFinal: refusal.kind == .forbidden || refusal.kind == .unknownCommand)
         }
     }
 }

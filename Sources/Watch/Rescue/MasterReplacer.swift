@@ -1,13 +1,22 @@
 import Bytes
+import Observability
 import RESP
 import Sentinel
 
 /// An arbiter that can be asked to replace a master.
 protocol MasterReplacer: FailoverArbiter {
+    var canBeAsked: Bool { get }
+    /// When the arbiter last stood behind the master before the present one, in monotonic milliseconds.
+    var predecessorBackedAt: Int { get }
+    /// See ``LossProof/Master/loadingLimitMilliseconds``.
+    var loadingLimitMilliseconds: Int? { get }
+    /// Returns a hash tag of the master at `context` that every instance chooses alike; nil if it has no slot.
+    func commonTag(at context: WatchContext) -> String?
     /// Asks for a failover to one of `successors`, the best first, if one could succeed now.
     ///
     /// - Parameter done: gets why no failover has begun; nil if one has.
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void)
+    func rescueEnded(_ outcome: RescueOutcome)
 }
 
 extension MasterReplacer {
@@ -15,21 +24,35 @@ extension MasterReplacer {
 }
 
 extension MasterWatch: MasterReplacer {
+    var canBeAsked: Bool { sentinels.monitors(of: name).contains(where: \.isAnswering) }
+
+    /// Half of the time in which the sentinels would promote a replica at all.
+    var loadingLimitMilliseconds: Int? { noticing.milliseconds.map { min($0, 1 << 40) * PromotionProspects.linkDownFactor / 2 } }
+
+    func commonTag(at context: WatchContext) -> String? { "" }
+
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
-        let mayLead = { [weak self] (sentinel: SentinelConnection) in
-            guard let self, let claim = topology.master, claim.endpoint == master else { return false }
-            return prospects.leaders(replacing: claim, byOneOf: Set(successors)).contains(sentinel.id)
-        }
-        sentinels.failOver(self, where: mayLead) { [failovers] refusal in
-            if refusal == nil { failovers.noteTrouble("the master may lack writes that another server has", master: master.description) }
+        changeMaster(master).request(successors: Set(successors)) { [failovers] refusal in
+            if refusal == nil { failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
             done(refusal)
         }
     }
+
+    func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }
 }
 
 extension ClusterWatch: MasterReplacer {
+    var canBeAsked: Bool { true }
+    /// No rescue follows an election, so only the master's own start counts.
+    var predecessorBackedAt: Int { .min }
+    /// FORCE promotes a replica however long it has been without its master.
+    var loadingLimitMilliseconds: Int? { nil }
+
+    func commonTag(at links: WatchContext) -> String? { nodes.values.first { $0.links === links }.flatMap { markerTag(of: $0, former: nil) } }
+
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
+    /// The former master follows the winner as soon as it hears of the election.
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         let candidates = nodes[master]?.links.flatMap(shard(at:))?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
         let successor = successors.first(where: candidates.contains).flatMap { nodes[$0] }
@@ -40,4 +63,6 @@ extension ClusterWatch: MasterReplacer {
         interest.askAfresh()
         askArbiters()
     }
+
+    func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }
 }

@@ -54,7 +54,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     ///
     /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
     func failOver(
-        _ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool = { _ in true }, _ done: @escaping (ServerFailure?) -> Void
+        _ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool, _ done: @escaping (ServerFailure?) -> Void
     ) {
         let masterName = master.name
         let usable = monitors(of: masterName).filter { $0.isAnswering && $0.isSubscribed }

@@ -33,10 +33,9 @@ final class ModelFailover {
 
     static func bestReplica(of leader: ModelSentinel) -> Endpoint? {
         let offsets = leader.replicas.compactMap { endpoint -> (Endpoint, Int)? in
-            guard let server = leader.server(at: endpoint), !leader.isDown(endpoint), !server.isMaster, !server.isLoading else { return nil }
-            let linkDownMilliseconds = server.source == nil ? server.linkDownSince.map { leader.network.timeline.now - $0 } ?? 0 : 0
-            guard linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master) else { return nil }
-            return (endpoint, server.data.offset)
+            guard let server = leader.server(at: endpoint), !leader.isDown(endpoint), !server.isLoading else { return nil }
+            guard server.linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master) else { return nil }
+            return (endpoint, server.offsetAsReplica)
         }
         return offsets.max { $0.1 < $1.1 }?.0
     }
@@ -68,7 +67,8 @@ final class ModelFailover {
             }
             leader.sendHello()
         case .reconfiguring(let replica, let since):
-            guard now - since >= Self.reconfigurationMilliseconds else { return }
+            let areAllSynced = leader.replicas.allSatisfy { $0 == replica || leader.isDown($0) || leader.server(at: $0)?.source != nil }
+            guard now - since >= (areAllSynced ? Self.reconfigurationMilliseconds : ModelSentinel.failoverTimeoutMilliseconds) else { return }
             for other in leader.replicas where other != replica && leader.server(at: other)?.master == replica {
                 leader.announce("+slave-reconf-inprog", about: other)
                 leader.announce("+slave-reconf-done", about: other)

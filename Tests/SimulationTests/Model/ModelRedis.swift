@@ -39,6 +39,8 @@ final class ModelRedis: ModelListener {
     var busyUntil = 0
     /// How long a subscription to each channel takes, in milliseconds.
     var subscriptionDelays: [String: Int] = [:]
+    /// Such a file keeps no offset.
+    var hasAppendOnlyFile = false
     /// Some compatible servers keep no offset as a master.
     var tellsOffset = true
     /// The reply to CLUSTER NODES; nil outside of a cluster.
@@ -71,6 +73,9 @@ final class ModelRedis: ModelListener {
     var isPaused: Bool { timeline.now < pausedUntil }
     var isBusy: Bool { timeline.now < busyUntil }
     var isLoading: Bool { timeline.now < loadsUntil }
+    /// A sentinel knows no offset of a former master.
+    var offsetAsReplica: Int { isMaster ? 0 : data.offset }
+    var linkDownMilliseconds: Int { source == nil && !isMaster ? linkDownSince.map { timeline.now - $0 } ?? 0 : 0 }
     var replicas: [ModelRedis] { network.servers.filter { $0.source === self && $0.sourceRunID == runID } }
     var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
 
@@ -95,6 +100,7 @@ final class ModelRedis: ModelListener {
         timeline.note("\(host.label) restarts")
         process = ModelProcess(timeline)
         data = snapshot ?? Dataset()
+        if hasAppendOnlyFile { data = Dataset(lists: data.lists, expiries: data.expiries) }
         loadsUntil = timeline.now + milliseconds
         pausedUntil = 0
         busyUntil = 0

@@ -1,3 +1,4 @@
+import Bytes
 import RESP
 
 /// Answers one client of a ``ModelRedis``: lists, transactions, markers, and what a watch asks.
@@ -43,7 +44,8 @@ struct RedisCommands {
         if server.isBusy, !Self.allowedWhileBusy.contains(name) { return Self.busy }
         let isWrite = Self.writes.contains(name)
         if isWrite, !server.isMaster { return Self.readOnly }
-        return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT"].contains(name)) ? Self.loading : nil
+        return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"].contains(name))
+            ? Self.loading : nil
     }
 
     /// Reads nothing more from the client until `condition` holds and `finish` has run.
@@ -120,7 +122,13 @@ struct RedisCommands {
         case "ECHO": return .bulk(words[1])
         case "ROLE": return role
         case "INFO": return .bulk(information)
-        case "CONFIG": return words.last == "min-replicas-to-write" ? .bulks([words[2], "0"]) : .array([])
+        case "CONFIG":
+            let values = ["min-replicas-to-write": "0", "appendonly": server.hasAppendOnlyFile ? "yes" : "no"]
+            return values[words[words.count - 1]].map { .bulks([words[2], $0]) } ?? .array([])
+        case "REPLICAOF": server.follow(Endpoint(host: words[1], port: UInt16(words[2]) ?? 0), keepingClients: true)
+        case "EXISTS": return .integer(server.data.expiries[words[1]] == nil ? 0 : 1)
+        // The only script is the one that lists the markers.
+        case "EVAL_RO": return .array(server.data.expiries.map { .array([.bulk($0.key), .integer($0.value)]) })
         case "SLOWLOG": return .array([])
         case "SET", "PEXPIRE", "PEXPIREAT", "PEXPIRETIME": return runOnMarker(words)
         // The index of markers, which only DBSIZE and RANDOMKEY need.
@@ -174,6 +182,7 @@ struct RedisCommands {
         var lines = [
             "redis_version:7.0.15", "redis_mode:standalone", "run_id:\(server.runID)", "uptime_in_seconds:\((now - server.startedAt) / 1000)",
             "loading:\(server.isLoading ? 1 : 0)", "role:\(server.isMaster ? "master" : "slave")",
+            "aof_enabled:\(server.hasAppendOnlyFile && !server.isLoading ? 1 : 0)", "evicted_keys:0",
         ]
         if let master = server.master {
             lines += ["master_host:\(master.host)", "master_port:\(master.port)", "master_link_status:\(server.source == nil ? "down" : "up")"]

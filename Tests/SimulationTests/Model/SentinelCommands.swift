@@ -70,7 +70,7 @@ struct SentinelCommands {
         let server = sentinel.server(at: endpoint)
         let own = [
             ("master-link-status", server?.source == nil ? "err" : "ok"), ("slave-priority", "100"),
-            ("slave-repl-offset", "\(server?.data.offset ?? 0)"),
+            ("slave-repl-offset", "\(server?.offsetAsReplica ?? 0)"), ("master-link-down-time", "\(server?.linkDownMilliseconds ?? 0)"),
         ]
         return .record(fields(of: endpoint, flags: ["slave"]) + own)
     }

@@ -23,14 +23,14 @@ final class CatchUp {
     private static let inFlightLimitMilliseconds = 500
     private static let intervalMilliseconds = 10
 
-    private let endpoint: Endpoint
     private let context: WatchContext
     private let beganAt: Int
     private var done: ((Outcome) -> Void)?
     private var timer: LoopTimer?
     private var hasCutLinks = false
-    /// Nil until nothing of this process is in flight.
-    private(set) var pause: WritePause?
+    private let outgoing: OutgoingMaster?
+    /// Whether nothing of this process is in flight, and the master has been told to pause.
+    private var isPausing = false
     /// Since when the master can acknowledge no more writes.
     private var quietSince: Int?
     /// The master's offset after that. If it could not be paused, its other clients write on, so it is taken once.
@@ -41,8 +41,9 @@ final class CatchUp {
     private var interests: [Endpoint: ServerInterest] = [:]
 
     /// - Parameter done: never called before this has returned.
-    init(_ watch: MasterWatch, master endpoint: Endpoint, _ done: @escaping (Outcome) -> Void) {
-        (self.endpoint, context, self.done, beganAt) = (endpoint, watch.context, done, watch.context.loop.nowMilliseconds)
+    init(_ watch: MasterWatch, for change: MasterChange, _ done: @escaping (Outcome) -> Void) {
+        let endpoint = change.master
+        (outgoing, context, self.done, beganAt) = (change.outgoing, watch.context, done, watch.context.loop.nowMilliseconds)
         let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
         let followers = context.observers[endpoint]?.record.role?.replicaOffsets ?? [:]
@@ -52,9 +53,6 @@ final class CatchUp {
         for replica in candidates { interests[replica] = context.observers.observe(replica, .replication) { [weak self] _ in self?.compare() } }
         timer = LoopTimer(context.loop, milliseconds: Self.intervalMilliseconds, repeating: true) { [weak self] in self?.ask() }
     }
-
-    /// Lets the master be demoted as soon as a replica is promoted.
-    func awaitPromotion() { pause?.awaitPromotion(of: Array(interests.keys)) }
 
     /// Ends the wait without a result.
     func cancel() {
@@ -79,11 +77,12 @@ final class CatchUp {
         if isOverdue, !hasCutLinks { context.routes.reopen() }
         hasCutLinks = isOverdue
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
-            guard let self, pause == nil, done != nil, isOverdue || counters.inFlightWhileHeld == 0 else {
+            guard let self, !isPausing, done != nil, isOverdue || counters.inFlightWhileHeld == 0 else {
                 return
             }
             let limit = Self.limitMilliseconds + context.settings.failover.earlyHoldMilliseconds
-            pause = WritePause(context, master: endpoint, milliseconds: limit) { [weak self] in
+            isPausing = true
+            outgoing?.pauseWrites(milliseconds: limit) { [weak self] in
                 self?.quietSince = self?.context.loop.nowMilliseconds
             }
         }

@@ -15,8 +15,6 @@ package final class PlannedFailover {
         case failed(String)
     }
 
-    private static let limitMilliseconds = 30_000
-
     private let old: MasterClaim
     private let loop: EventLoop
     private let startedAt: Int
@@ -30,7 +28,7 @@ package final class PlannedFailover {
         self.old = old
         self.done = done
         startedAt = loop.nowMilliseconds
-        deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds) { [unowned self] in end(.failed("no other master within 30 s")) }
+        deadline = LoopTimer(loop, milliseconds: MasterChange.limitMilliseconds) { [unowned self] in end(.failed("no other master within 30 s")) }
     }
 
     var isOver: Bool { done == nil }
@@ -38,6 +36,7 @@ package final class PlannedFailover {
     /// Records the sentinel's answer: nil if the failover has begun.
     func answered(refusal: ServerFailure?) {
         guard let refusal else { return }
+        guard refusal.kind != .other else { return end(.failed("\(refusal)")) }
         // This is usual for some seconds after a failover: it is not over, or the replicas are not known as such yet.
         let isPassing = refusal.kind == .failoverImpossible
         end(
@@ -66,7 +65,6 @@ package final class PlannedFailover {
     private func end(_ outcome: Outcome) {
         deadline = nil
         catchUp?.cancel()
-        if case .switched(_, let new, _) = outcome { catchUp?.pause?.end(successor: new.endpoint) } else { catchUp?.pause?.end(successor: nil) }
         let done = done
         self.done = nil
         done?(outcome)

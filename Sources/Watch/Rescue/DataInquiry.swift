@@ -1,0 +1,80 @@
+import Bytes
+import Durability
+import Forwarding
+import RESP
+
+/// Asks one server what a rescue needs to know of its data.
+final class DataInquiry {
+    struct Testimony {
+        var information = ServerInformation()
+        var allowsRestore = false
+        /// Nil if the server does not tell them.
+        var markers: MarkerTimes?
+        /// Whether it will tell them later.
+        var areMarkersPostponed = false
+        /// Nil if CONFIG is refused. During a load, INFO says that no append-only file is used.
+        var hasAppendOnlyFile: Bool?
+    }
+
+    enum Event {
+        case answered(Testimony)
+        case silent
+        case gone
+    }
+
+    private unowned let context: WatchContext
+    private var interest: ServerInterest?
+    private var askedAt = Int.min / 2
+    /// The replies of the round in flight; nil until the first has come.
+    private var draft: Testimony?
+
+    init(_ context: WatchContext, _ server: Endpoint, _ handler: @escaping (Event) -> Void) {
+        self.context = context
+        interest = context.observers.observe(server, .information) { [unowned self] event in
+            switch event {
+            case .answered(let report, _):
+                guard var testimony = draft.take() else { return }
+                testimony.information = report.information
+                handler(.answered(testimony))
+            case .overdue: handler(.silent)
+            case .lost(let failure):
+                draft = nil
+                handler(failure.kind == .timedOut || interest?.observer.isOverdue == true ? .silent : .gone)
+            case .interrupted: draft = nil
+            }
+        }
+    }
+
+    func close() { interest.take()?.cancel() }
+
+    /// Asks, unless the last question is open or younger than `milliseconds`.
+    ///
+    /// - Parameters:
+    ///   - permitTag: the hash tag of the ``RestorePermit``.
+    ///   - markerTag: that of the markers; nil if there are none.
+    func ask(atMostEvery milliseconds: Int, permitTag: String, markerTag: String?) {
+        guard let interest, !interest.isWaiting, context.loop.nowMilliseconds - askedAt >= milliseconds else { return }
+        askedAt = context.loop.nowMilliseconds
+        // A replica of a cluster would redirect the reads.
+        var script = permitTag.isEmpty ? [] : [ScriptedQuestions.line("READONLY")]
+        script.append(
+            ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: permitTag)) { [weak self] in
+                self?.draft = Testimony(allowsRestore: $0 == .integer(1))
+            })
+        script.append(
+            ScriptedQuestions.line("CONFIG", "GET", "appendonly") { [weak self] in
+                self?.draft?.hasAppendOnlyFile = $0.fields?["appendonly"].map { $0 != "no" }
+            })
+        if let markerTag {
+            script.append(({ [weak self] in self?.markersRead($0) }, [OwnCommand.spelled("EVAL_RO")] + MarkerTimes.arguments(tag: markerTag)))
+        }
+        interest.commands = script
+        interest.ask()
+    }
+
+    private func markersRead(_ reply: ReplyValue) {
+        let code = reply.errorText?.prefix { $0 != " " } ?? ""
+        draft?.markers = MarkerTimes(reply)
+        draft?.areMarkersPostponed = ["LOADING", "CLUSTERDOWN", "TRYAGAIN"].contains(code)
+    }
+}

@@ -1,0 +1,73 @@
+import Bytes
+import Durability
+import EventLoop
+import Observability
+import Sentinel
+
+/// The work at the servers while a master is not admitted: it asks them for their data, keeps the replicas from copying the master, and asks
+/// for the failover. ``MasterRescue`` decides.
+final class RescueAttempt {
+    /// How long a better successor may take to answer after the first.
+    private static let searchMilliseconds = 500
+    /// How long a failover that has begun may take to show.
+    private static let requestPauseMilliseconds = 1000
+    /// The same after a refusal.
+    private static let retryMilliseconds = 50
+
+    private unowned let context: WatchContext
+    private var inquiries: [Endpoint: DataInquiry] = [:]
+    private var fences: [SocketAddress: SyncFence] = [:]
+    private var nextRequestAt = 0
+    /// The first master that was shown to lack writes, and when.
+    private(set) var stale: (master: Endpoint, at: Int)?
+
+    init(_ context: WatchContext) { self.context = context }
+
+    private var now: Int { context.loop.nowMilliseconds }
+
+    func close() {
+        for inquiry in exchange(&inquiries, with: [:]).values { inquiry.close() }
+        for fence in exchange(&fences, with: [:]).values { fence.close() }
+    }
+
+    /// - Parameter isLoading: whether the master loads. That may take minutes, in which the data of the other servers do not change.
+    func ask(
+        _ servers: Set<Endpoint>, isLoading: Bool, of replacer: any MasterReplacer, _ handler: @escaping (Endpoint, DataInquiry.Event) -> Void
+    ) {
+        let pause = isLoading ? context.settings.redis.probeIntervalMilliseconds : 0
+        let permitTag = replacer.commonTag(at: context) ?? ""
+        let markerTag = context.settings.redis.writes.areConfirmed ? context.replication.markerTag : nil
+        for server in servers {
+            inquiries[server] = inquiries[server] ?? DataInquiry(context, server) { handler(server, $0) }
+            inquiries[server]?.ask(atMostEvery: pause, permitTag: permitTag, markerTag: markerTag)
+        }
+    }
+
+    /// Has `master` replaced by one of `holders`.
+    ///
+    /// - Parameter refused: gets why no failover has begun.
+    func replace(
+        _ master: MasterAdmission.Applicant, byOneOf holders: [Endpoint], haveAllReported: Bool, through replacer: any MasterReplacer,
+        refused: @escaping (ServerFailure) -> Void
+    ) {
+        // A loading master refuses its replicas by itself, and would not end a pause.
+        if fences[master.address] == nil, !master.survey.isLoading {
+            fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address)
+        }
+        for fence in fences.values { fence.extend() }
+        if stale == nil {
+            stale = (master.endpoint, now)
+            let cause = master.survey.isLoading ? "loads a snapshot for too long" : "lacks writes that another server has"
+            context.log.warning(
+                "the master \(cause), and is being replaced (failover.empty_master); \(RescueOutcome.restoreHint)",
+                metadata: ["master": "\(master.endpoint)", "by": "\(holders.map(\.description).joined(separator: ", "))"])
+        }
+        guard now >= nextRequestAt, haveAllReported || now - (stale?.at ?? now) >= Self.searchMilliseconds else { return }
+        nextRequestAt = now + Self.requestPauseMilliseconds
+        replacer.replace(master.endpoint, byOneOf: holders) { [weak self] refusal in
+            guard let self, let refusal else { return }
+            nextRequestAt = now + Self.retryMilliseconds
+            refused(refusal)
+        }
+    }
+}

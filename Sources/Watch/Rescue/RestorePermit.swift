@@ -1,0 +1,31 @@
+import Bytes
+import Durability
+import RESP
+
+/// An operator's word that a master may come back with older data. It is a key at the master, so the replicas have it while the master is
+/// away, and every instance finds it there. The key ends when the replicas copy the backup.
+enum RestorePermit {
+    private static let milliseconds = 3_600_000
+
+    static func key(tag: String) -> String { Marker(name: "restore", tag: tag, database: 0).key }
+
+    /// Sets or removes the key at the master of `context`.
+    ///
+    /// - Parameter done: gets why that has failed; nil if it has not.
+    static func set(_ isGiven: Bool, at context: WatchContext, _ done: @escaping (String?) -> Void) {
+        let replacer = context.replication.arbiter?.replacer
+        guard let master = replacer?.shard(at: context)?.master, let tag = replacer?.commonTag(at: context) else {
+            return done("there is no master at the moment")
+        }
+        var interest: ServerInterest?
+        var problem: String? = "\(master) does not answer"
+        interest = context.observers.observe(master, []) { _ in
+            interest.take()?.cancel()
+            done(problem)
+        }
+        let answered: ScriptedQuestions.Question = { problem = $0.errorText.map { "\(master) refuses the key \(key(tag: tag)): \($0)" } }
+        let giving = ScriptedQuestions.line("SET", key(tag: tag), "1", "PX", "\(milliseconds)", answered: answered)
+        interest?.commands = [isGiven ? giving : ScriptedQuestions.line("PEXPIRE", key(tag: tag), "0", answered: answered)]
+        interest?.ask()
+    }
+}

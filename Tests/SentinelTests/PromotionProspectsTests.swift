@@ -1,0 +1,48 @@
+import Bytes
+import Testing
+
+@testable import Sentinel
+
+@Suite("Which sentinel may be asked for a failover") struct PromotionProspectsTests {
+    private let master = MasterClaim(Endpoint(host: "master", port: 1), epoch: 1)
+
+    private func replica(_ host: String, offset: UInt64, priority: Int = 100, linkDown: Int = 0) -> ReplicaState {
+        ReplicaState(
+            endpoint: Endpoint(host: host, port: 1), flags: ["slave"], isLinkUp: false, offset: offset, priority: priority,
+            linkDownMilliseconds: linkDown)
+    }
+
+    /// - Parameter predecessor: the server that another sentinel still monitors, because it is finishing a failover.
+    private func mayAsk(among replicas: [ReplicaState], for successors: [String]?, predecessor: String? = nil) -> Bool {
+        var report = SentinelReport()
+        report.claim = master
+        report.monitored = master.endpoint
+        report.downAfterMilliseconds = 1000
+        report.replicas = replicas
+        var prospects = PromotionProspects()
+        prospects.reported(report, by: SentinelID("asked"), askedAt: 0)
+        if let predecessor {
+            report.monitored = Endpoint(host: predecessor, port: 1)
+            report.flags = ["failover_in_progress"]
+            prospects.reported(report, by: SentinelID("finishing"), askedAt: 0)
+        }
+        let endpoints = successors.map { Set($0.map { Endpoint(host: $0, port: 1) }) }
+        return prospects.leaders(replacing: master, byOneOf: endpoints) == [SentinelID("asked")]
+    }
+
+    @Test("none that would promote a replica without the writes") func choice() {
+        let whole = replica("whole", offset: 9)
+        #expect(mayAsk(among: [whole, replica("behind", offset: 8)], for: ["whole"]))
+        #expect(!mayAsk(among: [whole, replica("behind", offset: 8, priority: 1)], for: ["whole"]))
+        #expect(!mayAsk(among: [whole, replica("restarted", offset: 9)], for: ["whole"]))
+        #expect(!mayAsk(among: [replica("whole", offset: 9, linkDown: 11_000), replica("empty", offset: 0)], for: ["whole"]))
+    }
+
+    @Test("none that would promote the server which an unfinished failover replaces") func unfinished() {
+        let former = replica("former", offset: 0)
+        #expect(mayAsk(among: [former], for: ["former"]))
+        #expect(!mayAsk(among: [former], for: ["former"], predecessor: "former"))
+        #expect(!mayAsk(among: [former], for: nil, predecessor: "former"))
+        #expect(mayAsk(among: [former, replica("whole", offset: 9)], for: ["former", "whole"], predecessor: "former"))
+    }
+}
