@@ -16,6 +16,9 @@ compared with the master's data. A round fails if it finds one of these:
     torn        only a part of a transaction or script is there, or WATCH has missed a change
     stuck       a client cannot write although the servers are well
 
+Behind sentinels, one more client asks them itself. It must lose nothing in a planned failover, at a restart with all data, or once a
+stale master has been back for 1.5 s.
+
 The seed fixes the order of the faults, their victims and the commands, but not the timing. It needs iproute2, util-linux, and
 root or user namespaces. The status is 1 if a round has failed, else 2 if the run could not be finished.
 """
@@ -87,7 +90,7 @@ def show(title: str, findings: list[Finding]) -> bool:
 
 def figures(played: Round) -> str:
     counts = Counter(write.outcome for write in played.history())
-    pause = max(longest_pause(workload.history()) for workload in played.workloads)
+    pause = max(longest_pause(workload.history()) for workload in played.workloads if workload is not played.direct)
     return ", ".join(f"{counts[outcome]} {outcome}" for outcome in Outcome if outcome is not Outcome.EMPTY) + f"; longest pause {pause:.1f} s"
 
 

@@ -76,6 +76,14 @@ def check_pushes(history: History, elements: Sequence[str]) -> Iterator[Finding]
     yield from check_order([(write, places[write.element]) for write in history if write.element in places])
 
 
+def check_survival(history: History, elements: Sequence[str], since: float) -> Iterator[Finding]:
+    """Each acknowledged element is there whose write has begun after `since`."""
+    stored = set(elements)
+    for write in having(Outcome.ACKNOWLEDGED, history):
+        if write.began >= since and write.element not in stored:
+            yield Finding(Anomaly.LOST, write)
+
+
 def check_order(placed: Sequence[tuple[Write, int]]) -> Iterator[Finding]:
     """Takes the writes in the order of the history, each with its place in the data. One with an unknown outcome may run late."""
     first_end_behind = math.inf

@@ -1,12 +1,17 @@
 """Single faults. When one returns, every program runs again and the network is whole."""
 
 import contextlib
+import math
+import os
 import random
 import time
 from collections.abc import Callable, Iterator
 
 from .namespaces import SETUP_SECONDS, Host, wait_for
 from .topologies import DOWN_AFTER_SECONDS, Shard, Topology, must, replication
+
+# How long a master that lacks writes may take those of direct clients.
+REPLACEMENT_SECONDS = 1.5
 
 
 class Target:
@@ -21,6 +26,11 @@ class Target:
         self.proxy = chance.choice(topology.proxies)
         self.partition = topology.router.partition
         self.zone = topology.zone
+        # A client that asks the sentinels itself must lose no write that it has begun after this time.
+        self.direct_writes_count_from = math.inf
+
+    def spare_direct_writes(self, after_seconds: float = 0) -> None:
+        self.direct_writes_count_from = time.monotonic() + after_seconds
 
     def endure(self) -> None:
         time.sleep(DOWN_AFTER_SECONDS * self.chance.uniform(2.5, 4))
@@ -76,6 +86,7 @@ def kill_replica(target: Target) -> None:
 @common
 def kill_proxy(target: Target) -> None:
     """An instance of Mastergate crashes."""
+    target.spare_direct_writes()
     with dead(target.proxy):
         target.endure()
 
@@ -108,6 +119,7 @@ def freeze_replica(target: Target) -> None:
 @common
 def freeze_proxy(target: Target) -> None:
     """An instance stands still."""
+    target.spare_direct_writes()
     with frozen(target.proxy):
         target.endure()
 
@@ -165,6 +177,7 @@ def split_brain_with_replica(target: Target) -> None:
 @common
 def planned_failover(target: Target) -> None:
     """`mastergate failover`, or CLUSTER FAILOVER."""
+    target.spare_direct_writes()
     target.topology.plan_failover(target.replica, target.proxy)
     target.await_successor()
 
@@ -192,9 +205,56 @@ def promote_stale_replica(target: Target) -> None:
 @sentinels_only
 def restart_cleanly(target: Target) -> None:
     """The master gets SIGTERM, and is started again at once."""
-    target.master.process.child.terminate()
-    target.master.process.child.wait(SETUP_SECONDS)
+    target.spare_direct_writes()
+    stop(target.master)
     target.master.start()
+
+
+def stop(server: Host) -> None:
+    server.process.child.terminate()
+    server.process.child.wait(SETUP_SECONDS)
+
+
+@contextlib.contextmanager
+def restarting_from_log(target: Target) -> Iterator[None]:
+    """The block ends the master's process."""
+    master = target.master
+    configure([master], "appendfsync", "always")
+    configure([master], "appendonly", "yes")
+    settled = ("aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0")
+    wait_for("the append-only file", lambda: all(field in str(master.call("INFO", "persistence")) for field in settled))
+    yield
+    master.start("--appendonly", "yes")
+    target.topology.settle()
+    configure([master], "appendonly", "no")
+
+
+@sentinels_only
+def restart_cleanly_from_log(target: Target) -> None:
+    """The same with an append-only file, which keeps no offset."""
+    target.spare_direct_writes()
+    with restarting_from_log(target):
+        stop(target.master)
+
+
+@common
+def restart_from_log(target: Target) -> None:
+    """The master crashes, and is back with all of its append-only file."""
+    target.spare_direct_writes()
+    with restarting_from_log(target):
+        target.master.process.kill()
+
+
+@common
+def restart_from_short_log(target: Target) -> None:
+    """The same without the file's last second, as after a power failure."""
+    with restarting_from_log(target):
+        log = max(target.master.folder.glob("appendonlydir/*.incr.aof"), key=os.path.getmtime)
+        size = log.stat().st_size
+        time.sleep(1)
+        target.master.process.kill()
+        os.truncate(log, size)
+        target.spare_direct_writes(after_seconds=REPLACEMENT_SECONDS)
 
 
 def crash_after_snapshot(master: Host, *arguments: str) -> None:
@@ -208,6 +268,7 @@ def crash_after_snapshot(master: Host, *arguments: str) -> None:
 def restart_from_snapshot(target: Target) -> None:
     """The master crashes, and is back with an older snapshot before it is missed."""
     crash_after_snapshot(target.master)
+    target.spare_direct_writes(after_seconds=REPLACEMENT_SECONDS)
 
 
 def crash_and_load(target: Target, seconds: float, *arguments: str) -> None:
@@ -217,6 +278,8 @@ def crash_and_load(target: Target, seconds: float, *arguments: str) -> None:
     microseconds = int(seconds * 1e6 / must(target.master, "DBSIZE"))
     crash_after_snapshot(target.master, "--key-load-delay", str(microseconds), "--loading-process-events-interval-bytes", "1024", *arguments)
     time.sleep(seconds)
+    wait_for("the end of the load", lambda: "\nloading:0" in str(target.master.call("INFO", "persistence")))
+    target.spare_direct_writes(after_seconds=REPLACEMENT_SECONDS)
     configure([target.master], "key-load-delay", "0")
 
 

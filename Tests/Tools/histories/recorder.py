@@ -1,4 +1,4 @@
-"""A client that writes through one instance of Mastergate, and notes what it is told."""
+"""A client that writes through one instance of Mastergate, or past them all, and notes what it is told."""
 
 import http.client
 import itertools
@@ -7,11 +7,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from clients import HTTP, RESP3, Error, HTTPClient, NoReply, RESPClient, is_error, verdict
+from clients import HTTP, RESP2, RESP3, Error, HTTPClient, NoReply, RESPClient, is_error, verdict
 
 from .checker import Outcome, Write
 from .namespaces import Host
-from .topologies import HTTP_PORT
+from .topologies import HTTP_PORT, MASTER_NAME
 
 REFUSALS = ("NOMASTER", "NOREPLICAS", "EXECABORT", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN")
 NOT_SENT = NoReply("not sent")
@@ -76,3 +76,18 @@ class Recorder:
         if self.connection:
             self.connection.close()
         self.connection = None
+
+
+class DirectRecorder(Recorder):
+    """Asks a sentinel for the master whenever it connects, as a client library does."""
+
+    def __init__(self, name: str, sentinels: list[Host], seed: float, origin: float) -> None:
+        super().__init__(name, sentinels[0], RESP2, seed, origin)
+        self.sentinels = sentinels
+
+    def connect(self) -> Connection:
+        master = self.chance.choice(self.sentinels).call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", MASTER_NAME)
+        if not isinstance(master, list):
+            raise ConnectionRefusedError
+        self.connection = RESPClient(int(master[1]), master[0])
+        return self.connection

@@ -11,9 +11,9 @@ from processes import eventually
 
 from .checker import Finding, Write, check_resumed
 from .faults import Fault, Target
-from .recorder import Recorder
+from .recorder import DirectRecorder, Recorder
 from .topologies import Topology
-from .workloads import WORKLOADS, Appends, Step
+from .workloads import WORKLOADS, Appends, DirectAppends, Step
 
 RESUME_SECONDS = 30
 ROUND_SECONDS_MAX = 900
@@ -33,6 +33,10 @@ class Round:
         for workload, proxy in itertools.product(self.workloads, topology.proxies):
             for step, protocol in itertools.product(workload.steps(), [chance.choice(RESP), HTTP]):
                 self.clients[Recorder(f"{workload.key}.{step.__name__}", proxy, protocol, chance.random(), self.origin)] = step
+        self.direct = DirectAppends(self.shard, number)
+        if topology.sentinels:
+            self.workloads.append(self.direct)
+            self.clients[DirectRecorder(self.direct.key, topology.sentinels, chance.random(), self.origin)] = self.direct.write
 
     def history(self) -> list[Write]:
         return [write for workload in self.workloads for write in workload.history()]
@@ -55,7 +59,9 @@ class Round:
 
     def inflict(self, fault: Fault) -> list[Finding]:
         time.sleep(self.chance.uniform(1, 2))
-        fault(Target(self.topology, self.shard, self.chance))
+        target = Target(self.topology, self.shard, self.chance)
+        fault(target)
+        self.direct.counts_from = target.direct_writes_count_from - self.origin
         self.topology.settle()
         return self.await_writes()
 

@@ -78,3 +78,8 @@ def test_every_client_must_write_again():
 
 def test_refusals_do_not_end_a_pause():
     assert checker.longest_pause([write(), write(at=2, outcome="refused"), write(at=5), write(at=6)]) == 5
+
+
+def test_only_later_writes_of_a_direct_client_must_survive():
+    history = [write("early"), write("kept", at=2), write("refused", at=3, outcome="refused"), write("late", at=4)]
+    assert [finding.evidence.element for finding in checker.check_survival(history, ["kept"], since=1)] == ["late"]

@@ -17,7 +17,7 @@ HTTP_PORT = 7379
 DOWN_AFTER_SECONDS = 2
 MASTER_NAME = "mymaster"
 # Faults change these, and sentinels make a server save its settings. Arguments outrank the saved ones.
-USUAL_SETTINGS = ["--key-load-delay", "0", "--repl-diskless-sync", "yes"]
+USUAL_SETTINGS = ["--key-load-delay", "0", "--repl-diskless-sync", "yes", "--appendonly", "no"]
 
 
 def must(host: Host, *command: object) -> Any:

@@ -1,6 +1,7 @@
 """What the clients write. Each workload has keys of its own, on which every write leaves a trace."""
 
 import dataclasses
+import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -8,7 +9,7 @@ from typing import Any
 from clients import HTTP, NoReply
 
 from . import checker
-from .checker import Finding, Write
+from .checker import Finding, Outcome, Write
 from .recorder import NOT_SENT, Connection, Recorder
 from .topologies import Shard, must
 
@@ -132,6 +133,22 @@ class Queue(Workload):
         taken = self.stored_list(self.second_key)
         yield from checker.check_pushes(self.writes, taken + self.stored_list(self.key))
         yield from checker.check_pops(self.pops, taken)
+
+
+class DirectAppends(Workload):
+    """Its client bypasses Mastergate, and has no promise beyond Redis's own. But Mastergate must not make it lose more."""
+
+    counts_from = math.inf
+
+    def write(self, client: Recorder) -> None:
+        element = client.new_element()
+        (push,) = client.write([element], lambda connection: [connection.call("RPUSH", self.key, element)])
+        self.writes.append(push)
+        if push.outcome is not Outcome.ACKNOWLEDGED:
+            client.disconnect()
+
+    def check(self) -> Iterator[Finding]:
+        return checker.check_survival(self.writes, self.stored_list(self.key), self.counts_from)
 
 
 WORKLOADS: list[Callable[[Shard, int], Workload]] = [Appends, Increments, Transactions, Scripts, Queue]
