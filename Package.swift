@@ -146,7 +146,7 @@ let package = Package(
         tests("SentinelTests", ["Sentinel", "RESP", "Bytes"]),
         tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("DurabilityTests", ["Durability", "Sentinel", "Forwarding", "RESP", "Bytes", "TestSupport"]),
-        tests("MigrationTests", ["Migration", "TestSupport"]),
+        tests("MigrationTests", ["Migration", "RESP", "TestSupport"]),
         tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),

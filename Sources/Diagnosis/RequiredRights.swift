@@ -52,6 +52,7 @@ package struct RequiredRights: Equatable {
     private mutating func addServices(_ pool: Settings.Pool, _ settings: Settings) {
         let moves = settings.plannedMoves.filter { $0.target.name == pool.name }
         if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x", "client|setname x") }
+        if !moves.isEmpty { watch += Self.optional("moves_to", "select 0", "scan 0") }
         if pool.move != nil { watch += Self.needed("moves_to", "role") }
         let routes = settings.pools.flatMap(\.routes) + moves.map(\.route)
         if routes.contains(where: { $0.pool == pool.name && $0.isStandalone }) {

@@ -13,9 +13,16 @@ package struct KeyContents: Sendable {
     package private(set) var fields: [[UInt8]] = []
     /// When the key or a field first expires, in milliseconds since 1970.
     package private(set) var firstExpiry = Int.max
+    /// The name of a type whose value cannot be read; only that and the expiry are known then.
+    package private(set) var unreadableType: String?
 
     /// The contents of a key that does not exist.
     package init() {}
+
+    package init(unreadableType: String, expiry: Int) {
+        self.unreadableType = unreadableType
+        expire(at: expiry)
+    }
 
     /// - Parameters:
     ///   - value: the reply to ``KeyType/read``.
@@ -35,14 +42,15 @@ package struct KeyContents: Sendable {
             commands = stream.commands
             statistics = stream.statistics
         }
-        if expiry > 0 { firstExpiry = expiry }
-        self.expiry = expiry > 0 ? [KeyCommand("PEXPIREAT", options: ["\(expiry)"])] : []
+        expire(at: expiry)
     }
 
     /// Replace whatever the key holds. The expiry comes last, because it may remove the key.
     package var replacement: [KeyCommand] { [KeyCommand("UNLINK")] + commands + statistics + expiry }
 
-    package func matches(_ other: KeyContents) -> Bool { commands == other.commands && expiry == other.expiry }
+    package func matches(_ other: KeyContents) -> Bool {
+        commands == other.commands && expiry == other.expiry && unreadableType == other.unreadableType
+    }
 
     package var fieldExpiryQuery: KeyCommand { KeyCommand("HPEXPIRETIME", bytes: Self.words("FIELDS", "\(fields.count)") + fields) }
 
@@ -55,6 +63,12 @@ package struct KeyContents: Sendable {
             commands.append(
                 time < 0 ? KeyCommand("HDEL", bytes: [field]) : KeyCommand("HPEXPIREAT", bytes: Self.words("\(time)", "FIELDS", "1") + [field]))
         }
+    }
+
+    private mutating func expire(at time: Int) {
+        guard time > 0 else { return }
+        firstExpiry = time
+        expiry = [KeyCommand("PEXPIREAT", options: ["\(time)"])]
     }
 
     private mutating func add(_ name: String, _ arguments: [[UInt8]]) {

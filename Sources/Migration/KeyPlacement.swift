@@ -20,10 +20,15 @@ package struct KeyPlacement: Sendable {
     /// Matches all stored keys, and perhaps others.
     package var pattern: String { hashTag.isEmpty ? "*" : "*{\(hashTag)}*" }
 
-    /// Returns those of the target's `keys` that the moved clients would see.
-    package func owned(among keys: [[UInt8]], inStoredDatabase database: Int) -> [[UInt8]] {
-        guard storedDatabase(for: database) == database else { return [] }
-        let prefixes = (isStandalone ? Self.standaloneDatabases : 0..<1).map(prefix)
-        return keys.filter { key in prefixes.contains { key.starts(with: $0) } }
+    /// Returns those of the target's `keys` that the moved clients would see, by the databases and names that the clients know.
+    package func originals(of keys: [[UInt8]], inStoredDatabase stored: Int) -> [Int: [[UInt8]]] {
+        guard storedDatabase(for: stored) == stored else { return [:] }
+        var originals: [Int: [[UInt8]]] = [:]
+        for database in isStandalone ? Array(Self.standaloneDatabases) : [stored] {
+            let prefix = prefix(for: database)
+            let names = prefix.isEmpty ? keys : keys.filter { $0.starts(with: prefix) }.map { Array($0.dropFirst(prefix.count)) }
+            if !names.isEmpty { originals[database] = names }
+        }
+        return originals
     }
 }

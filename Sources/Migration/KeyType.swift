@@ -1,4 +1,4 @@
-/// The types that can be moved, as TYPE names them.
+/// The types that can be read and rebuilt by commands, as TYPE names them. Others move only as a dump.
 package enum KeyType: String, Sendable {
     case string, list, set, zset, hash, stream
 

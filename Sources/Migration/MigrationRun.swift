@@ -1,8 +1,10 @@
 /// The order of the steps of one `mastergate migrate`, and what is undone when a step fails.
 ///
-///     inspectSource ─▶ rearm ─▶ inspectTarget ─▶ check ─▶ copy ─▶ verify ─▶ rehearse ─▶ disarm ─▶ pause ─▶ drain ─▶ fence ─▶ record
-///        │ fenced                 │ --abort                                    ▲                    └─ late or failed ─┘
-///        └─▶ record               └─▶ discard                                  └── rearm ◀── resume ◀───────┘
+///     inspectSource ─▶ rearm ─▶ inspectTarget ─▶ check ─▶ copy ─▶ verify ─▶ rehearse ─▶ confirm ─▶ disarm ─▶ pause ─▶ drain ─▶ fence ─▶ record
+///        │ fenced                 │ --abort                                    ▲                               └─ late or failed ─┘
+///        ├─▶ record               └─▶ discard                                  └───────────── rearm ◀── resume ◀───────┘
+///        │ --abort, and no answer
+///        └─▶ ruleOutFence ─▶ rearm
 ///
 /// The fence is the only decision. Before it the source has all data, and after it the target has, wherever the process dies.
 package struct MigrationRun: ~Copyable {
@@ -11,11 +13,15 @@ package struct MigrationRun: ~Copyable {
     package enum Step: Equatable, Sendable {
         /// Excludes other runs from the source and its sentinels, and looks for the fence.
         case inspectSource
-        /// Excludes other runs from the target, and reads the record there.
+        /// Excludes other runs from the target, and deals with the record of a cutover that the source has outlived.
         case inspectTarget
+        /// Lets the target's record show that no run has fenced the source, which does not answer.
+        case ruleOutFence
         case check, copy, verify
         /// Copies what has changed, and measures how long that takes.
         case rehearse
+        /// Asks again whether the clients will work at the target, because some may have come during the copy.
+        case confirm
         /// Switches the sentinels' automatic failover off or on.
         case disarm, rearm
         /// Begins or ends the pause of the source's writes.
@@ -46,6 +52,8 @@ package struct MigrationRun: ~Copyable {
     package enum Ending: Equatable, Sendable {
         case rehearsed(pauseMilliseconds: Int)
         case moved, aborted, tooLateToAbort
+        /// The sentinels can replace a source that does not answer, for this reason. The copy stays, as it may be the only one.
+        case rearmed(String)
         /// The changes cannot be copied within the pause.
         case tooSlow
         /// This run has not fenced the source.
@@ -71,6 +79,8 @@ package struct MigrationRun: ~Copyable {
     private var attemptCount = 0
     /// Why the run ends once the pause and the disarming are undone.
     private var failure: String?
+    /// Why the source does not answer an abort.
+    private var absence: String?
     package private(set) var action = Action.perform(.inspectSource)
 
     package init(_ goal: Goal, _ budget: PauseBudget) {
@@ -94,10 +104,12 @@ package struct MigrationRun: ~Copyable {
         switch step {
         case .inspectSource: .perform(goal == .rehearsal ? .inspectTarget : .rearm)
         case .inspectTarget: .perform(goal == .abort ? .discard : .check)
+        case .ruleOutFence: .perform(.rearm)
         case .check: .perform(.copy)
         case .copy: .perform(.verify)
         case .verify: .perform(.rehearse)
         case .rehearse: preconditionFailure("Cannot end a rehearsal without its duration")
+        case .confirm: .perform(.disarm)
         case .disarm: .perform(.pause)
         case .pause: .perform(.drain)
         case .drain: .perform(.fence)
@@ -111,6 +123,7 @@ package struct MigrationRun: ~Copyable {
 
     private var actionAfterRearming: Action {
         if let failure { return .end(.failed(failure)) }
+        if let absence { return .end(.rearmed(absence)) }
         if attemptCount == 0 { return .perform(.inspectTarget) }
         return attemptCount < Self.attemptsMax ? .perform(.rehearse) : .end(.tooSlow)
     }
@@ -123,11 +136,15 @@ package struct MigrationRun: ~Copyable {
         roundCount = 0
         shortRounds = []
         attemptCount += 1
-        return .perform(.disarm)
+        return .perform(.confirm)
     }
 
     private mutating func recovery(from step: Step, _ reason: String) -> Action {
         switch step {
+        case .inspectSource where goal == .abort:
+            absence = reason
+            return .perform(.ruleOutFence)
+        case .record where attemptCount == 0: return .end(.failed(reason))
         case .fence, .record: return .end(.unfinished(reason))
         case .pause, .drain:
             failure = reason
@@ -135,7 +152,7 @@ package struct MigrationRun: ~Copyable {
         case .disarm, .resume:
             failure = failure ?? reason
             return .perform(.rearm)
-        default: return .end(.failed(failure.map { "\($0)\n\(reason)" } ?? reason))
+        default: return .end(.failed((failure ?? absence).map { "\($0)\n\(reason)" } ?? reason))
         }
     }
 }

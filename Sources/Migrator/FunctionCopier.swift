@@ -5,11 +5,13 @@ import RESP
 struct FunctionCopier {
     private let source: Source
     private let target: Target
+    private let records: RunRecords
     private var copied: [String: [UInt8]] = [:]
 
-    init(from source: Source, to target: Target) {
+    init(from source: Source, to target: Target, _ records: RunRecords) {
         self.source = source
         self.target = target
+        self.records = records
     }
 
     func requireNoNamesakes() throws {
@@ -17,17 +19,19 @@ struct FunctionCopier {
         throw Obstacle("\(master.title) is not empty: it has a function library \(name), as the source has; remove it by FUNCTION DELETE")
     }
 
-    func removeCopies() throws { for (master, name) in try namesakes() { try master.call("FUNCTION", "DELETE", name) } }
-
     mutating func copy() throws {
         let current = try Self.libraries(at: source.link)
         if target.placement.isStandalone, let name = current.keys.min() {
             throw Obstacle(
                 "the source has the function library \(name), and a standalone route runs no functions; remove it, or leave standalone out")
         }
+        let changed = current.filter { copied[$0.key] != $0.value }
         for master in target.masters {
             for (name, code) in copied where current[name] != code { try master.call("FUNCTION", "DELETE", name) }
-            for (name, code) in current where copied[name] != code {
+        }
+        try records.note(changed.map { CopyLedger.Line(library: $0.key, code: $0.value) })
+        for master in target.masters {
+            for (name, code) in changed {
                 master.queue([Array("FUNCTION".utf8), Array("LOAD".utf8), code])
                 if let text = try master.receive().errorText { throw Obstacle("\(master.title) refuses the function library \(name): \(text)") }
             }
@@ -40,11 +44,14 @@ struct FunctionCopier {
         return try target.masters.flatMap { master in try names.intersection(Self.libraries(at: master).keys).map { (master, $0) } }
     }
 
-    private static func libraries(at link: ServerLink) throws -> [String: [UInt8]] {
+    /// Returns the applications' libraries with their code.
+    static func libraries(at link: ServerLink) throws -> [String: [UInt8]] {
+        // A ledger can be large, so no code is asked for that is not needed.
+        let names = try link.call("FUNCTION", "LIST").items.compactMap { $0["library_name"].text }.filter { !$0.hasPrefix(MoveRecord.libraryPrefix) }
         var libraries: [String: [UInt8]] = [:]
-        for library in try link.call("FUNCTION", "LIST", "WITHCODE").items {
-            guard let name = library["library_name"].text, !name.hasPrefix(MoveRecord.libraryPrefix) else { continue }
-            libraries[name] = library["library_code"].argument
+        for reply in try link.attempt(all: names.map { ["FUNCTION", "LIST", "LIBRARYNAME", $0, "WITHCODE"] }) {
+            if let text = reply.errorText { throw Obstacle("\(link.title) refuses FUNCTION LIST: \(text)") }
+            for library in reply.items { libraries[library["library_name"].text ?? ""] = library["library_code"].argument }
         }
         return libraries
     }

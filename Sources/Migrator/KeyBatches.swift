@@ -1,28 +1,26 @@
 import Migration
 
+/// A key with the memory that it takes at its server.
+typealias SizedKey = (key: Key, bytes: Int)
+
 /// Divides keys into batches of bounded size, before any value is read.
-struct KeyBatches {
-    private static let batchBytes = 2 << 20
-    /// The longest argument that a server takes by default.
-    private static let keyBytesMax = 512 << 20
+enum KeyBatches {
+    static func forDumps(_ keys: [SizedKey]) -> [[SizedKey]] { divide(keys, bytesMax: 2 << 20) }
 
-    /// The memory that each key takes at the source.
-    let sizes: [(key: Key, bytes: Int)]
-    private(set) var batches: [[Key]] = []
+    /// Elements take up to fifty times the memory here that they take at the server.
+    static func forContents(_ keys: [SizedKey]) -> [[Key]] { divide(keys, bytesMax: 256 << 10).map { $0.map(\.key) } }
 
-    init(_ keys: [Key], in database: Int, _ source: Source) throws {
-        sizes = zip(keys, try source.ask(KeyCommand("MEMORY", "USAGE"), about: keys, in: database)).map { ($0, $1.wholeNumber ?? 0) }
+    private static func divide(_ keys: [SizedKey], bytesMax: Int) -> [[SizedKey]] {
+        var batches: [[SizedKey]] = []
         var room = -1
-        for (key, bytes) in sizes {
-            guard bytes <= Self.keyBytesMax else {
-                throw Obstacle("the key \(Obstacle.name(key, in: database)) has more than 512 MB; split it, or use native replication")
-            }
-            if bytes > room {
+        for key in keys {
+            if key.bytes > room {
                 batches.append([])
-                room = Self.batchBytes
+                room = bytesMax
             }
             batches[batches.count - 1].append(key)
-            room -= bytes
+            room -= key.bytes
         }
+        return batches
     }
 }

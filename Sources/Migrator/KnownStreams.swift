@@ -1,3 +1,5 @@
+import Migration
+
 /// The source's streams. Their groups change without a report, so all are copied again whenever a command for groups has run.
 struct KnownStreams {
     private static let countMax = 50_000

@@ -8,6 +8,7 @@ import RESP
 /// The lease expires before the pause ends. If somebody lifts the pause early, a DEL that the pause has held back removes the lease. Either
 /// way the server refuses the fence's transaction, however long this process has stalled.
 final class LeasedPause {
+    private let source: Source
     private let link: ServerLink
     private let tripwire: ServerLink
     private let budget: PauseBudget
@@ -15,6 +16,7 @@ final class LeasedPause {
     private var startedAt = 0
 
     init(_ source: Source, _ budget: PauseBudget) throws {
+        self.source = source
         link = source.link
         tripwire = try source.openLink()
         self.budget = budget
@@ -29,7 +31,7 @@ final class LeasedPause {
         try link.select(0)
         startedAt = MonotonicClock.nowMilliseconds()
         let pause = ["CLIENT", "PAUSE", "\(budget.pauseMilliseconds)", "WRITE"]
-        let replies = try link.transaction([["SET", lease, "1", "PX", "\(budget.leaseMilliseconds)"], pause])
+        let replies = try source.transaction([["SET", lease, "1", "PX", "\(budget.leaseMilliseconds)"], pause]).get()
         if let text = replies.items.compactMap(\.errorText).first { throw Obstacle("\(link.title) refuses the pause: \(text)") }
         tripwire.queue(["DEL", lease])
         try tripwire.flush()
@@ -42,9 +44,11 @@ final class LeasedPause {
         return false
     }
 
-    /// Returns false if the lease is over, so that nothing has happened.
+    /// Returns false if the lease is over or the server refuses the transaction, so that nothing has happened.
     func fence() throws -> Bool {
-        guard let replies = try link.transaction(SourceFence.commands + [["CLIENT", "UNPAUSE"]]).elements else { return false }
+        let result = try source.transaction(SourceFence.commands + [["CLIENT", "UNPAUSE"]])
+        if case .failure(let refusal) = result { Progress.say("warning: \(refusal)") }
+        guard let replies = (try? result.get())?.elements else { return false }
         if let text = replies.first?.errorText { throw Obstacle("\(link.title) refuses REPLICAOF: \(text)") }
         Progress.say("fenced \(link.endpoint) after a pause of \(MonotonicClock.nowMilliseconds() - startedAt) ms")
         for text in replies.compactMap(\.errorText) { Progress.say("warning: a restart may lift the fence, so stop that server for good: \(text)") }

@@ -8,6 +8,7 @@ final class LiveCopy {
 
     private let source: Source
     private let target: Target
+    private let records: RunRecords
     private let health: TargetHealth
     private let changes: ChangeFeed
     private let keys: KeyCopier
@@ -18,28 +19,32 @@ final class LiveCopy {
     private var checkedAt = 0
     /// What took the time of the last round.
     private(set) var lastRound = ""
+    /// The source as it was in the last round.
+    private(set) var stamp: SourceStamp?
 
-    init(from source: Source, to target: Target, _ budget: PauseBudget) throws {
+    init(from source: Source, to target: Target, _ records: RunRecords, _ budget: PauseBudget) throws {
         self.source = source
         self.target = target
+        self.records = records
         health = try TargetHealth(target)
         changes = try ChangeFeed(source)
         let fields = try source.link.information("commandstats")
         swaps = fields.statistics(of: ["swapdb"])
-        keys = KeyCopier(from: source, to: target, budget, KnownStreams(fields))
-        functions = FunctionCopier(from: source, to: target)
+        keys = KeyCopier(from: source, to: target, records, budget, KnownStreams(fields))
+        functions = FunctionCopier(from: source, to: target, records)
     }
 
     func copyAll() throws {
         try functions.copy()
-        try visitAll("copied") { try keys.copy($0, in: $1, haveChanged: false) }
+        try visitAll("copied") { try keys.copy($0, in: $1) }
         if keys.hasRebuiltKeys { Progress.say("the target does not read the source's DUMP format, so keys are rebuilt by commands") }
     }
 
     func verifyAll() throws {
         try copyChanges()
         try visitAll("verified") { page, database in
-            for batch in try KeyBatches(page.filter { !changes.keys.contains($0) }, in: database, source).batches { try verify(batch, in: database) }
+            let sized = try source.sizes(of: page.filter { !changes.keys.contains($0) }, in: database)
+            for batch in KeyBatches.forDumps(sized) { try verify(batch, in: database) }
         }
     }
 
@@ -47,7 +52,7 @@ final class LiveCopy {
     func round(recording state: MoveRecord.State, deadline: Int) throws -> Bool {
         try copyChanges()
         try functions.copy()
-        try target.writeRecords(state)
+        try records.write(state, stamp)
         let lagging = try health.awaitReplicas(milliseconds: deadline - MonotonicClock.nowMilliseconds())
         if let lagging { lastRound += ", and the replicas of \(lagging.title) did not confirm it in time" }
         try checkServers()
@@ -61,11 +66,12 @@ final class LiveCopy {
         let streams = try keys.streams.takeOutdated(survey())
         keys.largestChange = nil
         for database in databases.sorted() {
-            let due = streams[database].map { Array($0.union(changed)) } ?? changed
+            let unreported = streams[database]?.subtracting(changed) ?? []
+            let due = changed + unreported
             for start in stride(from: 0, to: due.count, by: ServerLink.pageSize) {
                 // Unread reports would pile up in the source's memory.
                 if start > 0 { try changes.update() }
-                try keys.copy(Array(due[start...].prefix(ServerLink.pageSize)), in: database, haveChanged: true)
+                try keys.update(Array(due[start...].prefix(ServerLink.pageSize)), in: database, unreported: unreported)
             }
         }
         lastRound = "the last round had \(changed.count) changed keys and \(streams.values.reduce(0) { $0 + $1.count }) streams"
@@ -81,14 +87,15 @@ final class LiveCopy {
                 try changes.update()
                 if changes.hasBacklog { try copyChanges() }
                 if MonotonicClock.nowMilliseconds() - checkedAt >= Self.checkIntervalMilliseconds { try checkServers() }
+                return true
             }
         }
         try checkServers()
         progress.finish()
     }
 
-    private func verify(_ batch: [Key], in database: Int) throws {
-        let differing = try KeyComparison(source: source, target: target).differences(among: batch, in: database)
+    private func verify(_ batch: [SizedKey], in database: Int) throws {
+        let differing = try KeyComparison(source: source, target: target, records: records).differences(among: batch, in: database)
         guard !differing.isEmpty else { return }
         try changes.update()
         let streams = try keys.streams.outdated(survey())[database] ?? []
@@ -99,10 +106,11 @@ final class LiveCopy {
 
     /// Asks the source for what tracking does not report.
     private func survey() throws -> InfoFields {
-        let fields = try source.link.information("replication", "keyspace", "commandstats")
+        let fields = try source.link.information("replication", "persistence", "keyspace", "commandstats")
         guard fields.isMaster else { throw Obstacle("\(source.title) is no longer the master; run again after its failover") }
         guard fields.statistics(of: ["swapdb"]) == swaps else { throw Obstacle("\(source.title) has run SWAPDB, so the copy is outdated; run again") }
         for database in fields.keyCounts.keys where databases.insert(database).inserted { try target.requireDatabase(database) }
+        stamp = source.stamp(fields, target.placement)
         return fields
     }
 

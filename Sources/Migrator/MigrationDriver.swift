@@ -6,28 +6,26 @@ import Settings
 /// Runs one migration to its end, and tells the operator what to do next.
 package struct MigrationDriver {
     private let move: Settings.PlannedMove
-    private let goal: MigrationRun.Goal
-    private let budget: PauseBudget
+    private let loaded: LoadedSettings
+    private let options: MigrationOptions
     private let steps: MigrationSteps
 
     /// - Throws: ``IOError`` with the TLS file that cannot be used.
-    package init(_ move: Settings.PlannedMove, _ settings: Settings, _ goal: MigrationRun.Goal, _ budget: PauseBudget, needsLastingFence: Bool)
-        throws(IOError)
-    {
+    package init(_ move: Settings.PlannedMove, _ loaded: LoadedSettings, _ options: MigrationOptions) throws(IOError) {
         self.move = move
-        self.goal = goal
-        self.budget = budget
+        self.loaded = loaded
+        self.options = options
         // The keys of the listeners are not needed, and need not be readable.
-        var upstreamOnly = settings
+        var upstreamOnly = loaded.settings
         upstreamOnly.listen.tls = nil
         upstreamOnly.http.tls = nil
-        steps = MigrationSteps(move, try TLSContexts(upstreamOnly), goal, budget, needsLastingFence: needsLastingFence)
+        steps = MigrationSteps(move, loaded.settings, try TLSContexts(upstreamOnly), options)
     }
 
     /// Returns whether the goal was reached.
     package func run() -> Bool {
         SystemLimits.ignoreBrokenPipes()
-        var run = MigrationRun(goal, budget)
+        var run = MigrationRun(options.goal, options.budget)
         while true {
             switch run.action {
             case .perform(let step): run.stepEnded(outcome(of: step))
@@ -41,7 +39,7 @@ package struct MigrationDriver {
         if step.holdsUpSource { TerminationSignals.block() }
         do {
             let outcome = try steps.perform(step)
-            let canTurnBack = step.holdsUpSource || step == .rehearse
+            let canTurnBack = step.holdsUpSource || step == .rehearse || step == .confirm
             return canTurnBack && TerminationSignals.arrived(withinMilliseconds: 0) ? .failed("interrupted") : outcome
         } catch {
             return .failed("\(error)")
@@ -54,23 +52,42 @@ package struct MigrationDriver {
         let leftover = steps.hasBegunCopy ? "\nwhat it has copied stays in the pool \(target) until the next run, or --abort" : ""
         switch ending {
         case .rehearsed(let milliseconds):
+            Progress.say("clients will work after the cutover: \(steps.clients?.objections.isEmpty == true ? "yes" : "no, see the warnings")")
             Progress.say("expected pause: \(milliseconds) ms")
             Progress.say("the copy stays in the pool \(target): --cutover replaces it and moves the clients, --abort removes it")
-        case .moved:
-            if !steps.hasBegunCopy { Progress.say("a former run has made the cutover, so this one has copied nothing") }
-            Progress.say("moved: the pool \(target) serves the clients of \(source)")
-            Progress.say("now stop the old servers and sentinels for good, and put \(target) in the place of \(source) in the configuration")
-            Progress.say("when no instance has moves_to any more, remove the record: \(steps.record.removal.joined(separator: " "))")
+        case .moved: adviseAfterCutover()
+        case .aborted where steps.hasFoundUndoneCutover:
+            Progress.say("aborted: the pool \(source) serves as before; the keys of \(target) stay, because clients may have written to them")
         case .aborted: Progress.say("aborted: the pool \(source) serves as before, and \(target) has no copy")
-        case .tooLateToAbort: return fail("the cutover has happened, and \(target) may have newer writes than \(source); it cannot be aborted")
+        case .rearmed(let absence):
+            Progress.say("automatic failover is on, but the master does not answer: \(absence)")
+            Progress.say("any copy stays in the pool \(target); run --abort again when \(source) has a master")
+        case .tooLateToAbort:
+            return fail(
+                "the cutover has happened, and \(target) may have newer writes than \(source); it cannot be aborted\n"
+                    + "to go back without those writes, remove moves_to from every instance, send REPLICAOF NO ONE to the old master, and run this again"
+            )
         case .tooSlow:
             return fail(
-                "the changes cannot be copied within a pause of \(budget.pauseMilliseconds) ms: \(steps.lastRound); "
+                "the changes cannot be copied within a pause of \(options.budget.pauseMilliseconds) ms: \(steps.lastRound); "
                     + "allow a longer --pause, or run at a quieter time\(leftover)")
         case .failed(let reason): return fail("\(reason)\nthis run has moved no client\(leftover)")
         case .unfinished(let reason): return fail("\(reason)\nthe cutover may have happened; run --cutover again, which finds out and completes it")
         }
         return true
+    }
+
+    private func adviseAfterCutover() {
+        if !steps.hasBegunCopy { Progress.say("a former run has made the cutover, so this one has copied nothing") }
+        Progress.say("moved: the pool \(move.target.name) serves the clients of \(move.source.name)")
+        Progress.say("now stop the old servers and sentinels for good")
+        let replicas = steps.answeringReplicas.map(\.description).joined(separator: ", ")
+        if !replicas.isEmpty { Progress.say("warning: until then these old replicas answer reads with old data: \(replicas)") }
+        let edit = MovedConfiguration(loaded, after: move)
+        Progress.say("then remove \(edit.removals.joined(separator: ", ")) from the configuration, and write these routes:")
+        for line in edit.yaml { Progress.say("  \(line)") }
+        for note in edit.notes { Progress.say(note) }
+        Progress.say("when no instance has moves_to any more, remove the record: \(steps.record.removal.joined(separator: " "))")
     }
 
     private func fail(_ message: String) -> Bool {

@@ -8,34 +8,48 @@ import Settings
 
 /// Opens connections with the passwords, TLS files and address map of one pool.
 struct PoolConnector {
-    private static let serverTimeoutMilliseconds = 60_000
     private static let sentinelTimeoutMilliseconds = 10_000
+    private static let shortTimeoutMilliseconds = 5000
 
     let pool: Settings.Pool
     let tls: UpstreamTLSContexts
+    private var timeoutMilliseconds = 60_000
+
+    init(_ pool: Settings.Pool, _ tls: TLSContexts) {
+        self.pool = pool
+        self.tls = tls[pool: pool.name]
+    }
+
+    /// For servers that may be gone, and are asked for nothing big.
+    var impatient: PoolConnector {
+        var connector = self
+        connector.timeoutMilliseconds = Self.shortTimeoutMilliseconds
+        return connector
+    }
 
     func server(_ endpoint: Endpoint, hostname: String? = nil) throws -> ServerLink {
         let title = "\(endpoint) of the pool \(pool.name)"
-        let stream = try connect(endpoint, title, tls.redis, hostname ?? endpoint.host, Self.serverTimeoutMilliseconds)
+        let stream = try connect(endpoint, title, tls.redis, hostname ?? endpoint.host, timeoutMilliseconds)
         return try logIn(ServerLink(stream, to: endpoint, title: title), pool.redis.credentials)
     }
 
     func sentinel(_ endpoint: Endpoint) throws -> ServerLink {
         let title = "the sentinel \(endpoint) of the pool \(pool.name)"
-        let stream = try connect(endpoint, title, tls.sentinel, endpoint.host, Self.sentinelTimeoutMilliseconds)
+        let stream = try connect(endpoint, title, tls.sentinel, endpoint.host, min(timeoutMilliseconds, Self.sentinelTimeoutMilliseconds))
         return try logIn(ServerLink(stream, to: endpoint, title: title), pool.sentinel.credentials)
     }
 
     /// Connects to the one of the pool's fixed servers that is the master, or was until it was fenced.
     func fixedMaster() throws -> ServerLink {
         var masters: [ServerLink] = []
+        var processes: Set<String> = []
         var problems: [String] = []
         for endpoint in pool.source.servers {
             do {
                 let link = try server(endpoint)
                 let role = try link.call("ROLE")
                 guard role.items.first?.text == "master" || SourceFence.isShown(byRole: role) else { throw Obstacle("\(link.title) is no master") }
-                masters.append(link)
+                if try processes.insert(link.processID()).inserted { masters.append(link) }
             } catch {
                 problems.append("\(error)")
             }

@@ -34,10 +34,8 @@ struct Preflight {
     }
 
     func requireEmptyTarget() throws {
-        try target.scan { keys, master, database in
-            guard let key = keys.first else { return try source.keepAlive() }
-            throw Obstacle("\(master.title) is not empty: it has the key \(Obstacle.name(key, in: database)); empty it, or use a new hash_tag")
-        }
+        guard let key = try target.anyKey(afterEachPage: source.keepAlive) else { return }
+        throw Obstacle("\(target.title) is not empty: it has the key \(key); empty it, or use a new hash_tag")
     }
 
     func requireConfigurationFile() throws {
@@ -58,7 +56,7 @@ struct Preflight {
     /// An error within the fence's transaction would undo nothing, so whatever can be known is asked before.
     private func requireFence(_ fields: InfoFields) throws {
         guard fields["cluster_enabled"] != "1" else { throw Obstacle("\(source.title) is a node of a cluster; only a single master can be moved") }
-        _ = try source.link.transaction(SourceFence.commands + [["CLIENT", "PAUSE", "0", "WRITE"], ["CLIENT", "UNPAUSE"]], end: "DISCARD")
+        _ = try source.transaction(SourceFence.commands + [["CLIENT", "PAUSE", "0", "WRITE"], ["CLIENT", "UNPAUSE"]], end: "DISCARD").get()
         try source.sentinels?.requireAll()
         if source.sentinels == nil, try source.link.call("PUBSUB", "NUMSUB", "__sentinel__:hello").items.last != .integer(0) {
             throw Obstacle("sentinels watch \(source.title), and would replace it after the cutover; give its pool sentinel.addresses")

@@ -14,6 +14,8 @@ final class SentinelGroup {
     private var absences: [String] = []
     /// The master of the highest config epoch.
     let master: Endpoint
+    /// That master's process; empty if it has never answered the sentinel.
+    let processID: String
 
     /// Returns nil for a pool without sentinels.
     init?(_ connector: PoolConnector) throws {
@@ -39,6 +41,7 @@ final class SentinelGroup {
         let newest = views.max { $0["config-epoch"].wholeNumber ?? 0 < $1["config-epoch"].wholeNumber ?? 0 }
         guard let newest else { throw Obstacle(absences.joined(separator: "; ")) }
         master = Self.endpoint(newest)
+        processID = newest["runid"].text ?? ""
     }
 
     var addresses: String { links.map(\.endpoint.description).joined(separator: ", ") }
@@ -55,9 +58,20 @@ final class SentinelGroup {
         for link in links {
             let view = try link.call("SENTINEL", "MASTER", name)
             let flags = (view["flags"].text ?? "").split(separator: ",")
-            guard Self.endpoint(view) == master, !flags.contains("failover_in_progress"), !flags.contains("o_down") else {
+            let isSame = Self.endpoint(view) == master || !processID.isEmpty && view["runid"].text == processID
+            guard isSame, !flags.contains("failover_in_progress"), !flags.contains("o_down") else {
                 throw Obstacle("\(link.title) reports a failover of \(master); run again when that is over")
             }
+        }
+    }
+
+    func replicas() throws -> [Endpoint] { try links.prefix(1).flatMap { try $0.call("SENTINEL", "REPLICAS", name).items.map(Self.endpoint) } }
+
+    /// Returns what an operator would send to rearm the sentinels, one line for each that needs it.
+    func rearmingCommands() throws -> [String] {
+        try links.compactMap { link in
+            let quorum = try quorum(at: link)
+            return quorum.isDisarmed ? "  at \(link.endpoint): SENTINEL SET \(name) quorum \(quorum.armed)" : nil
         }
     }
 

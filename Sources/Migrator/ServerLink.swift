@@ -42,19 +42,10 @@ final class ServerLink {
     }
 
     /// Sends what is queued, and returns the next reply, which may be an error.
-    func receive() throws -> ReplyValue {
-        try flush()
-        do {
-            while true {
-                if let reply = try replies.next() { return reply }
-                let bytes = try stream.read()
-                guard !bytes.isEmpty else { throw Obstacle("closed by the server") }
-                bytes.withUnsafeBytes { replies.append($0) }
-            }
-        } catch {
-            throw lose("\(error)")
-        }
-    }
+    func receive() throws -> ReplyValue { try receive { try $0.next() } }
+
+    /// Sends what is queued, and returns the bytes of the next reply.
+    func receiveEncoded() throws -> [UInt8] { try receive { try $0.nextEncoded() } }
 
     /// Sends one command. An error in reply is thrown.
     @discardableResult func call(_ words: [String]) throws -> ReplyValue {
@@ -70,17 +61,10 @@ final class ServerLink {
         return try receive()
     }
 
-    /// Queues `commands` after MULTI, and returns the reply to `end`.
-    func transaction(_ commands: [[String]], end: String = "EXEC") throws -> ReplyValue {
-        // Without MULTI each command would run at once.
-        try call("MULTI")
-        for command in commands + [[end]] { queue(command) }
-        let refusals = try commands.compactMap { command in
-            try receive().errorText.map { "\(command.prefix(2).joined(separator: " ")): \($0)" }
-        }
-        let result = try receive()
-        if let refusal = refusals.first ?? result.errorText { throw Obstacle("\(title) refuses \(refusal)") }
-        return result
+    /// Sends all commands at once. Errors are among the replies.
+    func attempt(all commands: [[String]]) throws -> [ReplyValue] {
+        for command in commands { queue(command) }
+        return try commands.map { _ in try receive() }
     }
 
     func select(_ wanted: Int) throws {
@@ -91,37 +75,58 @@ final class ServerLink {
 
     func information(_ sections: String...) throws -> InfoFields { InfoFields(try call(["INFO"] + sections)) }
 
+    /// Returns the ID of the server's process, which is the same by every address.
+    func processID() throws -> String { try information("server")["run_id"] }
+
     /// Returns the server's time in milliseconds since 1970.
-    func time() throws -> Int {
-        let parts = try call("TIME").items.compactMap(\.wholeNumber)
+    func time() throws -> Int { try time(in: call("TIME")) }
+
+    func time(in reply: ReplyValue) throws -> Int {
+        let parts = reply.items.compactMap(\.wholeNumber)
         guard parts.count == 2 else { throw Obstacle("\(title) gives an unreadable reply to TIME") }
         return parts[0] &* 1000 &+ parts[1] / 1000
     }
 
-    /// Passes the applications' keys to `visit`, page by page.
-    func scan(database: Int, matching pattern: String = "*", _ visit: ([Key]) throws -> Void) throws {
+    /// Passes the applications' keys to `visit`, page by page. Returns false as soon as that does.
+    @discardableResult func scan(database: Int, matching pattern: String = "*", _ visit: ([Key]) throws -> Bool) throws -> Bool {
         var cursor = "0"
         repeat {
             try select(database)
             let page = try call("SCAN", cursor, "MATCH", pattern, "COUNT", "\(Self.pageSize)").items
             guard page.count == 2, let next = page[0].text else { throw Obstacle("\(title) gives an unreadable reply to SCAN") }
             cursor = next
-            try visit(page[1].items.map(\.argument).filter(Self.isData))
+            guard try visit(page[1].items.map(\.argument).filter(Self.isData)) else { return false }
         } while cursor != "0"
+        return true
     }
 
-    /// Returns the IDs of the other connections with this name.
-    func otherClients(named name: String) throws -> [String] {
+    /// Returns the IDs of the other connections with one of these names.
+    func otherClients(named names: [String]) throws -> [String] {
         let own = try call("CLIENT", "ID").wholeNumber
         let clients = try call("CLIENT", "LIST", "TYPE", "normal").argument.split(separator: ASCII.lineFeed).map { $0.split(separator: ASCII.space) }
-        let field = ArraySlice("name=\(name)".utf8)
-        return clients.filter { $0.contains(field) }.map { String(decoding: $0[0].dropFirst("id=".count), as: UTF8.self) }.filter { Int($0) != own }
+        let fields = names.map { ArraySlice("name=\($0)".utf8) }
+        let ids = clients.filter { fields.contains(where: $0.contains) }.map { String(decoding: $0[0].dropFirst("id=".count), as: UTF8.self) }
+        return ids.filter { Int($0) != own }
     }
 
     /// Takes `name`, and closes the other connections that have it.
     func displaceClients(named name: String) throws {
         try call("CLIENT", "SETNAME", name)
-        for id in try otherClients(named: name) { try call("CLIENT", "KILL", "ID", id) }
+        for id in try otherClients(named: [name]) { try call("CLIENT", "KILL", "ID", id) }
+    }
+
+    private func receive<Reply>(_ take: (inout ReplyStream) throws -> Reply?) throws -> Reply {
+        try flush()
+        do {
+            while true {
+                if let reply = try take(&replies) { return reply }
+                let bytes = try stream.read()
+                guard !bytes.isEmpty else { throw Obstacle("closed by the server") }
+                bytes.withUnsafeBytes { replies.append($0) }
+            }
+        } catch {
+            throw lose("\(error)")
+        }
     }
 
     private func lose(_ reason: String) -> Obstacle {

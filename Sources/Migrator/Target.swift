@@ -9,7 +9,6 @@ final class Target: Keyspace {
     let title: String
     let masters: [ServerLink]
     let placement: KeyPlacement
-    let record: MoveRecord
     let sentinels: SentinelGroup?
     let layout: ClusterLayout?
     /// For each slot, an index into ``masters``.
@@ -18,7 +17,6 @@ final class Target: Keyspace {
     init(_ connector: PoolConnector, _ placement: KeyPlacement, _ record: MoveRecord) throws {
         title = "the pool \(connector.pool.name)"
         self.placement = placement
-        self.record = record
         sentinels = try SentinelGroup(connector)
         layout = if case .cluster(let seeds) = connector.pool.source { try ClusterLayout(askingAnyOf: seeds, connector) } else { nil }
         masters = try layout?.connect(connector) ?? [sentinels.map { try connector.server($0.master) } ?? connector.fixedMaster()]
@@ -48,43 +46,61 @@ final class Target: Keyspace {
         return try links.map { try $0.receive() }
     }
 
-    func requireDatabase(_ database: Int) throws {
+    func place(of key: Key, in database: Int) throws -> (link: ServerLink, name: Key) {
+        let stored = placement.prefix(for: database) + key
+        let link = owner(of: stored)
+        try link.select(placement.storedDatabase(for: database))
+        return (link, stored)
+    }
+
+    /// Returns why the moved clients would lack `database`, with the cure if there is one; nil if they would have it.
+    func lack(ofDatabase database: Int) throws -> String? {
+        if placement.isStandalone { return KeyPlacement.standaloneDatabases.contains(database) ? nil : "a standalone route has 16" }
         do {
-            if placement.isStandalone, !KeyPlacement.standaloneDatabases.contains(database) { throw Obstacle("a standalone route has 16") }
-            for master in masters { try master.select(placement.storedDatabase(for: database)) }
+            for master in masters { try master.select(database) }
+            return nil
         } catch {
-            let cure = placement.isStandalone ? "" : ", or give moves_to a hash_tag and standalone: true"
-            throw Obstacle("the source has keys in database \(database), which \(title) lacks (\(error)); empty that database\(cure)")
+            // A lost connection says nothing about databases.
+            for master in masters { try master.flush() }
+            return "\(error)"
         }
     }
 
-    /// Passes the stored keys that the moved clients would see to `visit`, with their master and database.
-    func scan(_ visit: ([Key], ServerLink, Int) throws -> Void) throws {
+    /// What else gives the moved clients more databases.
+    var databaseCure: String { placement.isStandalone ? "" : ", or give moves_to a hash_tag and standalone: true" }
+
+    func requireDatabase(_ database: Int) throws {
+        guard let lack = try lack(ofDatabase: database) else { return }
+        throw Obstacle("the source has keys in database \(database), which \(title) lacks (\(lack)); empty that database\(databaseCure)")
+    }
+
+    /// Passes the keys that the moved clients would see to `visit`, by the names and the database that those know, until it returns false.
+    func scan(afterEachPage: () throws -> Void, _ visit: ([Key], Int) throws -> Bool) throws {
         for master in keyOwners {
-            for database in try master.information("keyspace").keyCounts.keys.sorted() {
-                try master.scan(database: database, matching: placement.pattern) {
-                    try visit(placement.owned(among: $0, inStoredDatabase: database), master, database)
+            for stored in try master.information("keyspace").keyCounts.keys.sorted() {
+                let isComplete = try master.scan(database: stored, matching: placement.pattern) { page in
+                    try afterEachPage()
+                    return try placement.originals(of: page, inStoredDatabase: stored).allSatisfy { try visit($0.value, $0.key) }
                 }
+                guard isComplete else { return }
             }
         }
     }
 
-    func removeKeys(afterEachPage: () throws -> Void) throws {
-        let removal = KeyCommand("UNLINK")
-        try scan { keys, master, _ in
-            for key in keys { master.queue(removal.words(for: key)) }
-            if let text = try keys.compactMap({ _ in try master.receive().errorText }).first {
-                throw Obstacle("\(master.title) refuses UNLINK: \(text)")
-            }
-            try afterEachPage()
+    /// Returns the name of a key that the moved clients would see, for a message; nil if there is none.
+    func anyKey(afterEachPage: () throws -> Void) throws -> String? {
+        var found: String?
+        try scan(afterEachPage: afterEachPage) { keys, database in
+            found = name(of: keys[0], in: database)
+            return false
         }
+        return found
     }
 
-    func readRecords() throws -> [MoveRecord.State?] { try masters.map { record.state(in: try $0.call(record.query)) } }
-
-    func writeRecords(_ state: MoveRecord.State) throws { for master in masters { try master.call(record.update(to: state)) } }
-
-    func removeRecords() throws { for (master, state) in zip(masters, try readRecords()) where state != nil { try master.call(record.removal) } }
+    /// Returns the name under which an operator finds a key at the servers.
+    func name(of key: Key, in database: Int) -> String {
+        Obstacle.name(placement.prefix(for: database) + key, in: placement.storedDatabase(for: database))
+    }
 
     private func owner(of stored: Key) -> ServerLink { masters[owners[HashSlot.of(stored.span)]] }
 }

@@ -17,6 +17,23 @@ public struct ReplyStream: ~Copyable {
     ///
     /// - Throws: ``ReplyError`` if the bytes are not RESP or a reply is too large. The connection is unusable then.
     public mutating func next() throws(ReplyError) -> ReplyValue? {
+        guard let reply = try completeReply() else { return nil }
+        var reader = ReplyReader()
+        let value = ReplyValue(reply.span, reader: &reader)
+        buffer.consume(reply.count)
+        guard let value else { throw ReplyError(.invalidLength) }
+        return value
+    }
+
+    /// Returns the next complete reply as the server has sent it, where ``next()`` would return its value.
+    public mutating func nextEncoded() throws(ReplyError) -> [UInt8]? {
+        guard let reply = try completeReply() else { return nil }
+        defer { buffer.consume(reply.count) }
+        return Array(reply)
+    }
+
+    /// The caller consumes the bytes.
+    private mutating func completeReply() throws(ReplyError) -> UnsafeBufferPointer<UInt8>? {
         let bytes = buffer.readable
         switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: scanned) {
         case .incomplete:
@@ -25,13 +42,8 @@ public struct ReplyStream: ~Copyable {
             return nil
         case .malformed(let error): throw error
         case .reply(_, let end):
-            var reader = ReplyReader()
-            let reply = UnsafeRawBufferPointer(rebasing: bytes[..<end]).bindMemory(to: UInt8.self)
-            let value = ReplyValue(reply.span, reader: &reader)
-            buffer.consume(end)
             scanned = 0
-            guard let value else { throw ReplyError(.invalidLength) }
-            return value
+            return UnsafeRawBufferPointer(rebasing: bytes[..<end]).bindMemory(to: UInt8.self)
         }
     }
 }

@@ -44,6 +44,12 @@ extension Settings {
         }
     }
 
+    /// Returns whether clients of `pool` would use the keys of `move`, if that pool had the servers of its target.
+    package func usesKeys(of move: PlannedMove, in pool: Pool) -> Bool {
+        let routes = pools.flatMap(\.routes) + plannedMoves.map(\.route)
+        return move.route.hashTag.isEmpty || routes.contains { $0.pool == pool.name && $0.hashTag == move.route.hashTag }
+    }
+
     package var plannedMoves: [PlannedMove] {
         pools.compactMap { source in
             guard let move = source.move, move.origin == source.name else { return nil }

@@ -100,7 +100,7 @@ extension Settings {
     }
 
     /// What is valid about the services, but probably not meant.
-    package var serviceWarnings: [String] { unnamedAddressWarnings + unusedCacheWarnings + writeWarnings }
+    package var serviceWarnings: [String] { unnamedAddressWarnings + unusedCacheWarnings + writeWarnings + standaloneWarnings }
 }
 
 extension ResolvedSettings {

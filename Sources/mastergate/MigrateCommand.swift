@@ -10,8 +10,30 @@ struct MigrateCommand: ParsableCommand {
         commandName: "migrate", abstract: "Copy a live dataset to the pool that moves_to names, and cut over with clients connected.",
         discussion: """
             Reads the same configuration as the running instances, which all need moves_to first. By default it checks, copies, verifies \
-            and rehearses, changes nothing at the source, and prints the expected pause.
+            and rehearses, changes nothing at the source, and prints the expected pause and whether the clients will work at the target.
             """)
+
+    /// The flag that lets a cutover go on in spite of one kind of refusal.
+    struct Override: EnumerableFlag, CustomStringConvertible {
+        static let allCases = ClientConcern.Topic.allCases.map(Override.init)
+
+        let topic: ClientConcern.Topic
+
+        var description: String { topic.flag }
+
+        static func name(for value: Override) -> NameSpecification { .customLong(value.topic.flag) }
+
+        static func help(for value: Override) -> ArgumentHelp? {
+            switch value.topic {
+            case .followers: "Cut over although no instance has this moves_to"
+            case .pools: "Cut over although another pool has the servers of the source or the target"
+            case .users: "Cut over although the target lacks users, passwords or rights of the clients"
+            case .databases: "Cut over although the target lacks an empty database that clients have selected"
+            case .modules: "Cut over although the target lacks modules, commands or search indexes that clients use"
+            case .keyEvents: "Cut over although the target does not publish the source's key events"
+            }
+        }
+    }
 
     private static let pauseRange = 100...20_000
 
@@ -21,6 +43,7 @@ struct MigrateCommand: ParsableCommand {
     @Flag(help: "Undo an unfinished run: end it, rearm the sentinels, and remove its copy from the target") var abort = false
     @Option(help: ArgumentHelp("The longest time for which writes may wait", valueName: "duration")) var pause = "900ms"
     @Flag(help: "Accept an old master that cannot write a configuration file; you must keep it from restarting") var fenceUntilRestart = false
+    @Flag var ignored: [Override] = []
 
     /// Only an error from here comes with this command's usage.
     func validate() throws {
@@ -45,9 +68,11 @@ struct MigrateCommand: ParsableCommand {
     }
 
     func run() throws {
-        let settings = try SettingsSource(config: config).loadOrExit().settings
-        let goal: MigrationRun.Goal = abort ? .abort : cutover ? .cutover : .rehearsal
-        let driver = try MigrationDriver(move(in: settings), settings, goal, budget(), needsLastingFence: !fenceUntilRestart)
+        let loaded = try SettingsSource(config: config).loadOrExit()
+        var options = MigrationOptions(abort ? .abort : cutover ? .cutover : .rehearsal, try budget())
+        options.needsLastingFence = !fenceUntilRestart
+        options.ignored = Set(ignored.map(\.topic))
+        let driver = try MigrationDriver(move(in: loaded.settings), loaded, options)
         guard driver.run() else { throw ExitCode.failure }
     }
 

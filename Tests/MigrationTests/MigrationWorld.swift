@@ -53,7 +53,9 @@ struct MigrationWorld {
     private mutating func perform(_ step: MigrationRun.Step) -> MigrationRun.Outcome {
         switch step {
         case .inspectSource: return isFenced ? .foundCutover : .done
-        case .inspectTarget: return record == .moved ? .foundCutover : .done
+        case .inspectTarget: #expect(record != .moved)
+        case .ruleOutFence: return record == .moved ? .foundCutover : record == .copying ? .done : .failed("in doubt")
+        case .confirm: break
         case .check: store([], .copying)
         case .discard: store([], nil)
         case .copy, .verify: target = source
@@ -64,6 +66,7 @@ struct MigrationWorld {
         case .pause, .resume:
             isPaused = step == .pause
             hasLease = isPaused
+            if step == .resume { record = .copying }
         case .drain: store(source, .complete)
         case .fence:
             guard hasLease else { return .late }
@@ -86,12 +89,15 @@ struct MigrationWorld {
         write(atTarget: false)
         for instance in haveMoved.indices where happens(70) {
             if happens(faultPercent) { haveMoved[instance] = false }
-            let isReachable = !happens(faultPercent)
-            switch MoveVerdict(isSourceFenced: isFenced, records: isReachable ? [record] : [], haveAllAnswered: isReachable) {
+            let entry = record.map { MoveRecord.Entry(MoveRecord(identity: "a"), $0, nil) }
+            var evidence = MoveEvidence(source: isFenced ? .fenced(nil) : .serving(nil), records: happens(faultPercent) ? [] : [entry])
+            evidence.targetHasKeys = true
+            switch MoveVerdict(evidence) {
             case .target: haveMoved[instance] = true
             case .targetOnceRecorded: record = .moved
             case .nowhere: Issue.record("the source is fenced without a complete copy")
-            case .source, .unknown: break
+            case .sourceDespiteRecord: Issue.record("a true record is doubted")
+            case .source, .unknown, .unknownUntilSearched: break
             }
             write(atTarget: haveMoved[instance])
         }

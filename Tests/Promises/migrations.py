@@ -151,6 +151,7 @@ class Move(contextlib.ExitStack):
         self.gates: list[Gate] = []
         self.writers: list[Writer] = []
         self.run_numbers = itertools.count()
+        self.needs_no_follower = True
 
     def servers(self, kind: str, **options: Any) -> Layout:
         layout = LAYOUTS[kind](self.workspace, 0 if kind == "server" else 1, **options)
@@ -203,7 +204,8 @@ class Move(contextlib.ExitStack):
         (folder / "mastergate.yaml").write_text(json.dumps(self.settings | (more or {})))
         # No pause may run out because the machine is busy.
         pause = [] if "--pause" in flags else ["--pause", "20s"]
-        return self.workspace.start([self.cell.scene.program, "migrate", "--config", "mastergate.yaml", *pause, *flags], folder)
+        alone = ["--ignore-followers"] if self.needs_no_follower and not self.gates else []
+        return self.workspace.start([self.cell.scene.program, "migrate", "--config", "mastergate.yaml", *pause, *alone, *flags], folder)
 
     def start_until(self, step: str, *flags: str) -> tuple[Process, Breakpoint]:
         shards = [self.old, *self.new.shards]

@@ -82,6 +82,9 @@ def test_a_cutover_keeps_all_data_and_clients(cell, way):
         subscriber.must("SUBSCRIBE", "news")
         output = move.migrate("--cutover")
         expect("will follow: 2" in output, output)
+        advice = output.partition("moved:")[2]
+        expect(all(replica.address in advice for replica in move.old.replicas), f"an old replica is not named: {advice}")
+        expect_equal('hash_tag: "b"' in advice, way.endswith(("tag", "standalone")), f"whether the tag is in {advice}")
         move.check_writes()
         client = move.connect()
         expect_equal(client.pipeline(*READS), before, "the data")
@@ -185,17 +188,20 @@ def test_the_last_changes_move_even_if_tracking_is_silent_about_them(cell):
         expect_equal(move.target.direct.pipeline(["FCALL", "greet", 0], ["TTL", "text"], ["EXISTS", "list"]), ["hello", -1, 0], "the rest")
 
 
-@alone()
-@version_dependent
-def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
+def arrange_redis_8_and_valkey(move):
     if servers.version() < (8, 0) or "valkey" in servers.program():
         server_lacks("the dumps of Redis 8")
     if "VALKEY_SERVER" not in os.environ:
         pytest.skip("VALKEY_SERVER names no target; make test-servers sets it")
-    programs = [servers.program(), os.environ["VALKEY_SERVER"]]
+    with mock.patch("servers.program", side_effect=[servers.program(), os.environ["VALKEY_SERVER"]]):
+        move.arrange()
+
+
+@alone()
+@version_dependent
+def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
     with Move(cell) as move:
-        with mock.patch("servers.program", side_effect=programs):
-            move.arrange()
+        arrange_redis_8_and_valkey(move)
         before = fill(move.source)
         move.source.direct.must("HPEXPIREAT", "hash", LATER, "FIELDS", 1, 2)
         move.load()
@@ -203,6 +209,54 @@ def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
         move.check_writes()
         expect_equal(move.connect().pipeline(*READS), before, "the data")
         expect_equal(move.connect().call("HPEXPIRETIME", "hash", "FIELDS", 2, 2, 4), [LATER, -1], "the fields' expiry")
+
+
+def stream_state(server, key):
+    groups = [dict(zip(group[::2], group[1::2], strict=True)) for group in server.direct.must("XINFO", "GROUPS", key)]
+    pending = [server.direct.must("XPENDING", key, group["name"], "-", "+", 10_000) for group in groups]
+    return [
+        server.direct.must("XRANGE", key, "-", "+"),
+        server.direct.must("PEXPIRETIME", key),
+        [(group["name"], group["consumers"], group["last-delivered-id"]) for group in groups],
+        [[(entry_id, consumer, count) for entry_id, consumer, _, count in entries] for entries in pending],
+    ]
+
+
+@alone()
+@version_dependent
+def test_a_long_stream_is_mended_in_the_pause_and_rebuilt_only_if_replaced(cell):
+    def entries(key, numbers, odd=0):
+        return [["XADD", key, f"{number}-1", "job", "odd" if number == odd else number] for number in numbers]
+
+    with Move(cell) as move:
+        arrange_redis_8_and_valkey(move)
+        move.source.direct.pipeline(
+            *entries("live", range(1, 3001)),
+            *entries("replaced", range(1, 3001)),
+            *entries("successor", range(1, 3001), odd=1500),
+            *(["XGROUP", "CREATE", "live", group, 0] for group in ("group", "gone")),
+            ["XREADGROUP", "GROUP", "group", "first", "COUNT", 1200, "STREAMS", "live", ">"],
+            ["XDEL", "live", "1100-1"],
+        )
+        changes = [
+            *entries("live", range(3001, 3011)),
+            ["XTRIM", "live", "MINID", 100],
+            ["XREADGROUP", "GROUP", "group", "second", "STREAMS", "live", ">"],
+            ["XDEL", "live", "2000-1", "3005-1"],
+            ["XACK", "live", "group", "5-1", "1150-1"],
+            ["XCLAIM", "live", "group", "third", 0, "1000-1"],
+            ["XGROUP", "DESTROY", "live", "gone"],
+            ["PEXPIREAT", "live", LATER],
+            ["RENAME", "successor", "replaced"],
+        ]
+        run, stop = move.start_until("pause")
+        move.source.direct.pipeline(*changes)
+        states = [stream_state(move.source, key) for key in ("live", "replaced")]
+        added = move.target.calls()["xadd"]
+        stop.proceed.set()
+        output_of(run, status=0)
+        expect_equal([stream_state(move.target, key) for key in ("live", "replaced")], states, "the streams")
+        expect_equal(move.target.calls()["xadd"] - added, 10 + 3000, "the entries written in the pause")
 
 
 @alone()
@@ -297,7 +351,6 @@ def test_a_mistake_is_told_with_its_cure(cell):
         expect("mastergate migrate --help" in output_of(move.start("--pause", "5"), status=64), "the usage is another command's")
         bare = move.workspace.start([cell.scene.program, "migrate"], move.workspace.subfolder("bare"))
         expect("give --config" in output_of(bare, status=64), "the missing file is not named")
-        expect("until it has moves_to" in move.migrate(), "no instance follows, and there is no warning")
 
 
 @alone(source=["sentinels", "cluster"])
@@ -393,7 +446,7 @@ def test_whatever_spoils_the_copy_ends_the_run(cell, event):
         move.expect_refusal(move.disturb(step, lambda: server.direct.pipeline(*commands)), words)
 
 
-@alone(obstacle=["keys", "tagged_keys", "database", "functions", "rights", "sentinels", "other_run"])
+@alone(obstacle=["keys", "tagged_keys", "database", "functions", "rights", "sentinels", "other_run", "full"])
 @thorough
 def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
     with Move(cell) as move:
@@ -408,6 +461,7 @@ def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
             "rights": (move.source, ["ACL", "SETUSER", "default", "-replicaof"], "refuses REPLICAOF"),
             "sentinels": (move.source, ["SUBSCRIBE", "__sentinel__:hello"], "sentinels watch"),
             "other_run": (move.source, ["CLIENT", "SETNAME", "mastergate-migrate"], "another migration"),
+            "full": (move.source, ["CONFIG", "SET", "maxmemory", 1], "CONFIG SET maxmemory"),
         }[obstacle]
         client = server.connect()
         move.callback(client.close)
@@ -417,14 +471,21 @@ def test_what_cannot_be_moved_is_refused_by_name(cell, obstacle):
         expect_equal(move.target.direct.must("DBSIZE"), int(server is move.target), "the keys at the target")
 
 
-@alone()
+@alone(target=["same", "valkey"])
 @version_dependent
-def test_a_module_type_is_refused_by_name(cell):
+def test_a_type_moves_if_the_target_restores_it(cell, target):
     with Move(cell) as move:
-        move.arrange()
+        if target == "same":
+            move.arrange()
+        else:
+            arrange_redis_8_and_valkey(move)
         if is_error(move.source.direct.call("VADD", "vectors", "VALUES", 2, 1, 1, "a")):
             server_lacks("a module with a type")
-        move.expect_refusal(move.start("--cutover"), '"vectors" has the type vectorset')
+        if target == "valkey":
+            move.expect_refusal(move.start("--cutover", "--ignore-modules"), '"vectors" has the type vectorset')
+            return
+        output_of(move.disturb("pause", lambda: move.source.direct.must("VADD", "vectors", "VALUES", 2, 1, 2, "b")), status=0)
+        expect_equal(move.target.direct.must("VCARD", "vectors"), 2, "the vectors")
 
 
 @alone()
@@ -457,6 +518,20 @@ def test_disarmed_sentinels_show_until_the_run_is_aborted(cell):
         move.migrate("--cutover")
         expect("cannot be aborted" in output_of(move.start("--abort"), status=1), "an abort after the cutover")
         expect_equal([move.quorum(), move.target.direct.must("DBSIZE")], [1001, 100], "the quorum and the keys")
+
+
+@alone(step=["pause", "fence"])
+@thorough
+def test_an_abort_rearms_the_sentinels_of_a_dead_master_unless_that_may_be_fenced(cell, step):
+    with Move(cell) as move:
+        move.arrange("sentinels")
+        run, stop = move.start_until(step)
+        run.kill()
+        stop.close()
+        move.source.kill()
+        output = output_of(move.start("--abort"), status=0 if step == "pause" else 1)
+        expect_equal([move.quorum(), move.target.direct.must("DBSIZE")], [1 if step == "pause" else 1001, 100], "the quorum and the copy")
+        expect_equal("SENTINEL SET mymaster quorum 1" in output, step == "fence", f"whether the command is in {output}")
 
 
 @alone()

@@ -8,10 +8,14 @@ final class RepeatedQuestion {
     private var command: [String] = []
     private var reply = ReplyValue.null
     private var answered: ((ReplyValue) -> Void)?
+    private var sentName: String?
+    /// Is set before the next command.
+    var clientName: String?
 
-    init(_ context: WatchContext, _ server: Endpoint, serverName: String? = nil, clientName: String? = nil) {
+    init(_ context: WatchContext, _ server: Endpoint, serverName: String? = nil) {
         let questions = ScriptedQuestions { [unowned self] isConnectionNew in
-            let naming = isConnectionNew && !context.isReadOnly ? clientName.map { [ScriptedQuestions.line("CLIENT", "SETNAME", $0)] } : nil
+            let needsName = exchange(&sentName, with: clientName) != clientName || isConnectionNew
+            let naming = needsName && !context.isReadOnly ? clientName.map { [ScriptedQuestions.line("CLIENT", "SETNAME", $0)] } : nil
             return (naming ?? []) + [({ [unowned self] in reply = $0 }, command.prefix(1).map { OwnCommand.spelled($0) } + command.dropFirst())]
         }
         connection = ServerConnection(context, server, questions) { [weak self] answer in

@@ -14,15 +14,25 @@ final class TargetRecords {
     /// Answers to the questions of an earlier generation are outdated.
     private var generation = 0
     private var writeProblem: String?
+    /// That of the cutover, for a record that must be written again.
+    private var stamp: SourceStamp?
+    private let hasArrived: Bool
+    /// The source's process, once it has answered.
+    var subject: SourceStamp.Subject?
 
-    init(_ target: WatchedPool, _ record: MoveRecord, changed: @escaping () -> Void) {
+    /// - Parameter hasArrived: whether this instance's clients are at the target.
+    init(_ target: WatchedPool, _ record: MoveRecord, hasArrived: Bool, changed: @escaping () -> Void) {
         self.target = target
         self.record = record
+        self.hasArrived = hasArrived
         self.changed = changed
     }
 
-    var states: [MoveRecord.State?] { replies.values.filter { $0.errorText == nil }.map(record.state) }
-    var haveAllAnswered: Bool { states.count == questions.count && target.watch.cluster?.unownedSlots.isEmpty != false }
+    var masters: [Endpoint] { Array(questions.keys) }
+    var entries: [MoveRecord.Entry?] { answers.map { record.entries(in: $0, about: subject).first } }
+    var haveAllAnswered: Bool { answers.count == questions.count && target.watch.cluster?.unownedSlots.isEmpty != false }
+    /// Whether this instance will find the cutover also when the source is gone.
+    var isMoveUnderOwnName: Bool { answers.contains(where: hasMoveUnderOwnName) }
     var problem: String? { replies.compactMap { server, reply in reply.errorText.map { "\(server): \($0)" } }.min() ?? writeProblem }
 
     func forgetAnswers() {
@@ -37,8 +47,10 @@ final class TargetRecords {
 
     /// Records the move at each master that is known to lack the record.
     func writeMoved() {
-        for (server, reply) in replies where reply.errorText == nil && record.state(in: reply) != .moved {
-            questions[server]?.ask(record.update(to: .moved)) { [unowned self] result in
+        let known = entries.compactMap(\.self)
+        stamp = (known.first { $0.state == .moved } ?? known.first { $0.state == .complete })?.stamp ?? stamp
+        for (server, reply) in replies where reply.errorText == nil && !hasMoveUnderOwnName(reply) {
+            questions[server]?.ask(record.update(to: .moved, stamp)) { [unowned self] result in
                 writeProblem = result.errorText.map { "\(server): \($0)" }
                 guard writeProblem == nil else { return }
                 read(at: server)
@@ -48,8 +60,16 @@ final class TargetRecords {
 
     func close() { for question in questions.values { question.close() } }
 
+    private var answers: [ReplyValue] { replies.values.filter { $0.errorText == nil } }
+
+    private func hasMoveUnderOwnName(_ reply: ReplyValue) -> Bool {
+        let found = record.entries(in: reply, about: subject)
+        return found.contains { $0.record == record && $0.state == .moved && $0.stamp == found.first?.stamp }
+    }
+
     private func read(at server: Endpoint) {
-        questions[server]?.ask(record.query) { [unowned self, askedIn = generation] reply in
+        questions[server]?.clientName = hasArrived ? record.arrivalName : subject?.followerName ?? record.followerName
+        questions[server]?.ask(MoveRecord.query) { [unowned self, askedIn = generation] reply in
             guard askedIn == generation else { return read(at: server) }
             replies[server] = reply
             changed()
@@ -65,7 +85,7 @@ final class TargetRecords {
         }
         for server in masters where questions[server] == nil {
             let serverName = target.context.observers.serverName(of: server)
-            questions[server] = RepeatedQuestion(target.context, server, serverName: serverName, clientName: record.followerName)
+            questions[server] = RepeatedQuestion(target.context, server, serverName: serverName)
         }
     }
 }

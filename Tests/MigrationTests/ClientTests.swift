@@ -1,0 +1,48 @@
+import Migration
+import RESP
+import Testing
+
+@Suite("What clients need at the target") struct ClientTests {
+    private func user(_ flags: ReplyValue, _ passwords: ReplyValue) -> UserRules? {
+        UserRules(["flags", flags, "passwords", passwords, "keys", "%R~a:* ~b", "channels", "&c"])
+    }
+
+    @Test("replicas, sentinels, silent connections and the run itself are no clients")
+    func connections() {
+        let lines = [
+            "id=1 name= flags=N db=3 cmd=get user=billing", "id=2 name= flags=S db=0 cmd=replconf user=replica",
+            "id=3 name=sentinel-1-cmd flags=N db=0 cmd=ping user=sentinel", "id=4 name= flags=N db=0 cmd=NULL user=default",
+            "id=5 name=run flags=N db=5 cmd=client|list user=admin",
+        ]
+        let clients = ConnectedClients("\(lines.joined(separator: "\n"))\n", ownName: "run")
+        #expect(clients.users == ["billing"])
+        #expect(clients.databases == [3])
+        #expect(clients.serviceUsers == ["replica", "sentinel"])
+    }
+
+    @Test("the target must take every password that the source takes")
+    func logins() throws {
+        let original = try #require(user(["on"], ["1", "2"]))
+        #expect(original.loginProblem(at: UserRules(.null)) == "does not exist")
+        #expect(original.loginProblem(at: user(["off"], ["1", "2"])) == "is switched off")
+        #expect(original.loginProblem(at: user(["on"], ["1"])) == "has other passwords")
+        #expect(original.loginProblem(at: user(["on"], ["1", "2", "3"])) == nil)
+        #expect(original.loginProblem(at: user(["on", "nopass"], [])) == nil)
+        #expect(user(["on", "nopass"], [])?.loginProblem(at: original) == "has other passwords")
+    }
+
+    @Test("rights are tried on keys with the tag, and on channels without it")
+    func trials() throws {
+        let replies: [ReplyValue] = [["xgroup|setid", -3, ["write"]], ["publish", 3, ["pubsub"]], ["config|get", -3, ["admin"]], .null]
+        let trials = try #require(user(["on"], [])).trials(of: replies.compactMap(DataCommand.init), keyPrefix: "{t}")
+        #expect(trials.map(\.original) == [["xgroup", "setid", "a:any-name"], ["xgroup", "setid", "b"], ["publish", "c", "c"]])
+        #expect(trials.map(\.moved) == [["xgroup", "setid", "{t}a:any-name"], ["xgroup", "setid", "{t}b"], ["publish", "c", "c"]])
+    }
+
+    @Test(
+        "the target must publish all key events that the source does",
+        arguments: [("xE", "AKE", true), ("AKE", "xE", false), ("xE", "xK", false), ("AEm", "AE", false), ("A", "", true)])
+    func keyEvents(source: String, target: String, isCovered: Bool) {
+        #expect(KeyEventClasses(source).areCovered(by: KeyEventClasses(target)) == isCovered)
+    }
+}
