@@ -40,6 +40,20 @@ import Testing
         }
     }
 
+    @Test("no thread refuses a command after another has reached the master again") func threadsAgree() throws {
+        try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
+            let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }
+            for late in proxy.threads.dropFirst() {
+                world.servers[0].crash()
+                world.timeline.run(for: 2 * Self.holdMilliseconds)
+                late.process.freeze(for: 200)
+                world.servers[0].restart()
+                world.timeline.run(for: 190)
+                for client in clients { #expect(client.call("LLEN", "list").reply == .integer(0)) }
+            }
+        }
+    }
+
     @Test("a frozen master that the sentinels call down gets no commands after the hold") func frozenMaster() throws {
         try withProxy { world, proxy in
             let client = PlainClient(of: proxy, in: world)

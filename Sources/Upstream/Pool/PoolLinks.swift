@@ -145,6 +145,7 @@ public final class PoolLinks {
         }
         term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
         pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
+        pool.census.linkSettled(now: pool.loop.nowMilliseconds)
         pool.scripts.load()
         pool.renewal.linkSettled(link)
         (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)

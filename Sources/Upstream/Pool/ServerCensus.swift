@@ -5,6 +5,7 @@ public final class ServerCensus: Sendable {
     private let clients = Atomic<Int>(0)
     private let links = Atomic<Int>(0)
     private let monitors = Atomic<Int>(0)
+    private let settledAt = Atomic<Int>(.min)
     private let restartCount = Atomic<UInt32>(0)
     private let restoringLoops = Atomic<Int>(0)
     private let masterChangesSeen = Atomic<Int>(0)
@@ -17,6 +18,10 @@ public final class ServerCensus: Sendable {
     /// The links to the server now.
     public var linkCount: Int { links.load(ordering: .relaxed) }
     func addLinks(_ difference: Int) { links.wrappingAdd(difference, ordering: .relaxed) }
+
+    /// When a link of any loop has last settled there, in monotonic milliseconds.
+    var lastSettledAt: Int { settledAt.load(ordering: .acquiring) }
+    func linkSettled(now: Int) { settledAt.max(now, ordering: .releasing) }
 
     /// How often the server seems to have started again.
     var restarts: UInt32 { restartCount.load(ordering: .relaxed) }

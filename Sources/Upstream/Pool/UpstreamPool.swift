@@ -157,7 +157,9 @@ public final class UpstreamPool {
 
     func hasOutlastedHold(_ outage: Outage) -> Bool {
         let whole = clusterPool ?? self
-        return !whole.topology.isPaused && outage.hasLasted(whole.clusterHoldMilliseconds ?? whole.holdMilliseconds, now: loop.nowMilliseconds)
+        let (hold, now) = (whole.clusterHoldMilliseconds ?? whole.holdMilliseconds, loop.nowMilliseconds)
+        // Each loop finds the master on its own. None refuses a client after another has served one.
+        return !whole.topology.isPaused && outage.hasLasted(hold, now: now) && census.lastSettledAt <= now - hold
     }
 
     /// Returns whether a request that has waited since `time`, in monotonic milliseconds, is refused.
