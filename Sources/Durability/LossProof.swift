@@ -5,19 +5,16 @@
 /// | tells an offset | the server has a later one in that stream |
 /// | is empty | the server has keys |
 /// | has data without an offset | the server has later markers |
-/// | loads a snapshot, for so long that no replica could be promoted afterwards | the server has all that is known |
+/// | loads its data | none |
 public struct LossProof {
     /// What a master that is not served yet shows of itself.
     public struct Master {
         public var sample: ReplicationHistory.Sample
         public var isLoading = false
         public var hasReplica = false
-        /// Nil if that is not known, as at the beginning of a load.
-        public var hasAppendOnlyFile: Bool?
+        public var hasAppendOnlyFile = false
         /// The earliest time since which it may have taken writes, in monotonic milliseconds; nil if it has taken none.
         public var writableSince: Int?
-        /// For how long a replica may be without its master before a promotion is urgent; nil if a promotion can always wait.
-        public var loadingLimitMilliseconds: Int?
         public var markers: MarkerTimes?
         /// Whether its markers have been asked for, and may still come.
         public var awaitsMarkers = false
@@ -30,8 +27,6 @@ public struct LossProof {
     public struct Server {
         public var sample: ReplicationHistory.Sample
         public var markers: MarkerTimes?
-        /// Nil for a server that is no replica or is connected; negative if it never was.
-        public var linkDownSeconds: Int?
 
         public init(_ sample: ReplicationHistory.Sample) { self.sample = sample }
     }
@@ -50,28 +45,22 @@ public struct LossProof {
 
     /// Returns the offset of `server` if it has writes that the master lacks.
     func lead(of server: Server) -> UInt64? {
-        guard let offset = position.provenOffset(of: server.sample) else { return nil }
+        guard !master.isLoading, let offset = position.provenOffset(of: server.sample) else { return nil }
         return isAhead(server, at: offset) ? offset : nil
     }
 
     private func isAhead(_ server: Server, at offset: UInt64) -> Bool {
         let isWhole = offset >= position.offset
-        if master.isLoading { return isWhole && master.hasAppendOnlyFile == false && isUrgent(server) }
         if let shared = position.possibleOffset(of: master.sample) { return offset > shared }
         // The master's snapshot is older than the last failover, which this instance has not seen.
         if let loaded = master.sample.former, let continued = server.sample.former, loaded.id == continued.id {
             return continued.offset >= loaded.offset
         }
         // An append-only file may have recorded the removal of all keys, which a lagging replica has missed.
-        if master.sample.hasStartedEmpty == true { return server.sample.hasKeys && (isWhole || master.hasAppendOnlyFile != true) }
+        if master.sample.hasStartedEmpty == true { return server.sample.hasKeys && (isWhole || !master.hasAppendOnlyFile) }
         guard let own = master.markers, let theirs = server.markers else { return false }
         // Markers are removed only at a master that has a replica.
         let countsMissing = isWhole && position.isWitnessed && !master.hasReplica && !master.hasEvicted
         return theirs.isAhead(of: own, countsMissing: countsMissing)
-    }
-
-    private func isUrgent(_ server: Server) -> Bool {
-        guard let limit = master.loadingLimitMilliseconds, let seconds = server.linkDownSeconds else { return false }
-        return seconds >= limit / 1000
     }
 }

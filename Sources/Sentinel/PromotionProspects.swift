@@ -3,7 +3,7 @@ import Bytes
 /// Which servers each sentinel could promote, by its last report. Pure.
 package struct PromotionProspects: Sendable {
     /// Sentinels promote no replica that has been without its master for this many times `down-after-milliseconds`.
-    package static let linkDownFactor = 10
+    private static let linkDownFactor = 10
 
     private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
     /// The sentinels that the others do not know.
@@ -25,6 +25,18 @@ package struct PromotionProspects: Sendable {
     package func mayPromote(_ server: Endpoint) -> Bool? {
         let entries = reports.values.flatMap(\.report.replicas).filter { $0.endpoint == server && $0.isIdentified }
         return entries.isEmpty ? nil : entries.contains(where: \.mayBePromoted)
+    }
+
+    /// Returns whether every sentinel that lists `replica` finds that it has been without its master for too long.
+    package func isTooOld(_ replica: Endpoint) -> Bool {
+        let verdicts = reports.values.flatMap { entry in
+            entry.report.replicas.filter { $0.endpoint == replica }.map { Self.isTooOld($0, for: entry.report) }
+        }
+        return !verdicts.isEmpty && verdicts.allSatisfy(\.self)
+    }
+
+    private static func isTooOld(_ replica: ReplicaState, for report: SentinelReport) -> Bool {
+        replica.linkDownMilliseconds > min(report.downAfterMilliseconds ?? .max, 1 << 40) * linkDownFactor
     }
 
     /// Returns the replicas of `master` by the sentinel that knows most of them.
@@ -66,9 +78,7 @@ package struct PromotionProspects: Sendable {
     ///
     /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
     private static func favourites(of report: SentinelReport) -> Set<Endpoint> {
-        let usable = report.replicas.filter { replica in
-            replica.isAnswering && replica.mayBePromoted && replica.linkDownMilliseconds / linkDownFactor <= report.downAfterMilliseconds ?? .max
-        }
+        let usable = report.replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0, for: report) }
         let known = usable.filter(\.isIdentified)
         let priority = known.map(\.priority).min()
         let offset = known.filter { $0.priority == priority }.compactMap(\.offset).max()

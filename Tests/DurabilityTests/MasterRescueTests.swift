@@ -98,21 +98,10 @@ import Testing
         #expect(logging.prefers(100) && !logging.prefers(99))
     }
 
-    @Test("a master may load, unless it is a snapshot and the replicas are about to become too old") func loading() {
-        func replaces(hasAppendOnlyFile: Bool?, after seconds: Int, at offset: UInt64 = 100) -> Bool {
-            let instance = Instance()
-            let action = instance.meets("b", from: nil) {
-                $0.isLoading = true
-                $0.hasAppendOnlyFile = hasAppendOnlyFile
-                $0.loadingLimitMilliseconds = 25_000
-            }
-            return action == .hold && instance.prefers(offset) { $0.linkDownSeconds = seconds }
-        }
-        #expect(replaces(hasAppendOnlyFile: false, after: 25))
-        #expect(!replaces(hasAppendOnlyFile: false, after: 24))
-        #expect(!replaces(hasAppendOnlyFile: false, after: 25, at: 99))
-        #expect(!replaces(hasAppendOnlyFile: true, after: 25))
-        #expect(!replaces(hasAppendOnlyFile: nil, after: 25))
+    @Test("nothing replaces a master while it loads") func loading() {
+        let instance = Instance()
+        #expect(instance.meets("b", from: nil) { $0.isLoading = true } == .hold)
+        #expect(!instance.prefers(100))
     }
 
     @Test("a new instance believes only replicas that have lost the master's former process") func orphans() {

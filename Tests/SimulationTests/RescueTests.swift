@@ -4,7 +4,7 @@ import Testing
 /// A master comes to lack confirmed writes, and up to three real proxies must have it replaced.
 @Suite("The real proxy rescues confirmed writes") struct RescueTests {
     enum Fault: CaseIterable { case stalePromotion, stalePromotionOfTheLastReplica, longLoading, shortLoading, oldSnapshot, shortLog, emptyRestart }
-    enum Restart: CaseIterable { case fromLog, fromLongLog, fromFreshSnapshot }
+    enum Restart: CaseIterable { case fromLog, fromLongLog, fromFreshSnapshot, fromLargeSnapshot }
     enum Weakness { case noRescue, noFence }
 
     /// A seed chooses the number of instances, and the time of a full sync.
@@ -85,8 +85,9 @@ import Testing
         for seed in Self.seeds {
             let problem = try play(seed: seed) { world in
                 let master = world.servers[0]
-                master.hasAppendOnlyFile = restart != .fromFreshSnapshot
-                master.restart(from: master.data, loadingFor: restart == .fromLongLog ? 6000 : Int(seed - 1) * 1400)
+                let isSlow = restart == .fromLongLog || restart == .fromLargeSnapshot
+                master.hasAppendOnlyFile = restart == .fromLog || restart == .fromLongLog
+                master.restart(from: master.data, loadingFor: isSlow ? 11 * World.downAfterMilliseconds : Int(seed - 1) * 1400)
                 return 0
             }
             #expect(problem == nil, "seed \(seed)")

@@ -12,8 +12,6 @@ final class DataInquiry {
         var markers: MarkerTimes?
         /// Whether it will tell them later.
         var areMarkersPostponed = false
-        /// Nil if CONFIG is refused. During a load, INFO says that no append-only file is used.
-        var hasAppendOnlyFile: Bool?
     }
 
     enum Event {
@@ -60,10 +58,6 @@ final class DataInquiry {
         script.append(
             ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: permitTag)) { [weak self] in
                 self?.draft = Testimony(allowsRestore: $0 == .integer(1))
-            })
-        script.append(
-            ScriptedQuestions.line("CONFIG", "GET", "appendonly") { [weak self] in
-                self?.draft?.hasAppendOnlyFile = $0.fields?["appendonly"].map { $0 != "no" }
             })
         if let markerTag {
             script.append(({ [weak self] in self?.markersRead($0) }, [OwnCommand.spelled("EVAL_RO")] + MarkerTimes.arguments(tag: markerTag)))

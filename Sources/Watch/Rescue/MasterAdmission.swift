@@ -140,11 +140,10 @@ final class MasterAdmission {
         var report = LossProof.Master(master.sample)
         report.isLoading = survey.isLoading
         report.hasReplica = survey.replication?.replicas.isEmpty == false
-        report.hasAppendOnlyFile = survey.isLoading ? told?.hasAppendOnlyFile : survey.number("aof_enabled:") == 1
+        report.hasAppendOnlyFile = survey.number("aof_enabled:") == 1
         // The uptime is in whole seconds.
         let startedAt = survey.number("uptime_in_seconds:").map { now - (min(max(0, $0), 1 << 32) + 1) * 1000 } ?? .min
         report.writableSince = survey.isUntouched ? nil : max(startedAt, replacer.predecessorBackedAt)
-        report.loadingLimitMilliseconds = replacer.loadingLimitMilliseconds
         report.markers = told?.markers
         report.awaitsMarkers = confirms && told?.areMarkersPostponed != false
         report.hasEvicted = told?.information.number("evicted_keys:") != 0
@@ -168,10 +167,11 @@ final class MasterAdmission {
         }
         let formerHolders = rescue.holders
         let answer = answer(for: event)
-        switch answer {
-        case .told(let data): search?.serverReported(server, data.sample, linkDownSeconds: data.linkDownSeconds)
-        case .allowsRestore, .unfit: search?.serverReported(server, nil, linkDownSeconds: nil)
-        case .silent: break
+        switch (answer, event) {
+        case (.told(let data), .answered(let told)):
+            search?.serverReported(server, data.sample, linkDownSeconds: told.information.number("master_link_down_since_seconds:"))
+        case (.silent, _): break
+        default: search?.serverReported(server, nil, linkDownSeconds: nil)
         }
         rescue.serverAnswered(server, answer)
         if rescue.holders != formerHolders, let applicant, now - applicant.at < Self.trustMilliseconds { replace(applicant) }
@@ -186,7 +186,6 @@ final class MasterAdmission {
             var data = LossProof.Server(told.information.sample)
             data.sample.hasKeys = told.information.hasKeys
             data.markers = told.markers
-            data.linkDownSeconds = told.information.number("master_link_down_since_seconds:")
             return .told(data)
         // Confirmed writes are worth waiting for the end of a partition.
         case .silent: return confirms ? .silent : .unfit

@@ -8,8 +8,6 @@ protocol MasterReplacer: FailoverArbiter {
     var canBeAsked: Bool { get }
     /// When the arbiter last stood behind the master before the present one, in monotonic milliseconds.
     var predecessorBackedAt: Int { get }
-    /// See ``LossProof/Master/loadingLimitMilliseconds``.
-    var loadingLimitMilliseconds: Int? { get }
     /// Returns a hash tag of the master at `context` that every instance chooses alike; nil if it has no slot.
     func commonTag(at context: WatchContext) -> String?
     /// Asks for a failover to one of `successors`, the best first, if one could succeed now.
@@ -26,14 +24,11 @@ extension MasterReplacer {
 extension MasterWatch: MasterReplacer {
     var canBeAsked: Bool { sentinels.monitors(of: name).contains(where: \.isAnswering) }
 
-    /// Half of the time in which the sentinels would promote a replica at all.
-    var loadingLimitMilliseconds: Int? { noticing.milliseconds.map { min($0, 1 << 40) * PromotionProspects.linkDownFactor / 2 } }
-
     func commonTag(at context: WatchContext) -> String? { "" }
 
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
-        changeMaster(master).request(successors: Set(successors)) { [failovers] refusal in
+        changeMaster(master).request(successors: successors) { [failovers] refusal in
             if refusal == nil { failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
             done(refusal)
         }
@@ -46,8 +41,6 @@ extension ClusterWatch: MasterReplacer {
     var canBeAsked: Bool { true }
     /// No rescue follows an election, so only the master's own start counts.
     var predecessorBackedAt: Int { .min }
-    /// FORCE promotes a replica however long it has been without its master.
-    var loadingLimitMilliseconds: Int? { nil }
 
     func commonTag(at links: WatchContext) -> String? { nodes.values.first { $0.links === links }.flatMap { markerTag(of: $0, former: nil) } }
 

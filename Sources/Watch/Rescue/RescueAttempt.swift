@@ -50,16 +50,12 @@ final class RescueAttempt {
         _ master: MasterAdmission.Applicant, byOneOf holders: [Endpoint], haveAllReported: Bool, through replacer: any MasterReplacer,
         refused: @escaping (ServerFailure) -> Void
     ) {
-        // A loading master refuses its replicas by itself, and would not end a pause.
-        if fences[master.address] == nil, !master.survey.isLoading {
-            fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address)
-        }
+        if fences[master.address] == nil { fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address) }
         for fence in fences.values { fence.extend() }
         if stale == nil {
             stale = (master.endpoint, now)
-            let cause = master.survey.isLoading ? "loads a snapshot for too long" : "lacks writes that another server has"
             context.log.warning(
-                "the master \(cause), and is being replaced (failover.empty_master); \(RescueOutcome.restoreHint)",
+                "the master lacks writes that another server has, and is being replaced (failover.empty_master); \(RescueOutcome.restoreHint)",
                 metadata: ["master": "\(master.endpoint)", "by": "\(holders.map(\.description).joined(separator: ", "))"])
         }
         guard now >= nextRequestAt, haveAllReported || now - (stale?.at ?? now) >= Self.searchMilliseconds else { return }

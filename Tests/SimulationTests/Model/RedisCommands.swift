@@ -122,10 +122,8 @@ struct RedisCommands {
         case "ECHO": return .bulk(words[1])
         case "ROLE": return role
         case "INFO": return .bulk(information)
-        case "CONFIG":
-            let values = ["min-replicas-to-write": "0", "appendonly": server.hasAppendOnlyFile ? "yes" : "no"]
-            return values[words[words.count - 1]].map { .bulks([words[2], $0]) } ?? .array([])
-        case "REPLICAOF": server.follow(Endpoint(host: words[1], port: UInt16(words[2]) ?? 0), keepingClients: true)
+        case "CONFIG": return words.last == "min-replicas-to-write" ? .bulks([words[2], "0"]) : .array([])
+        case "REPLICAOF": server.follow(UInt16(words[2]).map { Endpoint(host: words[1], port: $0) }, keepingClients: true)
         case "EXISTS": return .integer(server.data.expiries[words[1]] == nil ? 0 : 1)
         // The only script is the one that lists the markers.
         case "EVAL_RO": return .array(server.data.expiries.map { .array([.bulk($0.key), .integer($0.value)]) })
