@@ -281,7 +281,7 @@ final class MasterWatch: PoolWatch {
             follow(agreement.masterAnswered(isMaster: false, now: now))
         default:
             policy.masterWithheldRole()
-            // A master that has restarted at a new address must be replaced before its load ends.
+            // A master that has restarted at a new address must be examined the moment that its load ends.
             if report.condition == .loading, context.settings.redis.writes.replacesEmptyMaster { followAddress(address) }
         }
     }
