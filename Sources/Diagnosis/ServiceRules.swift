@@ -42,7 +42,7 @@ struct ServiceRules {
         if let problem = pool.moveProblem {
             list.add(
                 .moveStuck, pool.outage == nil ? .warning : .critical, problem,
-                cure: "restore the target pool, then run `mastergate migrate` with --cutover or --abort")
+                cure: "restore the target pool if it does not answer; then run `mastergate migrate` with --cutover or --abort")
         }
         if pool.cluster == nil, pool.outage == nil || pool.topology.masterState == .loading {
             check(pool.topology.masterState, of: master, called: "the master")

@@ -2,7 +2,7 @@ import Migration
 
 /// Deals with what an earlier run has left at the target. Its record alone proves little: the servers may have changed since.
 struct FormerRun {
-    private static let unfencing = "lift the fence by REPLICAOF NO ONE"
+    private static let unfencing = "remove moves_to from every instance, and then lift the fence by REPLICAOF NO ONE"
 
     let source: Source
     let target: Target
@@ -75,7 +75,7 @@ struct FormerRun {
         }
         guard hasCopy, let stranger else { return hasCopy }
         throw Obstacle(
-            "\(target.title) has the copy of a former run, and also the key \(stranger), which that run is not known to have written so; "
+            "\(target.title) has the copy of a former run, and also the key \(stranger), which was added or changed since; "
                 + "nothing is removed, because somebody may use that pool; if nobody does, empty it")
     }
 

@@ -74,7 +74,7 @@ final class LiveCopy {
                 try keys.update(Array(due[start...].prefix(ServerLink.pageSize)), in: database, unreported: unreported)
             }
         }
-        lastRound = "the last round had \(changed.count) changed keys and \(streams.values.reduce(0) { $0 + $1.count }) streams"
+        lastRound = "changed keys in the last round: \(changed.count + streams.values.reduce(0) { $0 + $1.count })"
         if let largest = keys.largestChange { lastRound += ", the largest being \(largest.name) with \(DurationText.bytes(largest.bytes))" }
     }
 

@@ -52,7 +52,8 @@ package struct MigrationDriver {
         let leftover = steps.hasBegunCopy ? "\nwhat it has copied stays in the pool \(target) until the next run, or --abort" : ""
         switch ending {
         case .rehearsed(let milliseconds):
-            Progress.say("clients will work after the cutover: \(steps.clients?.objections.isEmpty == true ? "yes" : "no, see the warnings")")
+            let yes = steps.clients?.hasDoubts == true ? "yes, unless a warning above applies to them" : "yes"
+            Progress.say("clients will work after the cutover: \(steps.clients?.objections.isEmpty == true ? yes : "no, see the warnings")")
             Progress.say("expected pause: \(milliseconds) ms")
             Progress.say("the copy stays in the pool \(target): --cutover replaces it and moves the clients, --abort removes it")
         case .moved: adviseAfterCutover()
@@ -80,11 +81,11 @@ package struct MigrationDriver {
     private func adviseAfterCutover() {
         if !steps.hasBegunCopy { Progress.say("a former run has made the cutover, so this one has copied nothing") }
         Progress.say("moved: the pool \(move.target.name) serves the clients of \(move.source.name)")
-        Progress.say("now stop the old servers and sentinels for good")
+        Progress.say("now stop the old servers\(move.source.source == .sentinels ? " and sentinels" : "") for good")
         let replicas = steps.answeringReplicas.map(\.description).joined(separator: ", ")
         if !replicas.isEmpty { Progress.say("warning: until then these old replicas answer reads with old data: \(replicas)") }
         let edit = MovedConfiguration(loaded, after: move)
-        Progress.say("then remove \(edit.removals.joined(separator: ", ")) from the configuration, and write these routes:")
+        Progress.say("then remove \(edit.removals.joined(separator: " and ")) from the configuration, and write these routes; keep all other lines:")
         for line in edit.yaml { Progress.say("  \(line)") }
         for note in edit.notes { Progress.say(note) }
         Progress.say("when no instance has moves_to any more, remove the record: \(steps.record.removal.joined(separator: " "))")

@@ -33,10 +33,27 @@ import Testing
 
     @Test("rights are tried on keys with the tag, and on channels without it")
     func trials() throws {
+        let placement = KeyPlacement(hashTag: "t", isStandalone: false)
         let replies: [ReplyValue] = [["xgroup|setid", -3, ["write"]], ["publish", 3, ["pubsub"]], ["config|get", -3, ["admin"]], .null]
-        let trials = try #require(user(["on"], [])).trials(of: replies.compactMap(DataCommand.init), keyPrefix: "{t}")
+        let trials = try #require(user(["on"], [])).trials(of: replies.compactMap(DataCommand.init), in: [0], placement)
         #expect(trials.map(\.original) == [["xgroup", "setid", "a:any-name"], ["xgroup", "setid", "b"], ["publish", "c", "c"]])
         #expect(trials.map(\.moved) == [["xgroup", "setid", "{t}a:any-name"], ["xgroup", "setid", "{t}b"], ["publish", "c", "c"]])
+    }
+
+    @Test("a standalone route needs rights for the keys of each database, and for its scripts")
+    func standaloneTrials() throws {
+        let replies: [ReplyValue] = [["get", 2, ["readonly"]], ["dbsize", 1, ["readonly"]]]
+        let placement = KeyPlacement(hashTag: "t", isStandalone: true)
+        let moved = try #require(user(["on"], [])).trials(of: replies.compactMap(DataCommand.init), in: [0, 2], placement).map(\.moved)
+        #expect(Set(moved).isSuperset(of: [["get", "{t}b"], ["get", "db2:{t}b"], ["eval_ro", "x", "0"]]))
+    }
+
+    @Test("a command with several keys needs one slot, unless Mastergate splits it")
+    func slots() {
+        let replies: [ReplyValue] = [
+            ["rename", 3, ["write"], 1, 2], ["mget", -2, ["readonly"], 1, -1], ["get", 2, ["readonly"], 1, 1], ["eval", -3, ["movablekeys"], 0, 0],
+        ]
+        #expect(replies.compactMap(DataCommand.init).filter(\.needsOneSlot).map(\.name) == ["rename", "eval"])
     }
 
     @Test(

@@ -2,8 +2,9 @@ import RESP
 
 /// What the applications' connections to a server use, from CLIENT LIST.
 package struct ConnectedClients {
-    package private(set) var users: Set<String> = []
-    package private(set) var databases: Set<Int> = []
+    package private(set) var databasesByUser: [String: Set<Int>] = [:]
+    package var users: Set<String> { Set(databasesByUser.keys) }
+    package var databases: Set<Int> { Set(databasesByUser.values.joined()) }
     /// Those of replicas and sentinels, which do not move.
     package private(set) var serviceUsers: Set<String> = []
 
@@ -20,8 +21,7 @@ package struct ConnectedClients {
                 serviceUsers.insert(field("user="))
                 continue
             }
-            users.insert(field("user="))
-            if let database = Int(field("db=")) { databases.insert(database) }
+            databasesByUser[field("user="), default: []].insert(Int(field("db=")) ?? 0)
         }
     }
 }

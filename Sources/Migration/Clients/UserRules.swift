@@ -32,12 +32,19 @@ package struct UserRules {
     }
 
     /// Returns calls of `commands` for ACL DRYRUN, each as the source and as the target would get it.
-    package func trials(of commands: [DataCommand], keyPrefix: String) -> [(original: [String], moved: [String])] {
-        commands.flatMap { command in
-            (command.isAboutChannels ? channels : keys).map { name in
-                (command.call(with: name), command.call(with: command.isAboutChannels ? name : keyPrefix + name))
+    ///
+    /// - Parameter databases: those that the user's clients have selected.
+    package func trials(of commands: [DataCommand], in databases: Set<Int>, _ placement: KeyPlacement) -> [(original: [String], moved: [String])] {
+        let prefixes = Set(databases.map { String(decoding: placement.prefix(for: $0), as: UTF8.self) }).sorted()
+        // The lack of a command about keys says more than that of one about channels.
+        let (ofChannels, ofKeys) = (commands.filter(\.isAboutChannels), commands.filter { !$0.isAboutChannels })
+        let onKeys = ofKeys.flatMap { command in
+            keys.flatMap { key in
+                let moved = prefixes.map { command.call(with: $0 + key) } + (placement.isStandalone ? command.standaloneCalls : [])
+                return moved.map { (original: command.call(with: key), moved: $0) }
             }
         }
+        return onKeys + ofChannels.flatMap { command in channels.map { (original: command.call(with: $0), moved: command.call(with: $0)) } }
     }
 
     private static func samples(of rules: [ReplyValue], after sign: Character) -> [String] {

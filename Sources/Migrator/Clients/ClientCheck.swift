@@ -29,6 +29,9 @@ final class ClientCheck {
         ofOtherPools = try pools.concerns(source, target)
     }
 
+    /// Whether a warning has been printed about what only the operator can judge.
+    var hasDoubts: Bool { told.contains { !$0.stopsCutover } }
+
     /// The objections that no flag overrides, each with its flag.
     var refusals: [String] { objections.filter { !ignored.contains($0.topic) }.map { "\($0.text); or add --\($0.topic.flag)" } }
 

@@ -11,12 +11,14 @@ struct ServerComparison {
     private let target: Target
     /// Those that clients have run since the source's start.
     let commands: [DataCommand]
+    private let usedNames: Set<String>
 
     init(_ source: Source, _ target: Target) throws {
         self.source = source
         self.target = target
         // Statistics can be reset, and every application reads and writes.
         let names = Set(try source.link.information("commandstats").usedCommands + ["get", "set"]).subtracting([Self.ownCommand])
+        usedNames = names
         commands = try source.link.attempt(["COMMAND", "INFO"] + names.sorted()).items.compactMap(DataCommand.init)
     }
 
@@ -27,7 +29,21 @@ struct ServerComparison {
             }
         }
         // The masters of a cluster are mostly alike, so the first one with a lack stands for all.
-        return try databases + [keyEvents, modules, searchIndexes].compactMap { compare in try target.masters.compactMap(compare).first }
+        return try databases + routeLimits
+            + [keyEvents, modules, searchIndexes].compactMap { compare in try target.masters.compactMap(compare).first }
+    }
+
+    /// What Mastergate refuses on the way to the target.
+    private var routeLimits: [ClientConcern] {
+        if target.placement.isStandalone {
+            let refused = ["fcall", "fcall_ro", "swapdb"].filter(usedNames.contains).joined(separator: ", ").uppercased()
+            return refused.isEmpty ? [] : [ClientConcern(.modules, "clients have run \(refused), which a standalone route refuses; change them")]
+        }
+        let names = commands.filter(\.needsOneSlot).map(\.name) + ["multi"].filter(usedNames.contains)
+        guard target.layout != nil, target.placement.hashTag.isEmpty, !names.isEmpty else { return [] }
+        // No server tells which keys they had.
+        let text = "clients have run \(names.joined(separator: ", ").uppercased()), which get CROSSSLOT if their keys are in different slots"
+        return [ClientConcern(.modules, "\(text); unless those share a hash tag, give moves_to a hash_tag", stopsCutover: false)]
     }
 
     private func keyEvents(at master: ServerLink) throws -> ClientConcern? {

@@ -21,7 +21,9 @@ struct UserComparison {
         let idle = Set(try source.link.attempt(["ACL", "USERS"]).items.compactMap(\.text)).subtracting(
             own.union(connected).union(clients.serviceUsers))
         var concerns = try connected.sorted().prefix(Self.usersMax).compactMap { name in
-            try problem(of: name).map { ClientConcern(.users, "clients log in as the user \(name), which \($0); \(Self.cure)") }
+            try problem(of: name, in: clients.databasesByUser[name] ?? [0]).map {
+                ClientConcern(.users, "clients log in as the user \(name), which \($0); \(Self.cure)")
+            }
         }
         concerns += try idle.sorted().prefix(Self.usersMax).compactMap { name in
             try problem(of: name).map { ClientConcern(.users, "the user \(name) \($0); no connected client uses it", stopsCutover: false) }
@@ -33,18 +35,18 @@ struct UserComparison {
         return concerns
     }
 
-    private func problem(of name: String, isLoginOnly: Bool = false) throws -> String? {
+    private func problem(of name: String, in databases: Set<Int> = [0], isLoginOnly: Bool = false) throws -> String? {
         let reply = try source.link.attempt(["ACL", "GETUSER", name])
         if let text = reply.errorText { return isLoginOnly ? nil : "cannot be looked up at \(source.title) (\(text))" }
         guard let user = UserRules(reply), user.isOn, !isLoginOnly || !user.takesAnyPassword else { return nil }
-        let trials = isLoginOnly ? [] : user.trials(of: commands, keyPrefix: String(decoding: target.placement.prefix(for: 0), as: UTF8.self))
+        let trials = isLoginOnly ? [] : user.trials(of: commands, in: databases, target.placement)
         let allowed = zip(trials, try dryRun(trials.map(\.original), as: name, at: source.link)).filter(\.1).map(\.0.moved)
         for master in target.masters {
             let namesake = try master.attempt(["ACL", "GETUSER", name])
             if let text = namesake.errorText { return "cannot be looked up at \(master.title) (\(text))" }
             if let problem = user.loginProblem(at: UserRules(namesake)) { return "\(problem) at \(master.title)" }
             if let denied = zip(allowed, try dryRun(allowed, as: name, at: master)).first(where: { !$0.1 })?.0 {
-                return "may not run \(denied.joined(separator: " ")) at \(master.title)"
+                return "lacks the command or the pattern for `\(denied.joined(separator: " "))` at \(master.title)"
             }
         }
         return nil
