@@ -15,6 +15,7 @@
 # make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
 # make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
+# make failover-waits   how long a client waits when the master goes, with and without failover.leader, beside redis-py alone (PyPI)
 # make migration-rate   how fast and in how much memory a million keys move to a cluster, beside redis-cli --cluster import
 # make sanitize     every Swift test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
@@ -43,7 +44,7 @@
 # make release-check   the long checks that CI leaves out: the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
 #                   browser and kubernetes
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -203,6 +204,9 @@ bench: dependencies benchmarks
 
 round-trips: dependencies $(BUILT)
 	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
+
+failover-waits: dependencies $(BUILT)
+	@python3 -B Tests/Tools/failover-waits.py --program '$(BUILT)'
 
 migration-rate: dependencies build
 	@python3 -B Tests/Tools/migration-rate.py

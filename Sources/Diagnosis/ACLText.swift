@@ -23,7 +23,8 @@ package enum ACLText {
         if watcher != user { lines += definition(of: watcher, setting: "\(pool.settingsPrefix).watch_user", RedisRight.rules(of: rights.watch)) }
         if watcher == user { lines.append("# clients get these administrative rights too; set \(pool.settingsPrefix).watch_user to keep them apart") }
         guard pool.source == .sentinels, let credentials = pool.sentinel.credentials else { return lines }
-        return lines + ["# \(pool.name): at every sentinel"] + definition(of: credentials.user, setting: "sentinel.user", sentinelRules)
+        let rules = sentinelRules + (pool.redis.leadsFailovers ? LeadRules.sentinelRules : [])
+        return lines + ["# \(pool.name): at every sentinel"] + definition(of: credentials.user, setting: "sentinel.user", rules)
     }
 
     /// Never narrows the default user, on which replicas, sentinels and operators may depend.

@@ -43,6 +43,7 @@ package enum Diagnosis {
             SuccessionRules(pool: pool, group: group, list: list).apply()
         }
         RightsRules(pool: pool, list: list).apply()
+        LeadRules(pool: pool, list: list).apply()
         OutageRules(pool: pool, list: list).apply()
         for group in pool.groups { AccessRules(pool: pool, group: group, list: list).apply() }
         return list.all

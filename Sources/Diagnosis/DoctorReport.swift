@@ -39,7 +39,23 @@ package struct DoctorReport {
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
-        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)", "  \(timeout)"]
+        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + lead(pool) + ["  \(timeout)"]
+    }
+
+    private func lead(_ pool: PoolEvidence) -> [String] {
+        guard let wouldLead = wouldLead(pool) else { return [] }
+        guard wouldLead else { return ["  Mastergate would not lead a failover; the findings below say why."] }
+        return ["  If the master's process ends, Mastergate leads the failover at once, as far as could be checked."]
+    }
+
+    /// Nil with `failover.leader: redis`.
+    private func wouldLead(_ pool: PoolEvidence) -> Bool? {
+        guard pool.settings.redis.leadsFailovers, pool.failsOver else { return nil }
+        let obstacles = [FindingKind.cannotLead, .noMaster, .noReplica].map(\.rawValue)
+        let servers = pool.groups.flatMap { [$0.master] + $0.replicas }
+        let lacking = servers.flatMap { $0.missingRights.values.joined() + $0.unknownCommands }
+        return !findings.contains { $0.pool == pool.settings.name && obstacles.contains($0.id) }
+            && !lacking.contains { $0.purpose == RedisRight.leadPurpose }
     }
 
     private func outlook(_ pool: PoolEvidence) -> String {
@@ -59,6 +75,7 @@ package struct DoctorReport {
             "\"sentinels\":\(Self.array(pool.sentinels.map(\.address)))",
             "\"routes_to\":\(Self.array(pool.settings.routes.map(\.pool)))",
             "\"failover_ms\":\(forecast.failoverMilliseconds?.description ?? "null")",
+            "\"would_lead\":\(wouldLead(pool)?.description ?? "null")",
             "\"client_timeout_ms\":\(pool.settings.routes.isEmpty ? forecast.clientTimeoutMilliseconds.description : "null")",
         ]
         return "{\(fields.joined(separator: ","))}"

@@ -28,6 +28,8 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case noReplica = "no-replica"
     case replicaDown = "replica-down"
     case promotionRefused = "promotion-refused"
+    case cannotLead = "cannot-lead"
+    case reconfigScript = "reconfig-script"
 
     case userMissing = "user-missing"
     case masterauth

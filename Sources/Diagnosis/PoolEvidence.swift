@@ -1,3 +1,4 @@
+import Leadership
 import Observability
 import Sentinel
 import Settings
@@ -49,6 +50,8 @@ package struct PoolEvidence {
     package var groups: [Group] = []
     /// Empty before the first checkup.
     package var sentinels: [Witness] = []
+    /// Their last answers to whether Mastergate could lead a failover; nil if they were not asked.
+    package var leadPanel: SentinelPanel?
     package var writes: [WriteFacts] = []
     /// What has become of a master that lacked writes, if that was recent.
     package var rescue: RescueOutcome?

@@ -8,6 +8,7 @@ package struct RedisRight: Equatable {
         "client|pause": ["x"], "client|kill": ["id", "x"], "client|setname": ["x"], "client|tracking": ["off"], "cluster|failover": ["x"],
     ]
     static let markerKey = "__mastergate:x"
+    static let leadPurpose = "failover.leader"
 
     /// As in `client|pause`.
     let command: String

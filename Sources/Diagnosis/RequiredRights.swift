@@ -11,6 +11,7 @@ package struct RequiredRights: Equatable {
         let isCluster = if case .cluster = pool.source { true } else { false }
         addMonitoring(pool, isCluster: isCluster)
         addWrites(pool.redis.writes, isCluster: isCluster)
+        if pool.redis.leadsFailovers, isCluster || pool.source == .sentinels { addLeading(isCluster: isCluster) }
         addServices(pool, settings)
         links += Self.optional(
             "clients' connections", "ping", "role", "info", "select 0", "client|id", "client|info", "client|unblock 0", "command|info")
@@ -47,6 +48,17 @@ package struct RequiredRights: Equatable {
         links += Self.needed(purpose, "set \(key) 1", "pexpireat \(key) 1")
         links += Self.optional(purpose, "client|reply on", "eval x 0", "eval_ro x 0", "scan 0", "exists \(key)", "dbsize", "randomkey")
         links += Self.optional(purpose, "zadd \(key) 0 x", "zrem \(key) x", "zrange \(key) 0 0", "zremrangebyscore \(key) 0 0")
+    }
+
+    private mutating func addLeading(isCluster: Bool) {
+        let (purpose, key) = (RedisRight.leadPurpose, RedisRight.markerKey)
+        watch += Self.needed(purpose, "info", "subscribe __sentinel__:hello")
+        watch += Self.optional("mastergate allow-restore", "set \(key) 1", "pexpire \(key) 0", "exists \(key)")
+        if isCluster {
+            watch += Self.needed(purpose, "cluster|failover") + Self.optional("mastergate allow-restore", "readonly")
+        } else {
+            watch += Self.needed(purpose, "multi", "exec", "replicaof no one", "config|rewrite", "client|kill id 0", "client|pause 0")
+        }
     }
 
     private mutating func addServices(_ pool: Settings.Pool, _ settings: Settings) {

@@ -11,6 +11,8 @@ public struct IOError: Error, Sendable, Equatable, CustomStringConvertible {
         case plainText
         /// The peer has closed the connection during the handshake.
         case ended
+        /// The peer has closed the connection without a closure alert, as a process does that is killed.
+        case cutShort
     }
 
     public let operation: String

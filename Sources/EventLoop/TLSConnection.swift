@@ -82,6 +82,7 @@ final class TLSConnection {
         case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: .certificateRequired
         case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE...SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, SSL_R_TLSV1_ALERT_UNKNOWN_CA: .certificateRejected
         case SSL_R_WRONG_VERSION_NUMBER, SSL_R_PACKET_LENGTH_TOO_LONG, SSL_R_UNEXPECTED_MESSAGE: .plainText
+        case SSL_R_UNEXPECTED_EOF_WHILE_READING: .cutShort
         default: nil
         }
     }

@@ -9,6 +9,21 @@ package struct FailoverRecord: Sendable, Equatable {
         package let text: String
     }
 
+    /// Whether this instance has led a failover, with `failover.leader: mastergate`.
+    package enum Lead: Sendable, Equatable {
+        case taken
+        /// - Parameter reason: one of a few fixed words.
+        case left(reason: String, text: String)
+
+        package var leader: String { self == .taken ? "mastergate" : "other" }
+        package var reason: String? { if case .left(let reason, _) = self { reason } else { nil } }
+
+        package var summary: String {
+            guard case .left(_, let text) = self else { return "led by this instance" }
+            return "not led by this instance: \(text)"
+        }
+    }
+
     /// Number of the failover, starting from 1 for each master.
     package let number: Int
     /// Wall-clock time of the first sign, in milliseconds since 1970.
@@ -18,6 +33,8 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var slots: String?
     /// Nil if the old master stayed.
     package internal(set) var newMaster: String?
+    /// Nil with `failover.leader: redis`.
+    package internal(set) var lead: Lead?
     package internal(set) var entries: [Entry] = []
     /// Number of entries dropped beyond the limit.
     package internal(set) var droppedEntries = 0
@@ -119,6 +136,15 @@ package struct FailoverTimeline: Sendable {
     package mutating func lost(_ loss: WriteLoss, now: Int) {
         note(loss.text, from: "mastergate", now: now)
         current?.lostBytes += loss.bytes
+    }
+
+    /// Records who leads the failover in progress. What this instance has led stays so until the switch.
+    ///
+    /// - Parameter isExpected: whether it may still change, and so is worth no entry.
+    package mutating func leadDecided(_ lead: FailoverRecord.Lead, isExpected: Bool, now: Int) {
+        guard let record = current, record.lead != .taken || record.newMaster != nil else { return }
+        current?.lead = lead
+        if !isExpected { note(lead.summary, from: "mastergate", now: now) }
     }
 
     /// Records the decision for another master.

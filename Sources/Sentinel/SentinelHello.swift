@@ -9,6 +9,8 @@ import RESP
 /// the claim counts only if the named server's ROLE confirms it. Source: `sentinel.c`, `sentinelSendHello`.
 package struct SentinelHello: Sendable, Equatable {
     package let runID: String
+    /// The newest epoch that the sentinel knows, of any master.
+    package let currentEpoch: UInt64
     package let masterName: String
     package let claim: MasterClaim
 
@@ -18,6 +20,7 @@ package struct SentinelHello: Sendable, Equatable {
         guard fields.count == 8, let port = UInt16(fields[6]), port > 0, let epoch = UInt64(fields[7]), !fields[5].isEmpty, !fields[4].isEmpty
         else { return nil }
         runID = String(fields[2])
+        currentEpoch = UInt64(fields[3]) ?? 0
         masterName = String(fields[4])
         claim = MasterClaim(Endpoint(host: String(fields[5]), port: port), epoch: epoch)
     }

@@ -23,6 +23,8 @@ package struct SentinelQuerySession: ~Copyable {
         case tiltAnswered(isInTilt: Bool)
         /// All masters that it monitors. Reported if it does not know one that it was asked about.
         case monitors([String])
+        /// The reply to one of the commands of ``SentinelQuerySession/send(_:)``.
+        case replied(ReplyValue)
     }
 
     private enum Awaited: Equatable {
@@ -34,6 +36,7 @@ package struct SentinelQuerySession: ~Copyable {
         case failover
         case tilt
         case masters
+        case reply
     }
 
     /// The beginning of Sentinel's error for a master that it does not monitor.
@@ -94,6 +97,12 @@ package struct SentinelQuerySession: ~Copyable {
         return CommandWriter.encode("INFO", "sentinel")
     }
 
+    /// Returns the bytes of `commands`, whose replies are passed on as they are.
+    package mutating func send(_ commands: [[String]]) -> [UInt8] {
+        awaited += commands.map { _ in .reply }
+        return commands.flatMap { CommandWriter.encode($0.map { Array($0.utf8) }) }
+    }
+
     private mutating func appendQuestions(to output: inout [UInt8]) {
         for name in masterNames {
             // Ask for the epoch and the address in one write; see SentinelReport.
@@ -132,6 +141,9 @@ package struct SentinelQuerySession: ~Copyable {
             case .tilt:
                 isTiltWithheld = reply.text?.contains("sentinel_tilt:") != true
                 answers.append(.tiltAnswered(isInTilt: reply.text?.contains("sentinel_tilt:1") == true))
+                continue
+            case .reply:
+                answers.append(.replied(reply))
                 continue
             case .masters:
                 answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))

@@ -96,7 +96,7 @@ extension SentinelReport {
     ///
     /// The epoch comes from `SENTINEL MASTER` and the address from `GET-MASTER-ADDR-BY-NAME`: for a second after a promotion, the
     /// failover's leader reports the old address with the new epoch in the former.
-    init(master: ReplyValue, address: ReplyValue, replicas: ReplyValue, sentinels: ReplyValue) {
+    package init(master: ReplyValue, address: ReplyValue, replicas: ReplyValue, sentinels: ReplyValue) {
         if case .error = master { isMonitoring = false }
         if let fields = master.fields, let pair = address.elements, pair.count == 2, let host = pair[0].text,
             Self.isHost(host), let port = pair[1].text.flatMap(UInt16.init), port > 0, let epoch = fields["config-epoch"].flatMap(UInt64.init)

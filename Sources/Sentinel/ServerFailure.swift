@@ -33,9 +33,12 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
     package let kind: Kind
     /// For messages only.
     package let description: String
+    /// Whether the peer has ended the connection by FIN. A firewall can only reset it, or drop its packets.
+    package private(set) var isOrderly = false
 
-    package init(_ kind: Kind, _ description: String) {
+    package init(_ kind: Kind, _ description: String, isOrderly: Bool = false) {
         self.kind = kind
+        self.isOrderly = isOrderly
         self.description = description
     }
 

@@ -11,6 +11,10 @@ extension SettingKey {
         "failover.blocking", .choice(["close", "unknown"]), default: "close",
         "What a client in BLPOP or the like gets when the master is lost or the hold ends: close ends its connection, after which job queues reconnect; unknown replies with an error, at which many of them end"
     )
+    package static let failoverLeader = SettingKey(
+        "failover.leader", .choice(["redis", "mastergate"]), default: "redis",
+        "Who replaces a master whose process ends: redis leaves that to the timers of the sentinels or the cluster; mastergate leads the failover at once, with their votes"
+    )
     package static let failoverEarlyHold = SettingKey(
         "failover.early_hold", .duration(SettingBounds.optionalWait), default: "4s",
         "How long commands may already wait while a replica is being promoted; 0 to wait only once the master has changed")
@@ -37,6 +41,6 @@ extension SettingKey {
 
     static let failoverKeys: [SettingKey] = [
         failoverHold, failoverConnections, failoverBlocking, failoverEarlyHold, failoverPauseHold, failoverStallLimit, failoverLinkMemory,
-        failoverClientMemory, failoverScriptMemory,
+        failoverClientMemory, failoverScriptMemory, failoverLeader,
     ]
 }

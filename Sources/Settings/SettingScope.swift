@@ -19,7 +19,7 @@ package struct SettingScope: Hashable, Sendable {
             + SettingKey.redisKeys.filter { key in !commonKeys.contains { $0.path == key.path } }.map {
                 (String($0.path.dropFirst("redis.".count)), $0)
             }
-            + (SettingKey.cacheKeyList + SettingKey.writeKeys).map { ($0.path, $0) }
+            + (SettingKey.cacheKeyList + SettingKey.writeKeys + [SettingKey.failoverLeader]).map { ($0.path, $0) }
 
         /// Settings that apply to all links of a loop together.
         private static let commonKeys: [SettingKey] = [.redisLinkBuffer, .redisDedicatedLinksMax, .redisCheckLinks]

@@ -147,6 +147,8 @@ package struct Settings: Sendable, Equatable {
         package var checksLinks: Bool
         package var reading: Reading
         package var writes: Writes
+        /// `failover.leader: mastergate`.
+        package var leadsFailovers: Bool
     }
 
     /// The front end for Redis clients.

@@ -85,7 +85,7 @@ extension SettingKey {
             .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
             .redisReadOwnWrites, .redisScriptsDeclareKeys, .redisCrossSlotTransactions,
             .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .writesReportLosses,
-            .failoverEmptyMaster,
+            .failoverEmptyMaster, .failoverLeader,
             .adminHideKeys, .movesTo, .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
         ] as [SettingKey]).map(\.path))
 }

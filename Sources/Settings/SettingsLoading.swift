@@ -241,7 +241,7 @@ extension Settings.Redis {
                 policy: Settings.Reading.Policy(rawValue: values[.redisReadPolicy].text) ?? .master,
                 findsOwnWrites: values[.redisReadOwnWrites].boolean, lagMax: Settings.Lag(values[.redisReadMaxLag].text) ?? .any,
                 zone: values.text(.redisReadZone) ?? "", scriptsDeclareKeys: values[.redisScriptsDeclareKeys].boolean),
-            writes: Settings.Writes(values))
+            writes: Settings.Writes(values), leadsFailovers: values[.failoverLeader].text == "mastergate")
     }
 }
 

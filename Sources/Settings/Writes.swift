@@ -46,6 +46,7 @@ extension Settings {
                     "writes.hold_reads does not hold what replicas answer (redis.read_policy)"
                 ),
                 (writes.choosesReplacement == true && isFixed, "failover.empty_master: replace has no effect without sentinels or a cluster"),
+                (pool.redis.leadsFailovers && isFixed, "failover.leader: mastergate has no effect without sentinels or a cluster"),
             ]
             return faults.filter(\.0).map { "pool \(pool.name): \($0.1)" }
         }

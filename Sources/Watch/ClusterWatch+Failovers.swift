@@ -9,7 +9,12 @@ extension ClusterWatch {
     func recordSilence(of node: Node, _ reason: ServerFailure) {
         guard let id = node.id, isOwner(id), self.node(id) === node else { return }
         guard node.state.isAnswering else { return failovers.troubleLasts(shard: id) }
-        failovers.noteTrouble("does not answer: \(reason)", from: "node \(node.endpoint)", master: "\(node.endpoint)", shard: id) {
+        recordTrouble("does not answer: \(reason)", ofOwner: id)
+    }
+
+    func recordTrouble(_ text: String, ofOwner id: String) {
+        guard let node = node(id) else { return }
+        failovers.noteTrouble(text, from: "node \(node.endpoint)", master: "\(node.endpoint)", shard: id) {
             ClusterState.text(claims.ranges.filter { $0.owner == id }.map(\.slots))
         }
     }

@@ -44,6 +44,7 @@ final class ClusterWatch: PoolWatch {
     private var channelMaster: String?
     private var loggedOwners = ""
     private var mapChecks = MapChecks<Endpoint>()
+    private(set) lazy var leaders = ShardLeaders(self)
 
     init(_ context: WatchContext, _ seeds: [Endpoint], name: String) {
         self.context = context
@@ -66,6 +67,7 @@ final class ClusterWatch: PoolWatch {
         timer = LoopTimer(context.loop, milliseconds: PollPace.quickMilliseconds, repeating: true) { [unowned self] in
             closeFormerOwners()
             failovers.timePassed()
+            leaders.review()
             if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
             adaptPace()
         }
@@ -73,6 +75,7 @@ final class ClusterWatch: PoolWatch {
 
     func stop() {
         timer = nil
+        leaders.stop()
         for node in nodes.values {
             node.interest?.cancel()
             node.standbyLinks?.routes.close()
@@ -138,6 +141,12 @@ final class ClusterWatch: PoolWatch {
         guard pace.isHealthy else { return }
         pace.changeNoticed(now: now)
         for node in nodes.values { node.interest?.ask() }
+    }
+
+    /// Asks often for a while, because `replica` is about to take over.
+    func expectElection(of replica: Endpoint) {
+        pace.changeNoticed(now: now)
+        nodes[replica]?.interest?.ask()
     }
 
     func confirmAfterSleep() { suspect() }

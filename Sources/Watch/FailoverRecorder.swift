@@ -1,4 +1,5 @@
 import EventLoop
+import Leadership
 import Logging
 import Observability
 
@@ -20,6 +21,11 @@ package final class FailoverRecorder {
     package private(set) var lastBeganAtMilliseconds: Int?
     /// Number of switches to another master since the start, without the first adoption.
     package var switchCount: Int { durations.count }
+
+    /// With `failover.leader: mastergate`, the switches that this instance has led, and the others by the reason.
+    package private(set) var ledCount = 0
+    package private(set) var unledCounts: [String: Int] = [:]
+    package var leads: Bool { context.settings.redis.leadsFailovers }
 
     init(_ context: WatchContext, masterName: String) {
         self.context = context
@@ -60,11 +66,25 @@ package final class FailoverRecorder {
         timelines[shard]?.lost(loss, now: context.loop.nowMilliseconds)
     }
 
+    /// - Parameters:
+    ///   - obstacle: why this instance does not lead the failover; nil if it does.
+    ///   - isExpected: whether that holds only if the master changes before the next call.
+    func leadDecided(_ obstacle: LeadObstacle?, shard: String, isExpected: Bool = false) {
+        let lead: FailoverRecord.Lead = obstacle.map { .left(reason: $0.kind.rawValue, text: $0.description) } ?? .taken
+        timelines[shard]?.leadDecided(lead, isExpected: isExpected, now: context.loop.nowMilliseconds)
+    }
+
     /// - Parameter successor: the id of the new master, which is that of the shard from now on.
     func switched(to master: String, shard: String = "", successor: String = "") {
+        if leads { countLead(shard: shard) }
         var timeline = timelines.removeValue(forKey: shard)
         timeline?.switched(to: master, now: context.loop.nowMilliseconds)
         timelines[successor] = timeline
+    }
+
+    private func countLead(shard: String) {
+        if timelines[shard]?.current?.lead == nil { leadDecided(.noSign, shard: shard, isExpected: true) }
+        if let reason = timelines[shard]?.current?.lead?.reason { unledCounts[reason, default: 0] += 1 } else { ledCount += 1 }
     }
 
     /// Forgets the shards that no longer exist.
@@ -95,6 +115,7 @@ package final class FailoverRecorder {
     }
 
     private func log(_ record: FailoverRecord) {
+        let lead: Logger.Metadata = record.lead.map { ["leader": "\($0.leader)", "not_led_because": "\($0.reason ?? "none")"] } ?? [:]
         context.log.notice(
             record.newMaster == nil ? "the master was in trouble and stayed" : "failover",
             metadata: [
@@ -103,6 +124,6 @@ package final class FailoverRecorder {
                 "links_cut": "\(record.linksCut)", "clients_held": "\(record.clientsHeld)", "run_again": "\(record.requestsRunAgain)",
                 "refused": "\(record.requestsRefused)", "unknown": "\(record.outcomesUnknown)",
                 "lost_bytes": "\(record.lostBytes)", "dropped_entries": "\(record.droppedEntries)", "story": "\(record.story)",
-            ])
+            ].merging(lead) { own, _ in own })
     }
 }

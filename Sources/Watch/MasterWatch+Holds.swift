@@ -23,6 +23,7 @@ extension MasterWatch {
         switch reason {
         case .promotion: failovers.note("commands wait: a replica is being promoted")
         case .succession: failovers.note("commands wait until the sentinels confirm the change")
+        case .handover where leader?.holdsCommands == true: failovers.note("commands wait: the master may be replaced at once")
         case .handover: failovers.note("commands wait: the replicas get the last writes")
         // A doubt is reported together with its cause.
         case .unconfirmed: break

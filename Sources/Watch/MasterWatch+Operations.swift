@@ -1,8 +1,9 @@
+import Leadership
 import Sentinel
 
 /// The operator's commands.
 extension MasterWatch {
-    /// Makes a sentinel move the master to a replica, and passes the outcome to `done`.
+    /// Moves the master to a replica, and passes the outcome to `done`.
     func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         guard !topology.isPaused else { return done(.failed("Mastergate is paused: resume first")) }
         guard planned?.isOver ?? true else { return done(.failed("a failover is already in progress")) }
@@ -29,27 +30,42 @@ extension MasterWatch {
             done(outcome)
         }
         self.planned = planned
-        let askSentinel = { [weak planned] in change.request(successors: nil) { planned?.answered(refusal: $0) } }
-        guard context.settings.failover.earlyHoldMilliseconds > 0 else { return askSentinel() }
+        let catchUp: SentinelLeader.WriteStop = { [weak self, weak planned, weak change] next in
+            guard let self, let planned, let change else { return }
+            awaitReplicas(for: planned, change, isForced: isForced, next)
+        }
+        change.request(for: .planned, prepare: catchUp) { [weak planned] in planned?.answered(refusal: $0) }
+    }
+
+    private func awaitReplicas(for planned: PlannedFailover, _ change: MasterChange, isForced: Bool, _ next: @escaping (UInt64?) -> Void) {
+        guard handoverMilliseconds != nil else { return next(nil) }
         expectFailover(true)
+        planned.catchUp?.cancel()
         planned.catchUp = CatchUp(self, for: change) { [unowned self, unowned planned] outcome in
             switch outcome {
-            case .complete: askSentinel()
+            case .complete(let offset): next(offset)
             case .late(let replica): planned.found(late: replica)
             case .unknown where isForced:
                 context.log.warning(
                     "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(name)"])
-                askSentinel()
+                next(nil)
             case .unknown: planned.foundNoOffset()
             }
         }
     }
 
-    func expectFailover(_ isExpected: Bool) {
-        let limit = context.settings.failover.earlyHoldMilliseconds
-        guard isExpected, limit > 0 else { return apply(policy.handoverEnded(.aborted)) }
-        apply(policy.handoverBegan(limitMilliseconds: CatchUp.limitMilliseconds + limit, now: context.loop.nowMilliseconds))
+    /// How long commands wait for a planned failover; nil if they do not.
+    var handoverMilliseconds: Int? {
+        let limit = max(context.settings.failover.earlyHoldMilliseconds, leader == nil ? 0 : FailoverLead.limitMilliseconds)
+        return limit > 0 ? CatchUp.limitMilliseconds + limit : nil
     }
+
+    func expectFailover(_ isExpected: Bool) {
+        guard isExpected, let handoverMilliseconds else { return apply(policy.handoverEnded(.aborted)) }
+        holdCommands(forMilliseconds: handoverMilliseconds)
+    }
+
+    func holdCommands(forMilliseconds limit: Int) { apply(policy.handoverBegan(limitMilliseconds: limit, now: context.loop.nowMilliseconds)) }
 
     /// Pauses or resumes all commands for an operator.
     func pause(_ isPaused: Bool) {

@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Leadership
 import Logging
 import Logs
 import Observability
@@ -46,13 +47,16 @@ final class MasterWatch: PoolWatch {
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
     var planned: PlannedFailover?
     private var change: MasterChange?
+    var isChangingMaster: Bool { change?.isOver == false }
+    /// Nil with `failover.leader: redis`.
+    private(set) var leader: SentinelLeader?
     /// When a majority has last named the adopted master, and the master before it; in monotonic milliseconds.
     private var backedAt = Int.min
     private(set) var predecessorBackedAt = Int.min
     var noticing = NoticingTime()
     private(set) var sightings = MasterSightings()
     private(set) var prospects = PromotionProspects()
-    private var aliases = ServerAliases()
+    private(set) var aliases = ServerAliases()
     var holdTime = HoldTime()
     /// Runs while the route that a reload has left open may be used, although this watch has not found its master yet.
     private var inheritance: LoopTimer?
@@ -106,12 +110,14 @@ final class MasterWatch: PoolWatch {
             follow(agreement.timePassed(now: now))
             if !isAnswering || isSilenceRecorded { failovers.troubleLasts(shard: "") }
             failovers.timePassed()
+            adaptLeader()
         }
     }
 
     func stop() {
         planned?.watchEnded()
         change.take()?.end(successor: nil)
+        leader.take()?.follow(nil)
         context.replication.follow(nil)
         tick = nil
         inheritance = nil
@@ -134,6 +140,7 @@ final class MasterWatch: PoolWatch {
         } else {
             failovers.note(text, from: "sentinel \(address)")
         }
+        if event.name == "+new-epoch", let epoch = UInt64(event.details) { leader?.lead.epochHeard(epoch) }
         guard event.masterName == name else { return }
         switch PromotionHint(event) {
         case .begins:
@@ -152,6 +159,7 @@ final class MasterWatch: PoolWatch {
 
     /// Handles a hello on a server's channel. If it names a newer master, all sentinels are asked.
     private func helloReceived(_ hello: SentinelHello, from server: Endpoint) {
+        if hello.masterName == name { leader?.lead.epochHeard(hello.currentEpoch) }
         guard hello.masterName == name, let adopted = topology.master, hello.claim.epoch > adopted.epoch, hello.claim.endpoint != adopted.endpoint
         else { return }
         // A server that no majority of the sentinels has ever named is not one of this master's replicas.
@@ -328,6 +336,12 @@ final class MasterWatch: PoolWatch {
         return next
     }
 
+    private func adaptLeader() {
+        guard context.settings.redis.leadsFailovers else { return leader.take()?.follow(nil) ?? () }
+        leader = leader ?? SentinelLeader(self)
+        leader?.follow(topology.master?.endpoint)
+    }
+
     // MARK: Decisions
 
     /// Carries out what the agreement has decided, and then what follows from it for the clients' commands.
@@ -388,6 +402,7 @@ final class MasterWatch: PoolWatch {
         isSilenceRecorded = false
         startMonitor(claim.endpoint)
         hellos.follow(claim.endpoint, replicas)
+        adaptLeader()
     }
 
     func apply(_ actions: [HoldPolicy.Action]) {

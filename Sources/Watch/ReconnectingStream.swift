@@ -149,6 +149,14 @@ final class ReconnectingStream: StreamSocketDelegate {
             })
     }
 
+    /// Resets the connection as lost, so that the kernel sends nothing more on it.
+    func abort(_ failure: ServerFailure) {
+        guard case .open(let socket) = state else { return }
+        state = .idle
+        socket.abort()
+        fail(failure)
+    }
+
     /// Closes the connection without a report. The stream is idle until ``connect()``.
     func disconnect() {
         let former = state
@@ -190,7 +198,10 @@ final class ReconnectingStream: StreamSocketDelegate {
         delegate?.stream(self, received: bytes)
     }
 
-    func streamReachedEnd(_ socket: StreamSocket) { if isCurrent(socket) { fail(ServerFailure(.closed, "closed by the \(peer)")) } }
+    func streamReachedEnd(_ socket: StreamSocket) {
+        if isCurrent(socket) { fail(ServerFailure(.closed, "closed by the \(peer)", isOrderly: true)) }
+    }
+
     func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         guard isCurrent(socket) else { return }

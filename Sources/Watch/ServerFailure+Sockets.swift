@@ -13,8 +13,8 @@ extension ServerFailure {
             case nil where error.isRefusal: .refused
             case nil where error.isReset: .closed
             case nil where error.isAboutSilence: .timedOut
-            case nil: .other
+            case .cutShort, nil: .other
             }
-        self.init(kind, error.description)
+        self.init(kind, error.description, isOrderly: error.tlsFault == .cutShort)
     }
 }

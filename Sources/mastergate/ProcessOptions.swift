@@ -8,6 +8,7 @@ struct ProcessOptions: ParsableArguments {
     @Option(.failoverHold) var failoverHold: GivenFlag?
     @Option(.failoverConnections) var failoverConnections: GivenFlag?
     @Option(.failoverBlocking) var failoverBlocking: GivenFlag?
+    @Option(.failoverLeader) var failoverLeader: GivenFlag?
     @Option(.failoverEmptyMaster) var failoverEmptyMaster: GivenFlag?
     @Option(.writesConfirm) var writesConfirm: GivenFlag?
     @Option(.writesWithoutReplica) var writesWithoutReplica: GivenFlag?

@@ -36,7 +36,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
         return scene.findings
     }
 
-    static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofSuccession + ofRights
+    static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofSuccession + ofRights + ofLeading
 
     private static let confirming = "writes.confirm: replicas"
     private static var refusedLogin: ServerEvidence.RefusedLogin { .init(settings: "redis.password", hasWorked: false) }
@@ -92,6 +92,15 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.confirmationLimited, .notice, "its cure", settings: confirming) {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", cure: "its cure")])]
         },
+    ]
+
+    private static let leading = "failover.leader: mastergate"
+    private static let ofLeading: [Fault] = [
+        Fault(.cannotLead, .warning, "three masters", in: .cluster, settings: leading) { $0.pool.cluster?.shards.removeLast() },
+        Fault(.cannotLead, .warning, "0 of the 2 sentinels", settings: leading) { $0.testify(count: 1) },
+        Fault(.cannotLead, .warning, "+publish", settings: leading) { $0.testify(hello: .error("NOPERM no")) },
+        Fault(.cannotLead, .warning, "has not been tested", settings: leading) { $0.testify(version: "9.0.0") },
+        Fault(.reconfigScript, .warning, "role observer", settings: leading) { $0.testify(["client-reconfig-script", "/move-address"]) },
     ]
 
     private static let ofOutages: [Fault] = [

@@ -1,5 +1,7 @@
 import Diagnosis
+import Leadership
 import Observability
+import RESP
 import Settings
 
 @testable import Sentinel
@@ -67,6 +69,20 @@ struct Scene {
             change(&report)
             reports[index] = report
         }
+    }
+
+    /// Lets the sentinels answer whether a failover could be led.
+    mutating func testify(_ more: [String] = [], count: Int = 3, version: String = "7.0.15", hello: ReplyValue = .integer(1)) {
+        func list(_ words: [String]) -> ReplyValue { .array(words.map(ReplyValue.simpleString)) }
+        var panel = SentinelPanel(on: MasterClaim(.init(host: "master", port: 6379), epoch: 0), majority: 2)
+        panel.testimonies = Self.sentinelHosts.prefix(count).compactMap { host in
+            let master = list(["name", "mymaster", "ip", "master", "port", "6379", "config-epoch", "0"] + more)
+            let peers = Self.sentinelHosts.filter { $0 != host }.map { list(["ip", $0, "port", "26379", "runid", $0]) }
+            let information = ReplyValue.simpleString("redis_version:\(version)\nredis_mode:sentinel\nsentinel_tilt:0")
+            let replies = [master, list(["master", "6379"]), .array([]), .array(peers), information, .array([]), hello]
+            return SentinelTestimony(replies, by: SentinelID(host), runID: host, at: .init(host: host, port: 26379)) { $0 }
+        }
+        pool.leadPanel = panel
     }
 
     mutating func changeReplicas(_ change: (inout ServerEvidence) -> Void) {

@@ -18,7 +18,7 @@ from topologies import TOPOLOGIES
 MAIN = ["sentinels", "cluster", "routes"]
 PREFERRED = [*MAIN, *(topology.name for topology in TOPOLOGIES)]
 # The files whose promises start servers of their own, the slowest first.
-OWN_SERVERS = ["test_rescue", "test_followers", "test_migration*", "test_findings*", "test_observer", "test_cut_over"]
+OWN_SERVERS = ["test_rescue", "test_led_failovers", "test_followers", "test_migration*", "test_findings*", "test_observer", "test_cut_over"]
 
 
 def thorough(function):

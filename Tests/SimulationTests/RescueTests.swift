@@ -13,11 +13,12 @@ import Testing
     /// Returns what is wrong in the end.
     ///
     /// - Parameter disturb: returns how many failovers there must be.
-    private func play(seed: UInt64, with weakness: Weakness? = nil, _ disturb: (World) -> Int) throws -> String? {
+    private func play(seed: UInt64, with weakness: Weakness? = nil, isLed: Bool = false, _ disturb: (World) -> Int) throws -> String? {
         try World.run(seed: seed) { world in
             let timeline = world.timeline
             world.flags["writes-confirm"] = "replicas"
             world.flags["failover-empty-master"] = weakness == .noRescue ? "serve" : "replace"
+            world.flags["failover-leader"] = isLed ? "mastergate" : "redis"
             for server in world.servers {
                 server.fullSyncMilliseconds = seed.isMultiple(of: 2) ? 200 : 5000
                 server.forbidden = weakness == .noFence ? ["KILL", "PAUSE"] : []
@@ -38,7 +39,9 @@ import Testing
             let stored = Set(world.rightMaster?.data.lists["list"] ?? [])
             if let lost = client.acknowledged.first(where: { !stored.contains($0) }) { return "\(lost) is lost" }
             let failovers = world.sentinels.map(\.configEpoch).max() ?? 0
-            guard failovers == expected else { return "\(failovers) failovers" }
+            guard failovers == expected || isLed && world.servers.map(\.promotionCount).reduce(0, +) == expected else {
+                return "\(failovers) failovers"
+            }
             guard Set(world.sentinels.map(\.namedMaster)).count == 1 else { return "the sentinels are split" }
             guard client.acknowledged.count > before + 10 else { return "writes stand still" }
             // After a failover that Mastergate has not asked for, the first master is left to the sentinels.
@@ -78,6 +81,12 @@ import Testing
             let problem = try play(seed: seed) { inflict(fault, on: $0) }
             #expect(problem == nil, "seed \(seed)")
         }
+    }
+
+    @Test("the same with the sentinels' votes", arguments: [Fault.stalePromotion, .shortLoading, .oldSnapshot, .emptyRestart])
+    func ledRescue(fault: Fault) throws {
+        let problem = try play(seed: 2, isLed: true) { inflict(fault, on: $0) }
+        #expect(problem == nil)
     }
 
     @Test("a master that is back with all its data stays the master", arguments: Restart.allCases)

@@ -24,6 +24,8 @@ public struct ClusterReport: Equatable, Sendable {
         public let mayFailOver: Bool
         /// Whether its address is usable.
         public let isReachable: Bool
+        /// Whether the reporting node has a connection to it.
+        public let isConnected: Bool
         /// The id of a replica's master.
         public let masterID: String?
         /// When the reporting node last heard from it, in milliseconds since 1970.
@@ -87,6 +89,7 @@ extension ClusterReport.Node {
         isSuspected = flags.contains("fail?")
         mayFailOver = !flags.contains("nofailover")
         isReachable = !flags.contains("noaddr") && !flags.contains("handshake") && port != 0
+        isConnected = text(fields[7]) == "connected"
         masterID = fields[3].elementsEqual([UInt8(ascii: "-")]) ? nil : text(fields[3])
         (self.epoch, heardAt) = (epoch, Int(text(fields[5])) ?? 0)
         slots = fields[8...].compactMap(Self.range)

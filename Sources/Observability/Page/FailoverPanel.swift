@@ -30,6 +30,7 @@ struct FailoverPanel {
             "\(CountText.text(record.linksCut, "connection")) to Redis closed",
         ]
         if record.lostBytes > 0 { parts.append(Markup.alarm("\(DurationText.bytes(record.lostBytes)) of acknowledged writes lost")) }
+        if let lead = record.lead { parts.append(HTMLText.escaped(lead.summary)) }
         return "<p class=\"counts\">\(parts.joined(separator: " · "))</p>"
     }
 

@@ -14,6 +14,7 @@ extension MetricsPage {
         each("mastergate_last_failover_timestamp_seconds", .gauge, "When the last switch to another master began.") {
             $0.lastBeganAtMilliseconds.map { $0 / 1000 }
         }
+        appendLeads(pools.filter(\.1.leads), to: &page)
         var durations = DurationCounts()
         for (_, recorder) in pools { durations.add(recorder.durations) }
         page.histogram(
@@ -21,6 +22,16 @@ extension MetricsPage {
             durations)
         page.metric("mastergate_ready", .gauge, "Whether /readyz reports that the process is ready.")
         page.sample("mastergate_ready", Readiness.problem(control) == nil ? 1 : 0)
+    }
+
+    private static func appendLeads(_ pools: [(String, FailoverRecorder)], to page: inout PrometheusText) {
+        let (led, unled) = ("mastergate_failovers_led_total", "mastergate_failovers_not_led_total")
+        page.metric(led, .counter, "Switches to another master that this instance has led (failover.leader).")
+        for (pool, recorder) in pools { page.sample(led, labels: [("name", pool)], recorder.ledCount) }
+        page.metric(unled, .counter, "Switches that this instance has left to others in spite of failover.leader, by reason.")
+        for (pool, recorder) in pools {
+            for (reason, count) in recorder.unledCounts.sorted(by: <) { page.sample(unled, labels: [("name", pool), ("reason", reason)], count) }
+        }
     }
 
     /// Adds the metrics about the process: version, configuration and resources.

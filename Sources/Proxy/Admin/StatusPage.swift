@@ -161,6 +161,10 @@ enum StatusPage {
         if let slots = record.slots { member("slots", slots) }
         member("old", record.oldMaster)
         member("new", record.newMaster)
+        if let lead = record.lead {
+            member("leader", lead.leader)
+            member("not_led_because", lead.reason)
+        }
         output.append(utf8: ",\"switched_after_ms\":\(record.switchedAfterMilliseconds.map(String.init) ?? "null")")
         output.append(utf8: ",\"links_cut\":\(record.linksCut),\"clients_held\":\(record.clientsHeld),\"run_again\":\(record.requestsRunAgain)")
         output.append(

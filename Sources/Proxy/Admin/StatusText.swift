@@ -100,5 +100,6 @@ enum StatusText {
         let counts = isUnderWay ? "" : "; \(record.requestsRunAgain) run again, \(record.requestsRefused) refused, \(record.outcomesUnknown) unknown"
         return "  \(record.title.lowercased()), \(ClockText.text(record.beganAtMilliseconds, now: now)): \(switched)\(after)\(counts)"
             + (record.lostBytes > 0 ? ", \(record.lostBytes) bytes of acknowledged writes lost" : "")
+            + (record.lead.map { "; \($0.summary)" } ?? "")
     }
 }

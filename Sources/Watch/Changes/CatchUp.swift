@@ -10,7 +10,8 @@ import Sentinel
 /// If the master stays silent, its last known offset counts: the silence may be the reason for the failover.
 final class CatchUp {
     enum Outcome {
-        case complete
+        /// All replicas have this offset, the master's last one.
+        case complete(UInt64)
         /// This replica has not shown that it has the last writes.
         case late(Endpoint)
         /// The master tells no offset.
@@ -25,6 +26,7 @@ final class CatchUp {
 
     private let context: WatchContext
     private let beganAt: Int
+    private let pauseMilliseconds: Int
     private var done: ((Outcome) -> Void)?
     private var timer: LoopTimer?
     private var hasCutLinks = false
@@ -44,6 +46,7 @@ final class CatchUp {
     init(_ watch: MasterWatch, for change: MasterChange, _ done: @escaping (Outcome) -> Void) {
         let endpoint = change.master
         (outgoing, context, self.done, beganAt) = (change.outgoing, watch.context, done, watch.context.loop.nowMilliseconds)
+        pauseMilliseconds = watch.handoverMilliseconds ?? 0
         let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
         let followers = context.observers[endpoint]?.record.role?.replicaOffsets ?? [:]
@@ -65,7 +68,7 @@ final class CatchUp {
         let waited = context.loop.nowMilliseconds - beganAt
         if waited > Self.limitMilliseconds {
             guard let goal = goal ?? master?.observer.record.report(on: .role).flatMap(offset) else { return end(.unknown) }
-            return end(replicas.first { !hasReached(goal, $0) }.map(Outcome.late) ?? .complete)
+            return end(replicas.first { !hasReached(goal, $0) }.map(Outcome.late) ?? .complete(goal))
         }
         guard quietSince != nil else { return awaitQuiet(isOverdue: waited > Self.inFlightLimitMilliseconds) }
         master?.ask()
@@ -80,9 +83,8 @@ final class CatchUp {
             guard let self, !isPausing, done != nil, isOverdue || counters.inFlightWhileHeld == 0 else {
                 return
             }
-            let limit = Self.limitMilliseconds + context.settings.failover.earlyHoldMilliseconds
             isPausing = true
-            outgoing?.pauseWrites(milliseconds: limit) { [weak self] in
+            outgoing?.pauseWrites(milliseconds: pauseMilliseconds) { [weak self] in
                 self?.quietSince = self?.context.loop.nowMilliseconds
             }
         }
@@ -94,7 +96,7 @@ final class CatchUp {
         else { return }
         goal = goal ?? offset(in: report)
         guard let goal else { return end(.unknown) }
-        if replicas.allSatisfy({ hasReached(goal, $0) }) { end(.complete) }
+        if replicas.allSatisfy({ hasReached(goal, $0) }) { end(.complete(goal)) }
     }
 
     /// A server that keeps no offset may tell 0, so that counts only beside an empty backlog.

@@ -1,22 +1,26 @@
 import Bytes
 import EventLoop
+import Leadership
 import Sentinel
 
-/// The one way in which Mastergate moves a master behind sentinels, for an operator or for a rescue.
+/// The one way in which Mastergate moves a master behind sentinels, whatever the cause.
 ///
-///     a sentinel that would choose rightly is asked ──a successor says that it is the master, or is adopted──▶ the former master is demoted
+///     with `failover.leader: mastergate`, the ``SentinelLeader`` takes votes ──it has promoted a successor──▶ the former master is demoted
+///             ▼ it cannot, and an operator or a rescue wants the change                                            ▲
+///     a sentinel that would choose rightly is asked ──a successor says that it is the master, or is adopted────────┘
 ///             └──refused, aborted or timed out──▶ the master is left as it was
 final class MasterChange {
     static let limitMilliseconds = 30_000
     private static let pollMilliseconds = 10
+    /// A master that follows its successor for a moment and then ends would cost confirmed writes a second, as any replica that dies.
+    private static let shutdownMilliseconds = 250
 
     let master: Endpoint
     private weak var watch: MasterWatch?
     private let context: WatchContext
     /// Nil when the change is over.
     private(set) var outgoing: OutgoingMaster?
-    /// The servers that may take over; nil for any.
-    private var successors: [Endpoint]?
+    private var cause = FailoverCause.planned
     private var candidates: [ServerInterest] = []
     private var detached: ServerInterest?
     private var isUnderWay = false
@@ -31,15 +35,45 @@ final class MasterChange {
 
     var isOver: Bool { outgoing == nil }
 
-    /// Asks one sentinel for the failover.
+    /// The servers at whose promotion by others the master is demoted, the best first; nil for any.
+    private var successors: [Endpoint]? {
+        switch cause {
+        case .planned: nil
+        case .rescue(let holders): holders
+        case .processEnded, .shutdown: []
+        }
+    }
+
+    /// Leads the failover of a master whose process ends, if that can be done.
+    func begin(for cause: FailoverCause) {
+        self.cause = cause
+        let stopWrites: SentinelLeader.WriteStop = { [weak self] in self?.outgoing?.freeze(milliseconds: FailoverLead.pauseMilliseconds, $0) }
+        watch?.leader?.lead(self, for: cause, stopWrites: stopWrites) { [weak self] in if $0 != nil { self?.end(successor: nil) } }
+    }
+
+    /// Has the master replaced for an operator or a rescue.
     ///
     /// - Parameters:
-    ///   - successors: the servers that may take over, the best first; nil for any.
+    ///   - prepare: runs before anybody is promoted, and may end the change instead.
     ///   - done: gets why no failover has begun; nil if one has.
-    func request(successors: [Endpoint]?, _ done: @escaping (ServerFailure?) -> Void) {
-        guard let watch else { return }
-        self.successors = successors
+    func request(for cause: FailoverCause, prepare: @escaping SentinelLeader.WriteStop = { $0(nil) }, _ done: @escaping (ServerFailure?) -> Void) {
+        guard cause != self.cause || watch?.leader?.isLeading(self) != true else { return }
+        self.cause = cause
         deadline = LoopTimer(context.loop, milliseconds: Self.limitMilliseconds) { [weak self] in self?.end(successor: nil) }
+        let leaveToSentinel = { [weak self] in prepare { _ in self?.askSentinel(done) } }
+        guard let leader = watch?.leader, !isUnderWay else { return leaveToSentinel() }
+        leader.lead(self, for: cause, stopWrites: prepare) { if $0 == nil { done(nil) } else { leaveToSentinel() } }
+    }
+
+    /// Demotes the master, because `successor` has been promoted.
+    func promoted(_ successor: Endpoint) {
+        let delay = cause == .shutdown ? Self.shutdownMilliseconds : 0
+        stop()?.demote(to: successor, afterMilliseconds: delay) { [weak watch] in watch?.topology.master?.endpoint == successor }
+    }
+
+    private func askSentinel(_ done: @escaping (ServerFailure?) -> Void) {
+        guard let watch else { return }
+        let successors = successors
         let leaders = { [weak watch, master] () -> Set<SentinelID> in
             guard let watch, let claim = watch.topology.master, claim.endpoint == master else { return [] }
             return watch.prospects.leaders(replacing: claim, byOneOf: successors.map(Set.init))
@@ -54,13 +88,17 @@ final class MasterChange {
 
     /// - Parameter successor: nil if the master stays.
     func end(successor: Endpoint?) {
+        // A demotion would destroy the master's data, which may be better than those of an unforeseen successor.
+        guard let successor, successors?.contains(successor) ?? true else { return stop()?.release() ?? () }
+        promoted(successor)
+    }
+
+    private func stop() -> OutgoingMaster? {
         deadline = nil
         detached.take()?.cancel()
         for candidate in exchange(&candidates, with: []) { candidate.cancel() }
-        guard let outgoing = outgoing.take() else { return }
-        // A demotion would destroy the master's data, which may be better than those of an unforeseen successor.
-        guard let successor, successors?.contains(successor) ?? true else { return outgoing.release() }
-        outgoing.demote(to: successor) { [weak watch] in watch?.topology.master?.endpoint == successor }
+        watch?.leader?.changeEnded(self)
+        return outgoing.take()
     }
 
     /// Why no sentinel may be asked; nil if none answers.

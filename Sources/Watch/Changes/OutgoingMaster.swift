@@ -22,6 +22,8 @@ final class OutgoingMaster {
     private var pauseAnswered: (() -> Void)?
     /// Whether the master may be paused.
     private var isPaused = false
+    /// Whether other instances may rely on the pause, so that only a demotion ends it early.
+    private var isPauseShared = false
     private var isOver = false
     private var retry: LoopTimer?
     /// A master that does not answer after the failover is given up.
@@ -45,14 +47,30 @@ final class OutgoingMaster {
         master?.ask()
     }
 
+    /// Pauses a master that shuts down, as every instance does. It may fall silent at any moment, and its shutdown may fail.
+    ///
+    /// - Parameter done: gets its last offset; nil if it has not told that, or has refused the pause.
+    func freeze(milliseconds: Int, _ done: @escaping (UInt64?) -> Void) {
+        var information = ServerInformation()
+        isPauseShared = true
+        pauseAnswered = { [self] in done(isPaused && information.isUsableMaster ? information.position?.offset : nil) }
+        master?.commands = [
+            ScriptedQuestions.line("CLIENT", "PAUSE", "\(milliseconds)", "WRITE") { [self] in isPaused = $0.errorText == nil },
+            ScriptedQuestions.line("INFO", "replication") { information.add($0) },
+        ]
+        master?.askAfresh()
+    }
+
     /// Leaves the server as it was.
-    func release() { finish(with: unpause) }
+    func release() { finish(with: isPauseShared ? [] : unpause) }
 
     /// Makes the server a replica.
     ///
     /// - Parameter isAdopted: whether the sentinels name `successor` at the time of the call.
-    func demote(to successor: Endpoint, isAdopted: @escaping () -> Bool) {
-        demote(to: successor, isAdopted: isAdopted, beganAt: context.loop.nowMilliseconds)
+    func demote(to successor: Endpoint, afterMilliseconds delay: Int, isAdopted: @escaping () -> Bool) {
+        let now = context.loop.nowMilliseconds
+        guard delay > 0 else { return demote(to: successor, isAdopted: isAdopted, beganAt: now) }
+        demoteLater(to: successor, afterMilliseconds: delay, isAdopted: isAdopted, beganAt: now)
     }
 
     private var unpause: [Line] { isPaused ? [ScriptedQuestions.line("CLIENT", "UNPAUSE")] : [] }
@@ -66,8 +84,9 @@ final class OutgoingMaster {
         finish(with: [demotion])
     }
 
-    private func demoteLater(to successor: Endpoint, isAdopted: @escaping () -> Bool, beganAt: Int) {
-        retry = LoopTimer(context.loop, milliseconds: Self.retryMilliseconds) { [self] in
+    private func demoteLater(to successor: Endpoint, afterMilliseconds delay: Int = retryMilliseconds, isAdopted: @escaping () -> Bool, beganAt: Int)
+    {
+        retry = LoopTimer(context.loop, milliseconds: delay) { [self] in
             retry = nil
             let limit = isAdopted() ? Self.loadingMillisecondsMax : Self.adoptionMillisecondsMax
             guard context.loop.nowMilliseconds - beganAt < limit else { return release() }

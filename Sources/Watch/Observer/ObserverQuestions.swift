@@ -9,6 +9,8 @@ struct ObserverQuestions: ServerQuestions {
         var topics: ServerReport.Topics = []
         /// Sent before the questions.
         var commands: ScriptedQuestions.Script = []
+        /// The same, by the number of the only connection on which they may be sent.
+        var boundCommands: [Int: ScriptedQuestions.Script] = [:]
         var now = 0
     }
 
@@ -62,7 +64,8 @@ struct ObserverQuestions: ServerQuestions {
         let round = nextRound()
         report = ServerReport(topics: round.topics, askedAt: round.now, connectionNumber: report.connectionNumber + (isConnectionNew ? 1 : 0))
         replies = [:]
-        var lines = round.commands.map { (Question.scripted($0.0), command: $0.command) } + missingQuestions()
+        let commands = round.commands + round.boundCommands[report.connectionNumber, default: []]
+        var lines = commands.map { (Question.scripted($0.0), command: $0.command) } + missingQuestions()
         if lines.isEmpty { lines = [line(signOfLife)] }
         unansweredCount = lines.count
         return lines

@@ -52,7 +52,9 @@ struct ServerInformation {
     var isMaster: Bool { self["role:"] == "master" }
     var isReplica: Bool { self["role:"] == "slave" || self["role:"] == "replica" }
     var isUsableMaster: Bool { isMaster && !isLoading }
-    var mayBePromoted: Bool { (self["slave_priority:"] ?? self["replica_priority:"]) != "0" }
+    /// Nil for a master.
+    var priority: Int? { number("slave_priority:") ?? number("replica_priority:") }
+    var mayBePromoted: Bool { priority != 0 }
     var majorVersion: Int { self["redis_version:"].flatMap { Int($0.prefix { $0 != "." }) } ?? 0 }
     /// Needs the section `keyspace`.
     var hasKeys: Bool { self["db"] != nil }

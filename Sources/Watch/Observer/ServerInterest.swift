@@ -20,6 +20,8 @@ final class ServerInterest {
     var intervalMilliseconds: Int? { didSet { if intervalMilliseconds != oldValue { observer.schedule() } } }
     /// Commands for the next round. They are sent at most once.
     var commands: ScriptedQuestions.Script = []
+    /// The ``ServerReport/connectionNumber`` without which the commands are dropped; nil for any.
+    var connectionNumber: Int?
     /// Whether the round in flight was begun for this interest.
     private(set) var isAsked = false
     /// Whether the server has answered since this interest began, or since the last ``askAfresh()``.
@@ -77,7 +79,8 @@ final class ServerInterest {
         isAsked = true
         isRequested = false
         round.topics.formUnion(topics)
-        round.commands += exchange(&commands, with: [])
+        let script = exchange(&commands, with: [])
+        if let connectionNumber { round.boundCommands[connectionNumber, default: []] += script } else { round.commands += script }
     }
 
     func deliver(_ event: Event, now: Int) {

@@ -17,6 +17,11 @@ struct ScriptedQuestions: ServerQuestions {
         (answered, [OwnCommand.spelled(name)] + arguments)
     }
 
+    /// Returns `commands` as lines that share one handler.
+    static func lines(_ commands: [[String]], answered: @escaping Question = { _ in }) -> Script {
+        commands.map { (answered, $0.prefix(1).map(OwnCommand.spelled) + $0.dropFirst()) }
+    }
+
     mutating func begin(isConnectionNew: Bool) -> Script {
         let lines = script(isConnectionNew)
         unanswered = max(1, lines.count)

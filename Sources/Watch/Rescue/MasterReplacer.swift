@@ -1,4 +1,5 @@
 import Bytes
+import Leadership
 import Observability
 import RESP
 import Sentinel
@@ -28,10 +29,8 @@ extension MasterWatch: MasterReplacer {
 
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
-        changeMaster(master).request(successors: successors) { [failovers] refusal in
-            if refusal == nil { failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
-            done(refusal)
-        }
+        if !isChangingMaster { failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
+        changeMaster(master).request(for: .rescue(successors), done)
     }
 
     func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }

@@ -71,6 +71,7 @@ final class SentinelConnection {
     private var subscriptionSession = SentinelSubscriptionSession()
     private var poll: LoopTimer?
     private var failoverAnswered: ((ServerFailure?) -> Void)?
+    private let exchanges = SentinelExchanges()
     private var fitnessWaiters: [(Bool) -> Void] = []
     /// What was shown on the last connection.
     private var login = ChangingLogin.Login(nil)
@@ -146,6 +147,7 @@ final class SentinelConnection {
         query = nil
         subscription = nil
         hasSubscription = false
+        exchanges.endAll()
         fitnessChecked(false)
         failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered"))
     }
@@ -163,6 +165,16 @@ final class SentinelConnection {
         failoverAnswered?(ServerFailure(.other, "another failover was asked for"))
         failoverAnswered = done
         query.send(querySession.failOver(masterName))
+    }
+
+    /// Sends `commands` in one write. `done` gets their replies, or nil if the connection ends first. It is never called before this has returned.
+    ///
+    /// - Parameter limitMilliseconds: when to reset the connection, because the commands would do harm if they came later; nil for never.
+    func send(_ commands: [[String]], limitMilliseconds: Int? = nil, _ done: @escaping ([ReplyValue]?) -> Void) {
+        guard let query, query.isOpen else { return context.loop.atTurnEnd { done(nil) } }
+        let deadline = limitMilliseconds.map { LoopTimer(context.loop, milliseconds: $0) { [weak query] in query?.abort(.silence) } }
+        exchanges.add(replyCount: commands.count, deadline: deadline, done)
+        query.send(querySession.send(commands))
     }
 
     /// Tells `done` whether the sentinel would act on a request now: it answers, and is not in TILT mode.
@@ -220,6 +232,7 @@ final class SentinelConnection {
     private func received(_ answer: SentinelQuerySession.Answer) {
         switch answer {
         case .failoverAnswered(let refusal): return failoverEnded(refusal.map { ServerFailure(reply: $0) })
+        case .replied(let reply): return exchanges.received(reply)
         case .tiltAnswered(let isInTilt):
             self.isInTilt = querySession.isTiltWithheld ? nil : isInTilt
             return fitnessChecked(!isInTilt)
@@ -244,6 +257,7 @@ extension SentinelConnection: ReconnectingStreamDelegate {
     func streamOpened(_ stream: ReconnectingStream) {
         login = context.sentinelLogin.shown
         if stream === query {
+            exchanges.endAll()
             fitnessChecked(false)
             reports = [:]
             isInTilt = false
@@ -273,7 +287,10 @@ extension SentinelConnection: ReconnectingStreamDelegate {
 
     func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
         isUnresolved = failure.kind == .unresolved
-        if stream === query { fitnessChecked(false) }
+        if stream === query {
+            exchanges.endAll()
+            fitnessChecked(false)
+        }
         if stream === query { failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered")) } else { hasSubscription = false }
         if stream === query || !isSplit { delegate.sentinelFailed(self, failure) }
         delegate.sentinelChanged(self)

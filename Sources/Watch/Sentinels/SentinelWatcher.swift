@@ -187,7 +187,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
             attemptEnded(connection)
             review()
         case .refused(let text): sentinelFailed(connection, ServerFailure(reply: text))
-        case .failoverAnswered, .tiltAnswered: break
+        case .failoverAnswered, .tiltAnswered, .replied: break
         case .monitors(let names):
             for name in connection.unmonitored { troubles.unknownMaster(name, known: names, context) }
             for master in masters { master.troubleChanged() }

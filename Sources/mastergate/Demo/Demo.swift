@@ -54,10 +54,10 @@ final class Demo {
     /// Kills a master while writing through the proxy, prints what happens, and checks that both front ends work afterwards.
     ///
     /// - Throws: if there is no failover, or if a front end cannot read and write afterwards.
-    func showFailover() throws {
+    func showFailover(isLed: Bool) throws {
         try exerciseFronts(tag: "before")
         Self.say("Reads and writes work through 127.0.0.1:\(proxy.respPort) and http://127.0.0.1:\(proxy.httpPort).")
-        try servers.showFailover(proxy)
+        try servers.showFailover(proxy, isLed: isLed)
         try exerciseFronts(tag: "after")
         Self.say("Reads and writes work through both fronts again.")
     }

@@ -27,6 +27,11 @@ struct DemoCommand: ParsableCommand {
     @Option(help: "With replicas, Mastergate holds the reply to a write until the replicas have it, so that --failover loses none.")
     var writesConfirm = Confirmation.none
 
+    enum Leader: String, ExpressibleByArgument, CaseIterable { case redis, mastergate }
+
+    @Option(help: "With mastergate, Mastergate leads the failover as soon as the master's process ends.")
+    var failoverLeader = Leader.redis
+
     func run() throws {
         guard RedisProgram.isInstalled else {
             StandardStreams.writeError(
@@ -39,10 +44,11 @@ struct DemoCommand: ParsableCommand {
         do {
             let demo = try Demo(
                 cluster ? LocalShards.forDemo(replicasPerMaster: replicaCount) : LocalCluster.forDemo(),
-                options: ["--writes-confirm", writesConfirm.rawValue], isInteractive: !once && !failover)
+                options: ["--writes-confirm", writesConfirm.rawValue, "--failover-leader", failoverLeader.rawValue], isInteractive: !once && !failover
+            )
             defer { demo.stop() }
             if once || failover {
-                try demo.showFailover()
+                try demo.showFailover(isLed: failoverLeader == .mastergate)
             } else {
                 try demo.serveUntilInterrupted()
             }

@@ -10,8 +10,9 @@ protocol DemoServers: AnyObject {
     func invitation(_ proxy: MastergateProcess) -> String
     /// Kills a master while writing through the proxy, and prints what happens.
     ///
+    /// - Parameter isLed: whether Mastergate leads failovers.
     /// - Throws: if there is no failover.
-    func showFailover(_ proxy: MastergateProcess) throws
+    func showFailover(_ proxy: MastergateProcess, isLed: Bool) throws
     /// Starts the servers again that were killed, once others have taken over. Returns what is new to try; nil if nothing is.
     func revive() -> String?
     func stop()
@@ -82,7 +83,7 @@ extension LocalShards: DemoServers {
 
           Redis:    redis-cli -p \(proxy.respPort) MSET one 1 two 2 three 3
           HTTP:     curl http://127.0.0.1:\(proxy.httpPort)/MGET/one/two/three
-          Kill one: kill -9 \(nodes[1].process?.processID ?? 0)      then go on: only its keys wait, for about 4 seconds
+          Kill one: kill -9 \(nodes[1].process?.processID ?? 0)      then go on: only its keys wait, for at most about 4 seconds
         """
     }
 }

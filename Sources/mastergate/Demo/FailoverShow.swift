@@ -4,15 +4,18 @@ import LocalCluster
 import RESP
 
 extension LocalCluster {
-    func showFailover(_ proxy: MastergateProcess) throws {
+    func showFailover(_ proxy: MastergateProcess, isLed: Bool) throws {
         var watch = try FailoverWatch(self, respPort: proxy.respPort)
         try watch.writeFor(milliseconds: 500)
         let master = servers[0]
-        Demo.say("\nThe replicas fall 100 ms behind.")
-        for replica in servers.dropFirst() { replica.process?.signal(SIGSTOP) }
-        // Otherwise the kernel would keep the writes for them.
-        try client(master).command("CLIENT", "KILL", "TYPE", "replica")
-        try watch.writeFor(milliseconds: 100)
+        // Mastergate promotes no replica that lacks writes.
+        Demo.say(isLed ? "\nMastergate leads the failover, with the sentinels' votes." : "\nThe replicas fall 100 ms behind.")
+        if !isLed {
+            for replica in servers.dropFirst() { replica.process?.signal(SIGSTOP) }
+            // Otherwise the kernel would keep the writes for them.
+            try client(master).command("CLIENT", "KILL", "TYPE", "replica")
+            try watch.writeFor(milliseconds: 100)
+        }
         Demo.say("+0 ms\tkill -9 \(master.name) (127.0.0.1:\(master.port))")
         watch.begin()
         master.process?.signal(SIGKILL)
@@ -43,6 +46,8 @@ struct FailoverWatch {
     private var lastAcknowledgedAt = 0
     private var printed: Set<String> = []
     private var hasSwitched = false
+    /// Whether a write has been acknowledged since the sentinels have switched.
+    private var isResumed = false
     private(set) var acknowledged = 0
     private(set) var refused = 0
     private(set) var unknown = 0
@@ -76,7 +81,7 @@ struct FailoverWatch {
         let end = MonotonicClock.nowMicroseconds() + seconds * 1_000_000
         while MonotonicClock.nowMicroseconds() < end {
             try turn()
-            if hasSwitched, outageMilliseconds > 100, !isAwaiting {
+            if isResumed {
                 try writeFor(milliseconds: 1500)
                 return
             }
@@ -130,9 +135,10 @@ struct FailoverWatch {
         let now = MonotonicClock.nowMicroseconds()
         let gap = (now - lastAcknowledgedAt) / 1000
         lastAcknowledgedAt = now
-        guard startedAt > 0, gap > outageMilliseconds else { return }
-        outageMilliseconds = gap
-        if gap > 100 { Demo.say("+\(sinceStart) ms\tfirst write acknowledged through Mastergate") }
+        if startedAt > 0 { outageMilliseconds = max(outageMilliseconds, gap) }
+        guard hasSwitched, !isResumed else { return }
+        isResumed = true
+        Demo.say("+\(sinceStart) ms\tfirst write acknowledged through Mastergate")
     }
 
     private mutating func readEvents(of sentinel: String, _ client: RESPClient) throws {

@@ -4,13 +4,14 @@ import LocalCluster
 import RESP
 
 extension LocalShards {
-    func showFailover(_ proxy: MastergateProcess) throws {
+    func showFailover(_ proxy: MastergateProcess, isLed: Bool) throws {
         var watch = try ShardWatch(keys: keys(prefix: "demo:"), respPort: proxy.respPort)
         try watch.write(milliseconds: 500)
         let (victim, heir) = (nodes[1], nodes[1 + Self.masterCount])
         Demo.say("\n+0 ms\tkill -9 \(victim.name) (127.0.0.1:\(victim.port)), a master")
         watch.begin()
         victim.process?.signal(SIGKILL)
+        try Patience.wait("the end of \(victim.name)", seconds: 5) { victim.process?.isRunning != true }
         try watch.writeUntilAnswered(writer: 1, seconds: 40)
         Demo.say("+\(watch.milliseconds) ms\tfirst write acknowledged by its replica \(heir.name) (127.0.0.1:\(heir.port))")
         try watch.write(milliseconds: 500)
@@ -29,6 +30,8 @@ struct ShardWatch {
         let key: String
         let client: RESPClient
         var sentAt = 0
+        /// When the last acknowledged write was sent.
+        var acknowledgedSentAt = 0
         var longestWait = 0
         var lost = LostWrites()
     }
@@ -63,10 +66,11 @@ struct ShardWatch {
         while MonotonicClock.nowMicroseconds() < end { try turn() }
     }
 
-    /// Writes until `writer` has had to wait, and then got an answer.
+    /// Writes until a write is acknowledged that `writer` has sent after this call.
     mutating func writeUntilAnswered(writer: Int, seconds: Int) throws {
-        let end = MonotonicClock.nowMicroseconds() + seconds * 1_000_000
-        while writers[writer].longestWait < 100_000 {
+        let now = MonotonicClock.nowMicroseconds()
+        let end = now + seconds * 1_000_000
+        while writers[writer].acknowledgedSentAt < now {
             guard MonotonicClock.nowMicroseconds() < end else { throw IOError("failover", detail: "no write was acknowledged within \(seconds) s") }
             try turn()
         }
@@ -86,6 +90,7 @@ struct ShardWatch {
             case .error: refused += 1
             default:
                 acknowledged += 1
+                writers[index].acknowledgedSentAt = writers[index].sentAt
                 writers[index].lost.note(reply)
                 writers[index].longestWait = max(writers[index].longestWait, MonotonicClock.nowMicroseconds() - writers[index].sentAt)
             }

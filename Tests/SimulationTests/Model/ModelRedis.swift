@@ -45,13 +45,15 @@ final class ModelRedis: ModelListener {
     var tellsOffset = true
     /// The reply to CLUSTER NODES; nil outside of a cluster.
     var clusterNodes: (() -> String)?
-    /// Subcommands of CLIENT that the ACL forbids.
+    /// Commands, and subcommands of CLIENT, that the ACL forbids.
     var forbidden: Set<String> = []
     /// Called for each write of a client.
     var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
     /// Called when a client reads an answer to ROLE, with the time at which it was given.
     var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int) -> Void = { _, _ in }
     private(set) var acceptedCount = 0
+    private(set) var promotionCount = 0
+    private(set) var isShuttingDown = false
     /// All claims that were published here.
     private(set) var hellos: Set<MasterClaim> = []
     private var loadsUntil = 0
@@ -94,6 +96,12 @@ final class ModelRedis: ModelListener {
         disconnectClients()
     }
 
+    /// Pauses writes and says so, as after SIGTERM, and then ends.
+    func shutDown(after milliseconds: Int) {
+        isShuttingDown = true
+        process.after(milliseconds) { [unowned self] in crash() }
+    }
+
     /// Starts a new process with the former role, and with `snapshot` or no data.
     func restart(from snapshot: Dataset? = nil, loadingFor milliseconds: Int = 0) {
         if process.isAlive { crash() }
@@ -102,6 +110,7 @@ final class ModelRedis: ModelListener {
         data = snapshot ?? Dataset()
         if hasAppendOnlyFile { data = Dataset(lists: data.lists, expiries: data.expiries) }
         loadsUntil = timeline.now + milliseconds
+        isShuttingDown = false
         pausedUntil = 0
         busyUntil = 0
         writesPausedUntil = 0
@@ -116,7 +125,10 @@ final class ModelRedis: ModelListener {
         busyUntil = 0
         dropLink()
         syncBeganAt = nil
-        if endpoint == nil { beginHistory() }
+        if endpoint == nil {
+            promotionCount += 1
+            beginHistory()
+        }
         if !keepingClients { disconnectClients() }
     }
 

@@ -39,7 +39,7 @@ final class ModelSentinel: ModelListener {
     private var down: [Endpoint] = []
     private var answeredAt: [Endpoint: Int] = [:]
     private var wrongSince: [Endpoint: Int] = [:]
-    private var votedEpoch = 0
+    private(set) var votedEpoch = 0
     private var nextElectionAt = 0
     private var connections: [ModelConnection] = []
 
@@ -134,6 +134,22 @@ final class ModelSentinel: ModelListener {
                 peer.heard(of: claim, epoch: epoch, from: self)
             }
         }
+    }
+
+    /// Takes a client's request for its vote. A vote for itself does not keep it from leading.
+    func requestVote(for candidate: String, epoch: Int) {
+        precondition(candidate == runID, "Cannot vote for anybody else without abstaining from the next failover")
+        let due = nextElectionAt
+        _ = vote(for: self, epoch: epoch)
+        nextElectionAt = due
+    }
+
+    /// Takes a hello that a client has published.
+    func helloReceived(_ text: String) {
+        guard let hello = SentinelHello(text) else { return }
+        guard let peer = peers.first(where: { $0.runID == hello.runID }) else { preconditionFailure("Cannot forget a sentinel that a hello adds") }
+        learn(epoch: Int(hello.currentEpoch))
+        heard(of: hello.claim.endpoint, epoch: Int(hello.claim.epoch), from: peer)
     }
 
     private func boot() {

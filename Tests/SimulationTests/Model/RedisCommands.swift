@@ -23,7 +23,7 @@ struct RedisCommands {
         let read = { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
             if name == "ROLE" { server.roleWasRead(isMaster, now) }
         }
-        if let refusal = refusal(of: name) {
+        if let refusal = words == [words[0]] && name == "ECHO" ? .error("ERR wrong number of arguments") : refusal(of: name) {
             connection.hasTransactionFailed = connection.transaction != nil
             return connection.send(refusal, read: read)
         }
@@ -37,10 +37,11 @@ struct RedisCommands {
 
     private func isPostponed(_ name: String) -> Bool {
         let mayWrite = Self.writes.contains(name) || name == "EXEC"
-        return server.isPaused || mayWrite && server.network.timeline.now < server.writesPausedUntil
+        return server.isPaused || mayWrite && (server.isShuttingDown || server.network.timeline.now < server.writesPausedUntil)
     }
 
     private func refusal(of name: String) -> ReplyValue? {
+        if server.forbidden.contains(name) { return .error("NOPERM this user has no permissions to run that command") }
         if server.isBusy, !Self.allowedWhileBusy.contains(name) { return Self.busy }
         let isWrite = Self.writes.contains(name)
         if isWrite, !server.isMaster { return Self.readOnly }
@@ -85,6 +86,10 @@ struct RedisCommands {
         case "UNPAUSE": server.writesPausedUntil = 0
         case "PAUSE" where words.last == "WRITE": server.writesPausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)
         case "PAUSE": server.pausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)
+        case "KILL" where words.last == "NORMAL" || words.last == "PUBSUB":
+            let killed = server.openConnections.filter { $0 !== connection && $0.channels.isEmpty == (words.last == "NORMAL") }
+            for other in killed { other.end.close() }
+            return .integer(Int64(killed.count))
         case "KILL" where words[2] == "TYPE":
             let replicas = server.replicas
             for replica in replicas { replica.dropLink() }
@@ -182,6 +187,7 @@ struct RedisCommands {
             "loading:\(server.isLoading ? 1 : 0)", "role:\(server.isMaster ? "master" : "slave")",
             "aof_enabled:\(server.hasAppendOnlyFile && !server.isLoading ? 1 : 0)", "evicted_keys:0",
         ]
+        if server.isShuttingDown { lines.append("shutdown_in_milliseconds:10000") }
         if let master = server.master {
             lines += ["master_host:\(master.host)", "master_port:\(master.port)", "master_link_status:\(server.source == nil ? "down" : "up")"]
             lines += ["slave_repl_offset:\(data.offset)", "slave_priority:100"]

@@ -13,7 +13,14 @@ struct SentinelCommands {
         case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())
         case "PING": connection.send(connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""]))
         case "CLIENT": connection.send(.ok)
-        case "INFO": connection.send(.bulk("run_id:\(sentinel.processID)\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\n"))
+        case "INFO": connection.send(.bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\nrun_id:\(sentinel.processID)\r\nsentinel_tilt:0\r\n"))
+        case "PUBLISH":
+            sentinel.helloReceived(words[2])
+            connection.send(.integer(1))
+        case "SENTINEL" where words[1] == "IS-MASTER-DOWN-BY-ADDR":
+            let isAboutMaster = words[2] == sentinel.spelling(of: sentinel.master)
+            if isAboutMaster { sentinel.requestVote(for: words[5], epoch: Int(words[4]) ?? 0) }
+            connection.send(.array([.integer(0), .bulk("*"), .integer(isAboutMaster ? Int64(sentinel.votedEpoch) : 0)]))
         case "SENTINEL": answer(subcommand: words[1].uppercased())
         default: connection.send(.error("ERR unknown command '\(words[0])'"))
         }
@@ -63,7 +70,8 @@ struct SentinelCommands {
     private var master: ReplyValue {
         let flags = (sentinel.isObjectivelyDown ? ["o_down"] : []) + ["master"] + (sentinel.failover == nil ? [] : ["failover_in_progress"])
         let own = [("name", ModelSentinel.masterName), ("config-epoch", "\(sentinel.claim.epoch)"), ("quorum", "\(sentinel.quorum)")]
-        return .record(own + [("num-other-sentinels", "\(sentinel.peers.count)")] + fields(of: sentinel.master, flags: flags))
+        let limits = [("parallel-syncs", "1"), ("failover-timeout", "\(ModelSentinel.failoverTimeoutMilliseconds)")]
+        return .record(own + limits + [("num-other-sentinels", "\(sentinel.peers.count)")] + fields(of: sentinel.master, flags: flags))
     }
 
     private func replica(_ endpoint: Endpoint) -> ReplyValue {

@@ -1,0 +1,67 @@
+import Bytes
+
+/// What the master, its replicas and those who decide on failovers have answered in one round of questions.
+package struct FailoverEvidence: Sendable {
+    /// What has become of a new connection to the master.
+    package enum Master: Sendable { case unasked, awaited, refuses, answers, unclear }
+
+    package enum Deciders: Sendable {
+        case sentinels(SentinelPanel)
+        case cluster(ClusterPanel)
+
+        var hasMajority: Bool {
+            switch self {
+            case .sentinels(let panel): panel.hasMajority
+            case .cluster(let panel): panel.hasMajority
+            }
+        }
+
+        /// In a cluster every instance must choose the same replica, so none may be passed over.
+        func miss(_ replica: Endpoint) -> Bool { if case .sentinels(let panel) = self { panel.misses(replica) } else { false } }
+
+        func obstacle(to cause: FailoverCause) -> LeadObstacle? {
+            switch self {
+            case .sentinels(let panel): panel.obstacle(to: cause)
+            case .cluster(let panel): panel.obstacle(to: cause)
+            }
+        }
+    }
+
+    package var master = Master.unasked
+    package var deciders: Deciders
+    package var awaitsDeciders = false
+    package var replicas: [ReplicaTestimony] = []
+    /// Those without a testimony, and those of them that may still give one.
+    package var silentReplicas: Set<Endpoint> = []
+    package var awaitedReplicas: Set<Endpoint> = []
+    /// Whether an operator has paused this instance.
+    package var isPaused = false
+
+    package init(_ deciders: Deciders) { self.deciders = deciders }
+
+    /// Whether no further answer could change the verdict.
+    package var isComplete: Bool { master == .answers || master != .awaited && !awaitsDeciders && awaitedReplicas.isEmpty }
+
+    /// Whether the missing answers can be done without.
+    package var isSufficient: Bool { master != .awaited && deciders.hasMajority && awaitedReplicas.allSatisfy(deciders.miss) }
+
+    /// Returns what speaks against any promotion.
+    ///
+    /// - Parameter historyID: that of the master; nil for a rescue.
+    func obstacle(to cause: FailoverCause, historyID: String?) -> LeadObstacle? {
+        // An operator who restarts the master on purpose may want it back as the master.
+        if cause == .processEnded || cause == .shutdown, isPaused || replicas.contains(where: \.allowsRestore) {
+            return LeadObstacle(.heldByOperator, "an operator has paused Mastergate, or has allowed the restoration of a backup")
+        }
+        if cause == .processEnded, master != .refuses { return LeadObstacle(.masterReached, "the master does not refuse connections") }
+        if let obstacle = deciders.obstacle(to: cause) { return obstacle }
+        if let silent = silentReplicas.filter({ !deciders.miss($0) }).map(\.description).min() {
+            return LeadObstacle(.replicaSilent, "the replica \(silent) does not answer")
+        }
+        if let replica = replicas.first(where: { $0.refusal != nil }), let refusal = replica.refusal {
+            return LeadObstacle(.commandRefused, "\(replica.endpoint) would not change its role: \(refusal)")
+        }
+        guard cause == .processEnded, let historyID, let linked = replicas.first(where: { $0.follows(historyID) }) else { return nil }
+        return LeadObstacle(.masterReached, "the replica \(linked.endpoint) is connected to the master")
+    }
+}

@@ -1,0 +1,56 @@
+import Bytes
+import EventLoop
+import Leadership
+
+/// Looks at one master for the signs that its process ends, and keeps the last that it has told.
+final class MasterSigns {
+    /// A master that shuts down says so for at least a tenth of a second.
+    private static let pollMilliseconds = 50
+
+    private let context: WatchContext
+    private let seen: (FailoverCause) -> Void
+    private var interest: ServerInterest?
+    private var witness: SilentWitness?
+    private var processID: String?
+    private var isShuttingDown = false
+    /// Where the master has last answered. A pod's name can vanish before its process does.
+    private(set) var place: (address: SocketAddress, serverName: String)?
+    private(set) var position: StreamPosition?
+
+    init(_ context: WatchContext, _ master: Endpoint, seen: @escaping (FailoverCause) -> Void) {
+        self.context = context
+        self.seen = seen
+        interest = context.observers.observe(master, .information, every: Self.pollMilliseconds) { [unowned self] event in
+            if case .answered(let report, let address) = event { note(report.information, from: address) }
+        }
+        interest?.ask()
+    }
+
+    func close() {
+        interest.take()?.cancel()
+        witness.take()?.close()
+    }
+
+    private func note(_ information: ServerInformation, from address: SocketAddress) {
+        // A server that withholds INFO need not be asked so often.
+        let isWithheld = information.refusal?.isWithheld == true
+        interest?.intervalMilliseconds = isWithheld ? context.settings.redis.probeIntervalMilliseconds : Self.pollMilliseconds
+        guard information.refusal == nil, let serverName = interest?.observer.serverName else { return }
+        if exchange(&processID, with: information.identity.processID) != processID || address != place?.address {
+            place = (address, serverName)
+            witness?.close()
+            witness = SilentWitness(context, at: address, serverName: serverName) { [unowned self] in seen(.processEnded) }
+        }
+        position = information.isUsableMaster ? information.position : nil
+        let wasShuttingDown = exchange(&isShuttingDown, with: information["shutdown_in_milliseconds:"] != nil)
+        if isShuttingDown, !wasShuttingDown, position != nil { seen(.shutdown) }
+    }
+}
+
+extension ServerInformation {
+    /// That of a master; nil if it tells none. A server that keeps no offset may tell 0.
+    var position: StreamPosition? {
+        guard let historyID = self["master_replid:"], let offset = self["master_repl_offset:"].flatMap({ UInt64($0) }) else { return nil }
+        return offset > 0 || number("repl_backlog_histlen:") == 0 ? StreamPosition(historyID: historyID, offset: offset) : nil
+    }
+}

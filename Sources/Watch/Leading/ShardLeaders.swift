@@ -1,0 +1,31 @@
+import Bytes
+
+/// Keeps a ``ShardLeader`` for each master of a Redis Cluster that has slots, while `failover.leader` is `mastergate`.
+final class ShardLeaders {
+    /// An election takes a few round trips, or a tick of the replica's timer.
+    private static let electionMilliseconds = 200
+
+    private unowned let watch: ClusterWatch
+    private var leaders: [String: ShardLeader] = [:]
+    private var lastElection: (shard: String, at: Int)?
+
+    init(_ watch: ClusterWatch) { self.watch = watch }
+
+    func review() {
+        let context = watch.context
+        let owners = context.settings.redis.leadsFailovers && !context.isReadOnly ? watch.claims.owners.map(\.id) : []
+        for (id, leader) in leaders where !owners.contains(id) || watch.node(id)?.endpoint != leader.master {
+            leaders.removeValue(forKey: id)?.stop()
+        }
+        for id in owners where leaders[id] == nil { leaders[id] = watch.node(id).map { ShardLeader(watch, id: id, at: $0.endpoint) } }
+    }
+
+    func stop() { for leader in exchange(&leaders, with: [:]).values { leader.stop() } }
+
+    func electionBegan(in shard: String) { lastElection = (shard, watch.context.loop.nowMilliseconds) }
+
+    func isElectionUnderWay(besides shard: String) -> Bool {
+        guard let lastElection, lastElection.shard != shard, watch.isOwner(lastElection.shard) else { return false }
+        return watch.context.loop.nowMilliseconds - lastElection.at < Self.electionMilliseconds
+    }
+}

@@ -1,0 +1,192 @@
+#!/usr/bin/env python3
+"""How long a client waits when the master goes: with `failover.leader: redis`, with `mastergate`, and with redis-py's own support.
+
+    make failover-waits
+    python3 Tests/Tools/failover-waits.py --rounds 5 --only kill,planned
+
+Each round starts a master, two replicas and three sentinels, or a cluster of three masters and a replica, on loopback. A client sends a write
+every 20 ms and repeats one that fails. Its wait is the longest time from a first attempt to the next acknowledged write. redis-py (from PyPI)
+runs in the rounds in which Mastergate does not lead. The table has the medians. It ends with 1 if a client never writes again.
+"""
+
+import argparse
+import importlib
+import os
+import signal
+import statistics
+import subprocess
+import sys
+import sysconfig
+import tempfile
+import threading
+import time
+import venv
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import soak
+from blocking_redis import Redis
+from loopback import free_port, wait_for
+
+PACKAGE = "redis==7.1.0"
+HOST = "127.0.0.1"
+PACE_SECONDS = 0.02
+# Its slot is 3300, which the first master of the cluster has.
+KEY = "{b}count"
+
+
+class Fault(NamedTuple):
+    title: str
+    # None for `mastergate failover`.
+    ending: signal.Signals | None
+    timeout_milliseconds: int = 5000
+    is_cluster: bool = False
+
+
+FAULTS = {
+    "kill": Fault("SIGKILL", signal.SIGKILL),
+    "kill-default": Fault("SIGKILL, `down-after-milliseconds 30000`", signal.SIGKILL, 30_000),
+    "terminate": Fault("SIGTERM", signal.SIGTERM),
+    "planned": Fault("`mastergate failover`", None),
+    "cluster": Fault("SIGKILL in a cluster", signal.SIGKILL, is_cluster=True),
+}
+
+
+def load_library() -> Any:
+    folder = Path(soak.ROOT) / ".build/failover-waits" / PACKAGE
+    if not (folder / "complete").exists():
+        venv.create(folder, with_pip=True, clear=True)
+        subprocess.run([folder / "bin/pip", "install", "-q", PACKAGE], check=True)
+        (folder / "complete").touch()
+    sys.path.insert(0, sysconfig.get_path("purelib", "venv", {"base": str(folder)}))
+    return importlib.import_module("redis")
+
+
+class Servers:
+    """The first server is the master that goes."""
+
+    def __init__(self, folder: Path, fault: Fault) -> None:
+        self.folder = folder
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.deciders = self.start_cluster(fault.timeout_milliseconds) if fault.is_cluster else self.start_group(fault.timeout_milliseconds)
+
+    def start(self, lines: list[str], program: str = "redis-server") -> int:
+        port: int = free_port()
+        folder = self.folder / str(port)
+        folder.mkdir()
+        (folder / "conf").write_text("\n".join([f"bind {HOST}", f"port {port}", f"dir {folder}", *lines, ""]))
+        self.processes.append(soak.start([program, folder / "conf"], subprocess.DEVNULL))
+        wait_for(port)
+        return port
+
+    def start_group(self, timeout: int) -> list[int]:
+        master = self.start(['save ""', "repl-diskless-sync-delay 0"])
+        for _ in range(2):
+            self.start(['save ""', f"replicaof {HOST} {master}"])
+        soak.wait("the replicas", lambda: Redis(master).command("INFO", "replication").count("state=online") == 2)
+        lines = [f"sentinel monitor mymaster {HOST} {master} 2", f"sentinel down-after-milliseconds mymaster {timeout}"]
+        sentinels = [self.start(lines, "redis-sentinel") for _ in range(3)]
+        soak.wait("the sentinels", lambda: all("slaves=2,sentinels=3" in Redis(port).command("INFO", "sentinel") for port in sentinels))
+        return sentinels
+
+    def start_cluster(self, timeout: int) -> list[int]:
+        lines = ['save ""', "repl-diskless-sync-delay 0", "cluster-enabled yes", f"cluster-node-timeout {timeout}"]
+        buses = [free_port() for _ in range(4)]
+        nodes = [self.start([*lines, f"cluster-port {bus}"]) for bus in buses]
+        for index, node in enumerate(nodes[:3]):
+            Redis(node).command("CLUSTER", "ADDSLOTSRANGE", 16384 * index // 3, 16384 * (index + 1) // 3 - 1)
+            Redis(node).command("CLUSTER", "SET-CONFIG-EPOCH", index + 1)
+        for node, bus in zip(nodes[1:], buses[1:], strict=True):
+            Redis(nodes[0]).command("CLUSTER", "MEET", HOST, node, bus)
+        first = Redis(nodes[0]).command("CLUSTER", "MYID")
+        soak.wait("the cluster", lambda: all("state:ok" in Redis(node).command("CLUSTER", "INFO") for node in nodes))
+        Redis(nodes[3]).command("CLUSTER", "REPLICATE", first)
+        soak.wait("the replica", lambda: all("slave" in Redis(node).command("CLUSTER", "NODES") for node in nodes))
+        soak.wait("its data", lambda: "state=online" in Redis(nodes[0]).command("INFO", "replication"))
+        return nodes
+
+
+class Writer(threading.Thread):
+    def __init__(self, write: Callable[[], object], errors: tuple[type[Exception], ...]) -> None:
+        super().__init__(daemon=True)
+        self.write = write
+        self.errors = errors
+        self.goes_on = True
+        self.longest_seconds = 0.0
+        self.acknowledged_at = 0.0
+
+    def run(self) -> None:
+        began = None
+        while self.goes_on:
+            began = began or time.monotonic()
+            try:
+                self.write()
+                self.acknowledged_at = time.monotonic()
+                self.longest_seconds = max(self.longest_seconds, self.acknowledged_at - began)
+                began = None
+            except self.errors:
+                pass
+            time.sleep(PACE_SECONDS)
+
+
+def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path) -> list[float]:
+    """Returns the wait through Mastergate, and that of redis-py alone unless Mastergate leads."""
+    servers = Servers(folder, fault)
+    port, admin = free_port(), f"{HOST}:{free_port()}"
+    source = ["--cluster" if fault.is_cluster else "--sentinel", ",".join(f"{HOST}:{decider}" for decider in servers.deciders)]
+    flags = ["--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin, "--failover-leader", leader]
+    soak.start([program, "run", *source, *flags], subprocess.DEVNULL)
+    wait_for(port)
+    # The writer repeats by itself, without the library's pauses.
+    at_once = importlib.import_module("redis.retry").Retry(importlib.import_module("redis.backoff").NoBackoff(), 0)
+    clients = [library.Redis(HOST, port, socket_timeout=60, retry=at_once)]
+    if leader == "redis" and fault.is_cluster:
+        clients.append(library.RedisCluster(HOST, servers.deciders[1], retry=at_once))
+    elif leader == "redis":
+        clients.append(library.Sentinel([(HOST, decider) for decider in servers.deciders]).master_for("mymaster", retry=at_once))
+    errors = (library.RedisError, library.exceptions.RedisClusterException, OSError)
+    writers = [Writer(partial(client.incr, KEY), errors) for client in clients]
+    for writer in writers:
+        writer.start()
+    time.sleep(2)
+    for writer in writers:
+        writer.longest_seconds = 0
+    if fault.ending:
+        servers.processes[0].send_signal(fault.ending)
+        servers.processes[0].wait(30)
+    else:
+        subprocess.run([program, "failover", "--admin", admin], check=True, capture_output=True, timeout=40)
+    ended = time.monotonic() + 0.1
+    soak.wait("the next write", lambda: all(writer.acknowledged_at > ended for writer in writers), fault.timeout_milliseconds / 1000 + 30)
+    for writer in writers:
+        writer.goes_on = False
+        writer.join(5)
+    soak.end_all()
+    return [writer.longest_seconds for writer in writers]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", default=os.path.join(soak.ROOT, ".build/release/mastergate"))
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", default=",".join(FAULTS), metavar="FAULT,...", help="of %(default)s")
+    options = parser.parse_args()
+    if unknown := set(options.only.split(",")) - set(FAULTS):
+        parser.error(f"no such fault: {', '.join(sorted(unknown))}")
+    library = load_library()
+    print("| the client's longest wait | redis-py alone | `failover.leader: redis` | `mastergate` |\n|---|--:|--:|--:|")
+    for fault in (FAULTS[name] for name in options.only.split(",")):
+        rounds = []
+        for _ in range(max(1, options.rounds)):
+            with tempfile.TemporaryDirectory(prefix="mastergate-waits-", ignore_cleanup_errors=True) as folder:
+                following, alone = measure(library, options.program, fault, "redis", Path(folder))
+            with tempfile.TemporaryDirectory(prefix="mastergate-waits-", ignore_cleanup_errors=True) as folder:
+                rounds.append([alone, following, *measure(library, options.program, fault, "mastergate", Path(folder))])
+        medians = [f"{statistics.median(column) * 1000:,.0f} ms" for column in zip(*rounds, strict=True)]
+        print(f"| {' | '.join([fault.title, *medians])} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
