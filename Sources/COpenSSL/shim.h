@@ -42,6 +42,17 @@ static inline long long mg_ssl_certificate_seconds_left(SSL_CTX *context) {
     return days * 86400LL + seconds;
 }
 
+// Seconds until the peer's certificate begins and ends. Returns 0 where there is none.
+static inline int mg_ssl_peer_term(SSL *ssl, long long *start, long long *end) {
+    X509 *certificate = SSL_get0_peer_certificate(ssl);
+    int days = 0, seconds = 0;
+    if (!certificate || ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notBefore(certificate)) != 1) return 0;
+    *start = days * 86400LL + seconds;
+    if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate)) != 1) return 0;
+    *end = days * 86400LL + seconds;
+    return 1;
+}
+
 static inline int mg_ssl_set_server_name(SSL *ssl, const char *name) {
     return (int)SSL_set_tlsext_host_name(ssl, name);
 }

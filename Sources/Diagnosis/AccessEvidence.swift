@@ -15,6 +15,8 @@ package struct AccessEvidence {
     package var rightsMissingForReplicas: [RedisRight]?
     /// The ACL rules of `redis.user`, without its passwords; nil if ACL GETUSER is refused.
     package var clientRules: [String]?
+    /// By their names; nil if ACL LIST is refused.
+    package var users: [String: RedisUser]?
 
     package init() {}
 }

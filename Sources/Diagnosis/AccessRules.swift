@@ -5,6 +5,7 @@ import Settings
 /// Finds what a server would refuse the sentinels, the replicas or the applications in and after a failover.
 struct AccessRules {
     private static let auditCure = "grant the rights that `mastergate doctor --acl` prints, on Redis 7 or later"
+    private static let usersMax = 8
 
     let pool: PoolEvidence
     let group: PoolEvidence.Group
@@ -17,15 +18,18 @@ struct AccessRules {
         for server in servers where server.state.isServing {
             guard let access = server.access else { continue }
             if pool.settings.source == .sentinels {
-                checkSentinelCommands(at: server.address, access)
+                checkSentinelCommands(at: server, access)
                 checkSentinelRights(at: server.address, access)
             }
             checkReplicationUser(at: server, access)
+            guard server.address != group.master.address, group.master.state.isServing, group.master.access != nil else { continue }
             checkClientRules(at: server.address, access)
+            if pool.mayTakeOver(server) { checkUsers(at: server.address, access) }
         }
     }
 
-    private func checkSentinelCommands(at server: String, _ access: AccessEvidence) {
+    private func checkSentinelCommands(at evidence: ServerEvidence, _ access: AccessEvidence) {
+        let server = evidence.address
         for command in AccessEvidence.sentinelRights.map({ $0.words[0] }) {
             let name = command.uppercased()
             if access.commands?.contains(command) == false {
@@ -34,11 +38,46 @@ struct AccessRules {
                     cure: "restart that server without the rename-command for \(name); an ACL can keep clients from it"
                         + Caution.beforeRestart(of: server, in: pool))
             } else if access.unknownCommands.contains(command) {
-                list.add(
-                    .notChecked, .unchecked, "a failover needs \(name), which is renamed; whether the sentinels know the new name is not checked",
-                    cure: "run `SENTINEL SET \(pool.settings.masterName) rename-command \(name) NEWNAME` at each sentinel")
+                noteRenamed(name, at: evidence)
             }
         }
+    }
+
+    /// No sentinel tells which names it knows. But it promotes by a transaction, and a replica seldom gets others.
+    private func noteRenamed(_ name: String, at server: ServerEvidence) {
+        let cure = "run `SENTINEL SET \(pool.settings.masterName) rename-command \(name) NEWNAME` at each sentinel"
+        guard server.vitals?.isReplica == true, server.vitals?.hasAbortedTransactions == true else {
+            return list.add(
+                .notChecked, .unchecked, "a failover needs \(name), which is renamed; whether the sentinels know the new name is not checked", cure: cure)
+        }
+        list.add(
+            .promotionRefused, .warning, at: server.address,
+            "\(server.address) has \(name) renamed and has aborted a transaction (EXECABORT), as it does when a sentinel uses the old name",
+            cure: "\(cure), and then reset that replica's statistics with CONFIG RESETSTAT")
+    }
+
+    /// Mastergate does not know as whom applications log in, so every user of the master counts.
+    private func checkUsers(at server: String, _ access: AccessEvidence) {
+        guard !list.all.contains(where: { $0.id == FindingKind.userMissing.rawValue && $0.server == server }) else { return }
+        guard let users = access.users, let wanted = group.master.access?.users?.filter(\.value.isEnabled) else {
+            return list.add(.notChecked, .unchecked, "whether the replicas have the master's users is not checked", cure: Self.auditCure)
+        }
+        let lacking = wanted.filter { users[$0]?.acceptsLogins(of: $1) != true || users[$0]?.missingPatterns(of: $1).isEmpty != true }.keys.sorted()
+        if !lacking.isEmpty {
+            list.add(
+                .usersDiffer, .warning, at: server,
+                "the replica \(server) lacks these users of its master, or their passwords or keys: \(Self.listed(lacking))",
+                cure: "Redis does not replicate users: give the replica their lines from the master's ACL LIST, by ACL SETUSER and in its files")
+        }
+        let reworded = wanted.filter { !lacking.contains($0) && users[$0]?.commands != $1.commands }.keys.sorted()
+        guard !reworded.isEmpty else { return }
+        list.add(
+            .notChecked, .unchecked, at: server, "these users have other rules for commands at \(server) than at the master: \(Self.listed(reworded))",
+            cure: "compare `ACL LIST` at both servers")
+    }
+
+    private static func listed(_ users: [String]) -> String {
+        users.prefix(usersMax).joined(separator: ", ") + (users.count > usersMax ? " and \(users.count - usersMax) more" : "")
     }
 
     private func checkSentinelRights(at server: String, _ access: AccessEvidence) {
@@ -84,7 +123,7 @@ struct AccessRules {
                 cure: "run `ACL SETUSER \(user) \(patterns.joined(separator: " "))` at that replica")
         }
         // Different rules can allow the same commands, and each version of Redis words them in its own way.
-        if Set(rules).symmetricDifference(mastersRules).contains(where: { $0.hasPrefix("+") || $0.hasPrefix("-") }) {
+        if access.users == nil, Set(rules).symmetricDifference(mastersRules).contains(where: { $0.hasPrefix("+") || $0.hasPrefix("-") }) {
             list.add(
                 .notChecked, .unchecked, at: server, "the user \(user) has other rules for commands at \(server) than at the master",
                 cure: "compare `ACL GETUSER \(user)` at both servers")

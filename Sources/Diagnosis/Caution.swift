@@ -4,6 +4,7 @@ enum Caution {
         "do not start a dead master before one of its replicas has taken over: the replicas would copy its older or empty data"
     /// For an outage that no failover may end.
     static let unlessAlone = "\(deadMaster); only a master without any replica is safe to start"
+    static let fewerCopies = "at the price that a write may then reach fewer replicas"
 
     /// Returns what to add to a cure that restarts `server`.
     static func beforeRestart(of server: String, in pool: PoolEvidence) -> String {

@@ -38,14 +38,19 @@ package enum Diagnosis {
         let list = FindingList(pool: pool.settings.name, ceiling: pool.isOnlyMirror ? .warning : .critical)
         ServiceRules(pool: pool, list: list).apply()
         if pool.settings.source == .sentinels { SentinelRules(pool: pool, list: list).apply() }
+        LossRules(pool: pool, list: list).apply()
+        if pool.settings.source == .sentinels { SentinelGroupRules(pool: pool, list: list).apply() }
         for group in pool.groups where group.master.vitals?.isSentinel != true {
             ServerRules(pool: pool, group: group, list: list).apply()
             SuccessionRules(pool: pool, group: group, list: list).apply()
         }
         RightsRules(pool: pool, list: list).apply()
         LeadRules(pool: pool, list: list).apply()
-        OutageRules(pool: pool, list: list).apply()
+        CertificateRules(pool: pool, list: list).apply()
+        let outage = OutageRules(pool: pool, list: list)
+        outage.checkServers()
         for group in pool.groups { AccessRules(pool: pool, group: group, list: list).apply() }
+        outage.explain()
         return list.all
     }
 }

@@ -39,7 +39,13 @@ package struct DoctorReport {
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
-        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + lead(pool) + ["  \(timeout)"]
+        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + machines(pool) + lead(pool) + ["  \(timeout)"]
+    }
+
+    private func machines(_ pool: PoolEvidence) -> [String] {
+        let layout = MachineLayout(pool)
+        guard pool.failsOver, pool.outage == nil, layout.members.count > 1, layout.doubt == nil else { return [] }
+        return ["  Checked: the loss of each server, and of each of \(layout.members.count) machines. Not checked: whether those share a host or a zone."]
     }
 
     private func lead(_ pool: PoolEvidence) -> [String] {
@@ -52,8 +58,7 @@ package struct DoctorReport {
     private func wouldLead(_ pool: PoolEvidence) -> Bool? {
         guard pool.settings.redis.leadsFailovers, pool.failsOver else { return nil }
         let obstacles = [FindingKind.cannotLead, .noMaster, .noReplica].map(\.rawValue)
-        let servers = pool.groups.flatMap { [$0.master] + $0.replicas }
-        let lacking = servers.flatMap { $0.missingRights.values.joined() + $0.unknownCommands }
+        let lacking = pool.servers.flatMap { $0.missingRights.values.joined() + $0.unknownCommands }
         return !findings.contains { $0.pool == pool.settings.name && obstacles.contains($0.id) }
             && !lacking.contains { $0.purpose == RedisRight.leadPurpose }
     }

@@ -15,6 +15,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case passwordRefused = "password-refused"
     case mirrorStuck = "mirror-stuck"
     case moveStuck = "move-stuck"
+    case certificateEnds = "certificate-ends"
     case paused
 
     case noQuorum = "no-quorum"
@@ -24,6 +25,10 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case sentinelTilt = "sentinel-tilt"
     case sentinelBlind = "sentinel-blind"
     case sentinelDisagrees = "sentinel-disagrees"
+    case sentinelsApart = "sentinels-apart"
+    case listedTwice = "listed-twice"
+    case machineLoss = "machine-loss"
+    case oneMachine = "one-machine"
     case fewVoters = "few-voters"
     case noReplica = "no-replica"
     case replicaDown = "replica-down"
@@ -32,6 +37,8 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case reconfigScript = "reconfig-script"
 
     case userMissing = "user-missing"
+    case usersDiffer = "users-differ"
+    case rolesForgotten = "roles-forgotten"
     case masterauth
     case tlsReplication = "tls-replication"
     case addressUnreachable = "address-unreachable"

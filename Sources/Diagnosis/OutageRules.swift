@@ -8,11 +8,14 @@ struct OutageRules {
     /// The servers that should be masters.
     private var servers: [ServerEvidence] { pool.groups.map(\.master) + pool.candidates }
 
-    func apply() {
+    func checkServers() {
         servers.forEach(checkLogins)
         for server in pool.candidates where server.state == .loading {
             list.add(.loading, .critical, at: server.address, "\(server.address) is loading its data", cure: ServiceRules.loadingCure)
         }
+    }
+
+    func explain() {
         guard let outage = pool.outage, outage != pool.moveProblem, pool.topology.masterState != .loading else { return }
         list.add(.noMaster, .critical, outage, cure: cureOfSettings ?? cureOfSentinels ?? cureOfServers)
     }
@@ -42,31 +45,35 @@ struct OutageRules {
 
     private var cureOfSentinels: String? {
         guard pool.settings.source == .sentinels, !pool.topology.hasQuorum else { return nil }
+        // One sentinel is enough to replace a master by hand.
+        if !pool.reports.isEmpty, pool.groups.first?.master.state.isServing == false { return nil }
         return "make a majority of the sentinels answer" + (list.has(.sentinelDown) ? "; see [sentinel-down]" : "")
     }
 
     private var cureOfServers: String {
         if list.has(.loading) { return ServiceRules.loadingCure }
         if let trouble = servers.compactMap(\.trouble).first { return trouble }
-        let silent: [String] = servers.filter { !$0.state.isServing }.map(\.address)
+        let silent = servers.filter { !$0.state.isServing }
         guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
-        let names = silent.isEmpty ? "the master" : silent.joined(separator: ", ")
+        if pool.settings.source == .sentinels, let master = silent.first { return DeadMasterAdvice(pool: pool, list: list).cure(ofSilent: master) }
+        let names = silent.isEmpty ? "the master" : silent.map(\.address).joined(separator: ", ")
         let reach = pool.topology.master == nil ? "correct the address or the TLS settings of \(names)" : "restore the network to \(names)"
-        // Silence does not prove that a master is dead. A replica that is promoted beside a living one splits the writes.
-        guard pool.settings.source == .sentinels else { return "\(reach); \(Caution.unlessAlone)" }
-        let obstacles: [FindingKind] = [.noQuorum, .sentinelsDisarmed, .noReplica]
-        if let obstacle = obstacles.first(where: list.has) {
-            return "no failover will come because of [\(obstacle.rawValue)]: cure that, or \(reach); \(Caution.unlessAlone)"
-        }
-        return "if \(names) is dead, wait for the failover; \(TroubleCause.announcedAddressCure); \(Caution.deadMaster)"
+        return "\(reach); \(Caution.unlessAlone)"
     }
 
     private var cureOfAnsweringServers: String {
-        guard pool.topology.master == nil else { return "wait until the change of the master has ended" }
+        let isUnderWay = pool.reports.contains { $0.flags.contains("failover_in_progress") }
+        if pool.settings.source == .sentinels, !isUnderWay, let named = servers.first, let master = named.vitals?.master {
+            let name = pool.settings.masterName
+            let monitor = "SENTINEL MONITOR \(name) \(master.host) \(master.port) \(pool.reports.first?.quorum ?? pool.topology.majority)"
+            return "the sentinels name \(named.address), which is a replica of \(master); if that lasts and \(master) is the master, "
+                + "run `SENTINEL REMOVE \(name)` and `\(monitor)` at each sentinel, and set its auth-pass and timers again"
+        }
+        guard pool.topology.master == nil, !isUnderWay else { return "wait until the change of the master has ended" }
         if pool.cluster != nil { return "assign the slots with `redis-cli --cluster create` or `redis-cli --cluster fix`" }
         if servers.contains(where: { $0.vitals == nil }) { return "give Mastergate's user the rights +role +info" }
         return pool.failsOver
-            ? "wait until the sentinels name a server that is a master, or correct their line `sentinel monitor`"
+            ? "correct the sentinels' line `sentinel monitor`"
             : "add the master to upstream or the pool's servers, or promote a replica with `REPLICAOF NO ONE`"
     }
 }

@@ -23,6 +23,11 @@ package struct PoolEvidence {
         let isInTilt: Bool?
         /// Why the sentinel cannot be used, if that is known.
         let trouble: String?
+        /// Its `sentinel myid`; nil if it has not told.
+        package var runID: String?
+        /// The ACL rules that `sentinel.user` lacks there.
+        package var missingRules: [String] = []
+        package var certificate: CertificateTerm?
 
         package init(address: String, report: SentinelReport?, isInTilt: Bool?, trouble: String?) {
             self.address = address
@@ -50,6 +55,14 @@ package struct PoolEvidence {
     package var groups: [Group] = []
     /// Empty before the first checkup.
     package var sentinels: [Witness] = []
+    /// The sentinels that answer, but do not monitor this master.
+    package var idleSentinels: Set<SentinelID> = []
+    /// The name of each member's machine, by the member's address, where that can be told.
+    package var machines: [String: String] = [:]
+    /// Whether commands fail while no majority of the sentinels answers.
+    package var refusesWithoutMajority = false
+    /// In seconds since 1970.
+    package var nowSeconds = 0
     /// Their last answers to whether Mastergate could lead a failover; nil if they were not asked.
     package var leadPanel: SentinelPanel?
     package var writes: [WriteFacts] = []
@@ -70,6 +83,14 @@ package struct PoolEvidence {
         self.topology = topology
         self.holdMilliseconds = holdMilliseconds
     }
+
+    var servers: [ServerEvidence] { groups.flatMap { [$0.master] + $0.replicas } }
+
+    /// The reports of the sentinels that answer.
+    var reports: [SentinelReport] { sentinels.compactMap(\.report) }
+
+    /// Returns whether `replica` is allowed to take over. A cluster ignores `replica-priority`.
+    func mayTakeOver(_ replica: ServerEvidence) -> Bool { cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible }
 
     var failsOver: Bool { settings.source == .sentinels || cluster != nil }
 }

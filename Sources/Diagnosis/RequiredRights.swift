@@ -22,7 +22,7 @@ package struct RequiredRights: Equatable {
 
     private mutating func addMonitoring(_ pool: Settings.Pool, isCluster: Bool) {
         watch += Self.optional("monitoring", "ping", "role", "info", "slowlog|get", "config|get save", "acl|dryrun default ping")
-        watch += Self.optional("mastergate doctor", "acl|getuser default")
+        watch += Self.optional("mastergate doctor", "acl|getuser default", "acl|list")
         if isCluster { watch += Self.needed("Redis Cluster", "cluster|nodes") }
         if pool.redis.reading.policy != .master { watch += Self.needed("redis.read_policy", "info") }
         guard pool.source == .sentinels else { return }

@@ -6,7 +6,7 @@ struct RightsRules {
     let list: FindingList
 
     func apply() {
-        let servers: [ServerEvidence] = pool.groups.flatMap { [$0.master] + $0.replicas } + pool.candidates
+        let servers: [ServerEvidence] = pool.servers + pool.candidates
         for server in servers where server.state.isServing && server.vitals?.isSentinel != true {
             checkRights(at: server)
             checkCommands(at: server)

@@ -1,16 +1,16 @@
 import Sentinel
 
-/// Finds why the sentinels could not replace a master.
+/// Finds the sentinels that could not take part in a failover.
 struct SentinelRules {
     /// A sentinel may take a second to connect to a server again.
-    private static let reconnectionMilliseconds = 1500
-    private static let peerLoginCure = "if they run, check sentinel-user, sentinel-pass and the network between the sentinels"
+    static let reconnectionMilliseconds = 1500
+    static let peerLoginCure = "if they run, check sentinel-user, sentinel-pass and the network between the sentinels"
 
     let pool: PoolEvidence
     let list: FindingList
 
     private var name: String { pool.settings.masterName }
-    private var reports: [SentinelReport] { pool.sentinels.compactMap(\.report) }
+    private var reports: [SentinelReport] { pool.reports }
 
     func apply() {
         // Until the first checkup, the sentinels may just not have answered yet.
@@ -18,17 +18,6 @@ struct SentinelRules {
         if let names = pool.otherMasterNames { noteUnknownMaster(among: names) } else { checkQuorum() }
         pool.sentinels.forEach(check)
         checkAgreement()
-        checkSuccessors()
-        if reports.contains(where: { !$0.lostPeers.isEmpty }) {
-            // A reset also forgets the replicas, and only a master that answers names them again.
-            let reset = pool.outage == nil ? "; only if the peers are gone for good, run `SENTINEL RESET \(name)` at each sentinel, 30 s apart" : ""
-            list.add(
-                .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
-                cure: "start those peers; \(Self.peerLoginCure)\(reset)")
-        }
-        if !reports.isEmpty, reports.allSatisfy({ $0.knownCount < 3 }) {
-            list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
-        }
     }
 
     private func noteUnknownMaster(among names: [String]) {
@@ -43,40 +32,25 @@ struct SentinelRules {
         let quorum = reports.first { $0.monitored == master }?.quorum ?? pool.topology.majority
         for sentinel in pool.topology.sentinels where sentinel.isAnswering && sentinel.isContradicting {
             // A load balancer at that address may pass the operator's connection to a healthy sentinel.
+            let isMinority = pool.topology.sentinels.contains(where: pool.topology.isAgreed)
+            let claim = isMinority ? "another master than the majority" : "\(sentinel.claim?.endpoint.description ?? "none"), not the master \(master)"
             list.add(
-                .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names another master than the majority",
+                .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names \(claim)",
                 cure: "restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
                     + "there, and set its auth-pass and timers again; first see on the same connection that `SENTINEL GET-MASTER-ADDR-BY-NAME \(name)` "
                     + "does not name \(master), since one address may lead to several sentinels")
         }
     }
 
-    /// While the master answers, ``SuccessionRules`` asks the replicas themselves.
-    private func checkSuccessors() {
-        guard pool.outage != nil, pool.groups.first?.master.state.isServing != true, let master = reports.first?.monitored else { return }
-        guard !reports.flatMap(\.replicas).contains(where: { $0.isAnswering && $0.mayBePromoted }) else { return }
-        list.add(
-            .noReplica, .warning, at: "\(master)", "the sentinels reach no replica of \(master) that may be promoted",
-            cure: "give a replica that has the data a replica-priority above 0, the sentinels' auth-user and auth-pass, and a network to them; "
-                + "do not start an empty replica now: the sentinels could promote it")
-    }
-
+    /// ``LossRules`` counts the votes among the sentinels themselves.
     private func checkQuorum() {
-        let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.quorum > $0.knownCount }
+        let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.votesNeeded > $0.knownCount }
         if !pool.topology.hasQuorum, !areTooFew {
             list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
         } else if pool.topology.failoverObstacle == .disarmed {
             list.add(
                 .sentinelsDisarmed, .warning, FailoverObstacle.disarmed.description, cure: "finish the migration, or run `mastergate migrate --abort`"
             )
-        } else if let obstacle = pool.topology.failoverObstacle {
-            list.add(.noQuorum, .warning, obstacle.description, cure: "start the missing sentinels; \(Self.peerLoginCure)")
-        } else {
-            guard let first = reports.first, areTooFew else { return }
-            // More sentinels may run than know each other. With a lower quorum, each part would promote a replica by itself.
-            list.add(
-                .noQuorum, .warning, "the quorum is \(first.quorum), but the sentinels number only \(first.knownCount)",
-                cure: "start more sentinels; \(Self.peerLoginCure), and that no two have the same `sentinel myid`, as copies of one file do")
         }
     }
 
@@ -99,8 +73,21 @@ struct SentinelRules {
         } else if sentinel.isInTilt == nil {
             list.add(.notChecked, .unchecked, "TILT mode is not checked: a sentinel refuses INFO", cure: "give sentinel.user +info")
         }
+        checkRights(at: sentinel)
         guard let group = pool.groups.first, report.monitored?.description == group.master.address else { return }
         checkSight(of: sentinel.address, report, group)
+    }
+
+    private func checkRights(at sentinel: PoolEvidence.Witness) {
+        let rules = sentinel.missingRules
+        guard !rules.isEmpty else { return }
+        let missesEvents = rules.contains("+subscribe")
+        let purposes = [missesEvents ? "SUBSCRIBE, so failovers are noticed late" : nil, rules.contains("+sentinel|failover") ? "SENTINEL FAILOVER" : nil]
+        let user = pool.settings.sentinel.credentials?.user ?? "default"
+        list.add(
+            .rightsMissing, missesEvents || pool.settings.redis.writes.replacesEmptyMaster ? .warning : .notice, at: sentinel.address,
+            "the user \(user) at the sentinel \(sentinel.address) lacks rights for \(purposes.reversed().compactMap(\.self).joined(separator: " and "))",
+            cure: "run `ACL SETUSER \(user) \(rules.joined(separator: " "))` there")
     }
 
     /// Finds the servers that have answered Mastergate while the sentinel waited in vain.

@@ -1,3 +1,4 @@
+import Bytes
 import Sentinel
 
 /// What the last checkup has learned of one Redis server.
@@ -9,6 +10,7 @@ package struct ServerEvidence {
         /// 0 for no limit.
         package var memoryBytesMax = 0
         package var evictionPolicy = ""
+        package var hasExpiringKeys = false
         /// Whether there were OOM errors since the checkup before.
         package var hasRefusedForMemory = false
         package var hasFailedToSave = false
@@ -17,12 +19,26 @@ package struct ServerEvidence {
         package var isSentinel = false
         package var isClusterNode = false
         package var isLinkedToMaster = false
+        package var isSyncing = false
+        /// The address of the master that a replica follows.
+        package var master: Endpoint?
+        /// How much of the replication stream it has.
+        package var offset: UInt64 = 0
         package var hasPriority = true
+        package var hasConfigurationFile = true
+        /// Whether its process is the first of its namespace, as in a container.
+        package var isContained = false
+        package var hasAbortedTransactions = false
+        /// Whether ROLE or INFO is not worded as Redis words it: the name of that command.
+        package var unreadableCommand: String?
         package var replicas: [String] = []
         /// Nil without `min-replicas-to-write`.
         package var goodReplicaCount: Int?
 
         package init() {}
+
+        /// Whether it refuses writes at its limit. A `volatile-` policy evicts only keys that expire.
+        var cannotEvict: Bool { evictionPolicy == "noeviction" || evictionPolicy.hasPrefix("volatile-") && !hasExpiringKeys }
     }
 
     package struct RefusedLogin {
@@ -58,8 +74,10 @@ package struct ServerEvidence {
     package var unknownCommands: [RedisRight] = []
     /// Whether ACL DRYRUN is refused or unknown.
     package var hidesRights = false
-    /// Nil in a running instance.
+    /// Nil until it has been asked, and in a pool without replicas.
     package var access: AccessEvidence?
+    /// Nil without TLS.
+    package var certificate: CertificateTerm?
 
     package init(address: String) { self.address = address }
 

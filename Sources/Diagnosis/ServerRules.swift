@@ -53,7 +53,7 @@ struct ServerRules {
 
     /// A replica ignores its maxmemory until it is promoted.
     private func checkMemory(ofReplica replica: ServerEvidence) {
-        guard let vitals = replica.vitals, vitals.hasPriority, vitals.evictionPolicy == "noeviction", vitals.memoryBytesMax > 0,
+        guard let vitals = replica.vitals, vitals.hasPriority, vitals.cannotEvict, vitals.memoryBytesMax > 0,
             vitals.memoryBytes > vitals.memoryBytesMax
         else { return }
         list.add(
@@ -63,10 +63,10 @@ struct ServerRules {
 
     private func checkMemory(_ vitals: ServerEvidence.Vitals) {
         guard vitals.memoryBytesMax > 0, Double(vitals.memoryBytes) >= Double(vitals.memoryBytesMax) * Self.nearlyFullShare else { return }
-        let neverEvicts = vitals.evictionPolicy == "noeviction"
+        let neverEvicts = vitals.cannotEvict
         // A server that evicts exceeds its limit a little between two commands.
         let isOver = Double(vitals.memoryBytes) * (neverEvicts ? 1 : Self.nearlyFullShare) > Double(vitals.memoryBytesMax)
-        let cure = "raise maxmemory, delete keys, or choose a maxmemory-policy that evicts"
+        let cure = "raise maxmemory if the machine has room; only for a cache, choose an allkeys maxmemory-policy, which deletes keys"
         if isOver || vitals.hasRefusedForMemory {
             list.add(.maxmemory, .critical, at: master, "\(master) has reached maxmemory and refuses writes (OOM)", cure: cure)
         } else if neverEvicts {
@@ -79,7 +79,7 @@ struct ServerRules {
         if let good = vitals.goodReplicaCount, good < group.master.replicaCountMin {
             list.add(
                 .minReplicas, .critical, at: master, "\(master) refuses writes (NOREPLICAS): it has fewer replicas than min-replicas-to-write",
-                cure: "start the replicas, or run `CONFIG SET min-replicas-to-write \(good)` there")
+                cure: "start the replicas, or run `CONFIG SET min-replicas-to-write \(good)` there, \(Caution.fewerCopies)")
         }
         if !vitals.hasAppendOnlyFile, configuration["save"] == "" {
             list.add(

@@ -62,29 +62,12 @@ struct ServiceRules {
     private func check(_ cluster: ClusterState) {
         guard pool.outage == nil else { return }
         if cluster.unservedSlotCount > 0, let problem = cluster.problem {
-            list.add(.slotsUnserved, .critical, problem, cure: Self.cure(ofUnserved: cluster))
+            list.add(.slotsUnserved, .critical, problem, cure: DeadMasterAdvice(pool: pool, list: list).cure(ofUnserved: cluster))
         }
         for shard in cluster.shards {
             guard let state = [ServerState.loading, .refusingWrites, .slow].first(where: { $0.name == shard.state }) else { continue }
             check(state, of: shard.address, called: shard.address, detail: " (slots \(ClusterState.text(shard.slots)))")
         }
-        if !pool.groups.isEmpty, cluster.unownedSlots.isEmpty, cluster.shards.count < 3 {
-            list.add(
-                .fewVoters, .warning, "with fewer than three masters, the cluster has no majority to replace one",
-                cure: "spread the slots over at least three masters")
-        }
-    }
-
-    private static func cure(ofUnserved cluster: ClusterState) -> String {
-        let lacksMajority = 2 * cluster.shards.count(where: \.isAnswering) <= cluster.shards.count
-        let takeover = "run `CLUSTER FAILOVER TAKEOVER` at one replica of each"
-        if lacksMajority {
-            return "without a majority of masters, all commands fail and no failover comes: restore the network to the missing masters, "
-                + "or, if they are dead, \(takeover); \(Caution.unlessAlone)"
-        }
-        guard !cluster.unownedSlots.isEmpty else { return "wait for the failover; \(Caution.unlessAlone)" }
-        return "restore the network to the missing masters, or, if most are dead, \(takeover); \(Caution.unlessAlone); "
-            + "only slots that never had data need `redis-cli --cluster fix`"
     }
 
     private func check(_ rescue: RescueOutcome) {

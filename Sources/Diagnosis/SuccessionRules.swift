@@ -1,7 +1,7 @@
 import Observability
 import Sentinel
 
-/// Finds whether a replica can take over from a master, and what would fail afterwards.
+/// Finds where a replica differs from its master, so that something would fail once it has taken over.
 struct SuccessionRules {
     let pool: PoolEvidence
     let group: PoolEvidence.Group
@@ -12,59 +12,28 @@ struct SuccessionRules {
     func apply() {
         guard group.master.state.isServing else { return }
         guard pool.failsOver || !group.replicas.isEmpty else { return }
-        checkCandidates()
-        checkReplicaCounts()
         group.replicas.forEach(check)
-        group.replicas.filter(mayTakeOver).forEach(checkKeyEvents)
+        group.replicas.filter(pool.mayTakeOver).forEach(checkKeyEvents)
         ([group.master] + group.replicas).forEach(checkReplicationPassword)
         ([group.master] + group.replicas).forEach(checkReplicationTLS)
+        checkFiles()
     }
 
-    /// A cluster ignores `replica-priority`.
-    private func mayTakeOver(_ replica: ServerEvidence) -> Bool {
-        pool.cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible
-    }
-
-    private func checkCandidates() {
-        let following = group.replicas.filter(\.follows)
-        if following.isEmpty {
-            list.add(
-                .noReplica, .warning, at: master, "\(master) has no replica left to take over",
-                cure: "start a replica of that master; if one runs, its log says why it does not follow")
-        } else if pool.failsOver, !following.contains(where: mayTakeOver) {
-            let setting = pool.cluster == nil ? "replica-priority 100" : "cluster-replica-no-failover no"
-            list.add(.noReplica, .warning, at: master, "no replica of \(master) may be promoted", cure: "run `CONFIG SET \(setting)` at a replica")
-        }
-    }
-
-    /// A new master has one replica fewer, until the former master returns.
-    private func checkReplicaCounts() {
-        let following: [ServerEvidence] = group.replicas.filter(\.follows)
-        // A list of fixed servers may leave replicas out.
-        let count = max(following.count, pool.failsOver ? 0 : group.master.vitals?.replicas.count ?? 0)
-        let successors: [ServerEvidence] = following.filter(mayTakeOver)
-        guard !successors.isEmpty else { return }
-        // The master is a successor in the failover after the next.
-        for server in successors + [group.master] where server.replicaCountMin >= count {
-            let failsAnyway = server.replicaCountMin > count
-            // ServerRules reports a master that refuses writes already.
-            if failsAnyway, server.address == master { continue }
-            list.add(
-                failsAnyway ? .minReplicas : .fewReplicas, .warning, at: server.address,
-                "whenever \(server.address) takes over\(failsAnyway ? "" : " from a dead master"), it will refuse writes: "
-                    + "fewer replicas are left than its min-replicas-to-write",
-                cure: "add replicas, or run `CONFIG SET min-replicas-to-write \(count - 1)` there")
-        }
-        let writes = pool.settings.redis.writes
-        guard count == 1, writes.areConfirmed, writes.refusesWithoutReplica else { return }
+    /// A cluster keeps the roles in a file of its own.
+    private func checkFiles() {
+        guard pool.settings.source == .sentinels, !group.replicas.isEmpty else { return }
+        let forgetful = ([group.master] + group.replicas).filter { $0.vitals?.hasConfigurationFile == false }.map(\.address)
+        guard !forgetful.isEmpty else { return }
         list.add(
-            .fewReplicas, .warning, at: master, "if \(master) dies, no replica is left to confirm writes, so they will be refused",
-            cure: "add a second replica, or set `writes.without_replica: accept`")
+            .rolesForgotten, .notice,
+            "no configuration file keeps the role of \(forgetful.joined(separator: ", ")), so a restart after a failover brings the old role back",
+            cure: "start each server from a file that it may write, with replicaof in that file, or let its start script ask the sentinels"
+                + Caution.beforeRestart(of: master, in: pool))
     }
 
     private func check(_ replica: ServerEvidence) {
         let address = replica.address
-        let severity: Finding.Severity = mayTakeOver(replica) ? .warning : .notice
+        let severity: Finding.Severity = pool.mayTakeOver(replica) ? .warning : .notice
         var refused = replica.refusedLogins.map(\.settings).filter { !group.master.refusedLogins.map(\.settings).contains($0) }
         if replica.demandsPassword, !group.master.demandsPassword { refused.append("connections without a password") }
         for login in refused {
@@ -92,10 +61,12 @@ struct SuccessionRules {
             list.add(
                 .replicaDown, .warning, at: address, "\(address) is a second master beside \(master), with data of its own",
                 cure: "make one of the two a replica of the other with REPLICAOF, which drops its data, or name only one")
+        } else if replica.vitals?.isSyncing == true {
+            list.add(.replicaDown, .notice, at: address, "the replica \(address) is copying its master", cure: "wait for its sync")
         } else {
             list.add(
                 .replicaDown, .notice, at: address, "the replica \(address) is not connected to its master",
-                cure: "wait for its sync; if that does not end, see its log, and check its masteruser, masterauth and tls-replication")
+                cure: "if that lasts, see its log, and check its masteruser, masterauth and tls-replication")
         }
     }
 

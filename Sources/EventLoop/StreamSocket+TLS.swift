@@ -16,6 +16,9 @@ extension StreamSocket {
         }
     }
 
+    /// When the peer's certificate begins and ends, in seconds since 1970; nil without TLS.
+    public var peerCertificateTerm: (start: Int, end: Int)? { tls?.peerCertificateTerm }
+
     /// Continues the handshake as far as possible.
     func handshake() {
         guard let tls else { return }

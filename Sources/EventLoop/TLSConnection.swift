@@ -26,6 +26,13 @@ final class TLSConnection {
     /// The server's name as the client gave it (RFC 6066, section 3); nil if it gave none.
     var serverName: String? { SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name).map { String(cString: $0) } }
 
+    var peerCertificateTerm: (start: Int, end: Int)? {
+        var (start, end): (CLongLong, CLongLong) = (0, 0)
+        guard mg_ssl_peer_term(ssl, &start, &end) == 1 else { return nil }
+        let now = MonotonicClock.wallMilliseconds() / 1000
+        return (now + Int(start), now + Int(end))
+    }
+
     func handshake() -> Outcome {
         ERR_clear_error()
         return outcome(SSL_do_handshake(ssl), "TLS handshake")

@@ -50,8 +50,15 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var outcomesUnknown = 0
     /// Bytes of acknowledged writes that the next master lacks.
     package internal(set) var lostBytes = 0
+    /// Time from the first sign to the last one, or to the last entry.
+    package internal(set) var troubleMilliseconds = 0
+
+    /// Whether the master stayed, no command failed, and nobody has waited for long.
+    var isHiccup: Bool { newMaster == nil && requestsRefused + outcomesUnknown + lostBytes == 0 && troubleMilliseconds < Self.hiccupMilliseconds }
+    private static let hiccupMilliseconds = 2000
 
     fileprivate mutating func append(_ entry: Entry, max: Int) {
+        troubleMilliseconds = entry.milliseconds
         if entries.count < max { entries.append(entry) } else { droppedEntries += 1 }
     }
 
@@ -119,7 +126,10 @@ package struct FailoverTimeline: Sendable {
     }
 
     /// Notes that the master is still in trouble, without an entry.
-    package mutating func troubleLasts(now: Int) { lastSignAt = now }
+    package mutating func troubleLasts(now: Int) {
+        lastSignAt = now
+        current?.troubleMilliseconds = now - beganAt
+    }
 
     /// Adds an entry to the record in progress or just completed: the last sentinel may report a switch up to two seconds after
     /// the first.

@@ -17,6 +17,10 @@ package struct StatusFacts: Sendable {
         package var outlook: String?
         package var sentinels: [Sentinel] = []
         package var replicas: [Replica] = []
+        /// The name of each member's machine, by the member's address, where that can be told.
+        package var machines: [String: String] = [:]
+        /// How many sentinels must vote for a failover; nil if none has told.
+        package var votesNeeded: Int?
         /// Oldest first.
         package var failovers: [FailoverRecord] = []
         /// How many of the last ones are still in progress.

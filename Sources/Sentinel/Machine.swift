@@ -2,6 +2,7 @@ import Bytes
 
 /// The machine on which a server runs, as far as the addresses tell at which the server has answered.
 package struct Machine: Sendable, Equatable {
+    package static let localName = "localhost"
     private static let addressesMax = 8
 
     /// Whether it is Mastergate's own machine.
@@ -9,6 +10,9 @@ package struct Machine: Sendable, Equatable {
     private var addresses: [IPAddress] = []
 
     package init() {}
+
+    /// The first address; nil if none is known.
+    package var name: String? { isLocal ? Self.localName : addresses.first?.description }
 
     /// - Parameter address: nil for a Unix socket.
     package mutating func wasReached(at address: IPAddress?) {

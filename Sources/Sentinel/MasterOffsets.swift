@@ -20,6 +20,11 @@ package struct MasterOffsets: Sendable, Equatable {
         }
     }
 
+    /// Returns whether a server has answered ROLE, and neither as a replica nor in the form that is understood.
+    package static func isUnreadable(_ reply: ReplyValue) -> Bool {
+        reply.errorText == nil && reply.elements?.first?.text != "slave" && MasterOffsets(reply) == nil
+    }
+
     /// Returns the master's own offset alone.
     package static func offset(in reply: ReplyValue) -> UInt64? {
         guard let parts = reply.elements, parts.count >= 3, parts[0].text == "master", case .integer(let offset) = parts[1] else { return nil }

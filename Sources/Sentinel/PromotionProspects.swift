@@ -2,9 +2,6 @@ import Bytes
 
 /// Which servers each sentinel could promote, by its last report. Pure.
 package struct PromotionProspects: Sendable {
-    /// Sentinels promote no replica that has been without its master for this many times `down-after-milliseconds`.
-    private static let linkDownFactor = 10
-
     private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
     /// The sentinels that the others do not know.
     private var outsiders: Set<SentinelID> = []
@@ -30,18 +27,19 @@ package struct PromotionProspects: Sendable {
     /// Returns whether every sentinel that lists `replica` finds that it has been without its master for too long.
     package func isTooOld(_ replica: Endpoint) -> Bool {
         let verdicts = reports.values.flatMap { entry in
-            entry.report.replicas.filter { $0.endpoint == replica }.map { Self.isTooOld($0, for: entry.report) }
+            entry.report.replicas.filter { $0.endpoint == replica }.map(entry.report.isTooOld)
         }
         return !verdicts.isEmpty && verdicts.allSatisfy(\.self)
-    }
-
-    private static func isTooOld(_ replica: ReplicaState, for report: SentinelReport) -> Bool {
-        replica.linkDownMilliseconds > min(report.downAfterMilliseconds ?? .max, 1 << 40) * linkDownFactor
     }
 
     /// Returns the replicas of `master` by the sentinel that knows most of them.
     package func replicas(of master: Endpoint) -> [ReplicaState] {
         reports.values.filter { $0.report.claim?.endpoint == master }.map(\.report.replicas).max { $0.count < $1.count } ?? []
+    }
+
+    /// Returns the replica that a sentinel would promote in place of `master`.
+    package func bestReplica(of master: Endpoint) -> Endpoint? {
+        reports.sorted { $0.key < $1.key }.map(\.value.report).filter { $0.monitored == master }.compactMap(\.bestReplica).first?.endpoint
     }
 
     /// Returns the other servers of the group of `master`, its predecessor among them.
@@ -75,10 +73,8 @@ package struct PromotionProspects: Sendable {
     }
 
     /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.
-    ///
-    /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
     private static func favourites(of report: SentinelReport) -> Set<Endpoint> {
-        let usable = report.replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0, for: report) }
+        let usable = report.promotableReplicas
         let known = usable.filter(\.isIdentified)
         let priority = known.map(\.priority).min()
         let offset = known.filter { $0.priority == priority }.compactMap(\.offset).max()

@@ -8,6 +8,8 @@ package struct SentinelReport: Sendable, Equatable {
     private static let peersMax = 64
     /// Longest host name (RFC 1035).
     private static let hostBytesMax = 255
+    /// Sentinels promote no replica that has been without its master for this many times `down-after-milliseconds`.
+    private static let linkDownFactor = 10
 
     /// Nil if the sentinel knows no address for this master.
     package var claim: MasterClaim?
@@ -31,6 +33,8 @@ package struct SentinelReport: Sendable, Equatable {
     /// How long ago the master last answered its PING, in milliseconds; nil if it does not say.
     package var reachedAgoMilliseconds: Int?
     package var replicas: [ReplicaState] = []
+    /// How many replicas it counts without listing them, as with `replica-announced no`.
+    package var unlistedReplicaCount = 0
     /// The other sentinels that this one knows.
     package var peers: [SentinelPeer] = []
     /// How many peers it counts, if it refuses to list them.
@@ -45,13 +49,31 @@ package struct SentinelReport: Sendable, Equatable {
     /// How many sentinels it knows, with itself.
     package var knownCount: Int { peers.count + unlistedPeerCount + 1 }
 
+    /// The votes that it needs to lead a failover, its own among them.
+    package var votesNeeded: Int { max(SentinelQuorum(quorum).armed, knownCount / 2 + 1) }
+
     /// Why this sentinel could not be elected to lead a failover; nil if it could.
     var failoverObstacle: FailoverObstacle? {
         if SentinelQuorum(quorum).isDisarmed { return .disarmed }
-        let known = knownCount
-        let needed = max(quorum, known / 2 + 1)
-        guard !lostPeers.isEmpty, known - lostPeers.count < needed else { return nil }
-        return .tooFewVotes(answering: known - lostPeers.count, known: known, needed: needed)
+        guard !lostPeers.isEmpty, knownCount - lostPeers.count < votesNeeded else { return nil }
+        return .tooFewVotes(answering: knownCount - lostPeers.count, known: knownCount, needed: votesNeeded)
+    }
+
+    /// The replicas that it would consider in a failover now.
+    ///
+    /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
+    package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0) } }
+
+    /// The replica that it would promote now: by priority, then by offset.
+    package var bestReplica: ReplicaState? {
+        promotableReplicas.filter(\.isIdentified).min { ($0.priority, $1.offset ?? 0) < ($1.priority, $0.offset ?? 0) }
+    }
+
+    /// Returns whether `replica` has been without its master for too long. The time for which the master is down does not count.
+    func isTooOld(_ replica: ReplicaState) -> Bool {
+        let downAfter = min(max(0, downAfterMilliseconds ?? .max), 1 << 40)
+        let down = flags.contains("s_down") ? max(0, min(reachedAgoMilliseconds ?? 0, 1 << 40) - downAfter) : 0
+        return replica.linkDownMilliseconds > downAfter * Self.linkDownFactor + down
     }
 }
 
@@ -107,6 +129,7 @@ extension SentinelReport {
             noteServer(fields)
             quorum = fields["quorum"].flatMap(Int.init) ?? 0
             if sentinels.elements == nil { unlistedPeerCount = fields["num-other-sentinels"].flatMap(UInt8.init).map(Int.init) ?? 0 }
+            unlistedReplicaCount = max(0, (fields["num-slaves"].flatMap(UInt16.init).map(Int.init) ?? 0) - (replicas.elements?.count ?? 0))
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }

@@ -7,17 +7,11 @@ extension MasterWatch {
     func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
         guard !topology.isPaused else { return done(.failed("Mastergate is paused: resume first")) }
         guard planned?.isOver ?? true else { return done(.failed("a failover is already in progress")) }
-        guard let master = topology.master, context.routes.isOpen else { return done(.failed("there is no master in use at the moment")) }
-        // For a second, the leader of a failover names the new master and still lists it as a replica.
-        guard !hasFormerReplicas, !replicas.contains(where: { $0.endpoint == master.endpoint }) else {
-            return done(.failed("the sentinels have not yet reported the replicas of the new master; try again in a few seconds"))
-        }
-        // A sentinel would promote a former master with its old data, unless that is known to be down.
-        if let late = replicas.first(where: { !$0.isLinkUp && !$0.flags.contains("s_down") }) {
-            return done(
-                .failed(
-                    "\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in a few seconds")
-            )
+        guard let master = presumedMaster else { return done(.failed("there is no master in use at the moment; see `mastergate status`")) }
+        // The replicas of a dead master have all that they will ever get.
+        let isSilent = context.observers[master.endpoint].map { !$0.state.isServing && $0.state != .loading } ?? true
+        if let refusal = isSilent ? refusal(toReplaceSilent: master.endpoint, isForced: isForced) : refusal(toMove: master.endpoint) {
+            return done(.failed(refusal))
         }
         failovers.noteTrouble("an operator asks for a failover", master: master.endpoint.description)
         let change = changeMaster(master.endpoint)
@@ -34,7 +28,26 @@ extension MasterWatch {
             guard let self, let planned, let change else { return }
             awaitReplicas(for: planned, change, isForced: isForced, next)
         }
-        change.request(for: .planned, prepare: catchUp) { [weak planned] in planned?.answered(refusal: $0) }
+        change.request(for: .planned, prepare: isSilent && isForced ? { $0(nil) } : catchUp) { [weak planned] in planned?.answered(refusal: $0) }
+    }
+
+    private func refusal(toMove master: Endpoint) -> String? {
+        guard topology.master != nil, context.routes.isOpen else { return "there is no master in use at the moment; see `mastergate status`" }
+        // For a second, the leader of a failover names the new master and still lists it as a replica.
+        guard !hasFormerReplicas, !replicas.contains(where: { $0.endpoint == master }) else {
+            return "the sentinels have not yet reported the replicas of the new master; try again in a few seconds"
+        }
+        // A sentinel would promote a former master with its old data, unless that is known to be down.
+        guard let late = replicas.first(where: { !$0.isLinkUp && !$0.flags.contains("s_down") }) else { return nil }
+        return "\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in a few seconds"
+    }
+
+    /// While its replicas still follow it, a silent master is moved as any other.
+    private func refusal(toReplaceSilent master: Endpoint, isForced: Bool) -> String? {
+        guard !isForced, refusal(toMove: master) != nil else { return nil }
+        let best = prospects.bestReplica(of: master).map { "the best replica, \($0)" } ?? "a replica, if the sentinels reach one"
+        return "\(master) does not answer, so nothing shows that a replica has its last writes; "
+            + "if it is dead, `mastergate failover --force` promotes \(best); do not start the old master before"
     }
 
     private func awaitReplicas(for planned: PlannedFailover, _ change: MasterChange, isForced: Bool, _ next: @escaping (UInt64?) -> Void) {

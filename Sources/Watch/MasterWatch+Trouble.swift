@@ -19,7 +19,7 @@ extension MasterWatch {
     ///
     /// - Parameter isAdopted: whether the candidate discloses nothing without a password, and is adopted anyway.
     func noteRefusal(_ claim: MasterClaim, _ failure: ServerFailure, isAdopted: Bool = false) {
-        refusedCandidate = claim.endpoint
+        refusedCandidate = claim
         let refusal = "\(claim): \(failure) \(isAdopted)"
         guard refusal != lastRefusal, refusalLines.takes(now: context.loop.nowMilliseconds) else { return }
         lastRefusal = refusal

@@ -30,7 +30,9 @@ final class MasterWatch: PoolWatch {
     /// Why the candidate is not adopted, in words.
     var candidateTrouble: String?
     /// The server that the sentinels name, and that has not confirmed being the master.
-    var refusedCandidate: Endpoint?
+    var refusedCandidate: MasterClaim?
+    /// The server that a failover would replace. An instance that has started after its death has never adopted it.
+    var presumedMaster: MasterClaim? { topology.master ?? refusedCandidate }
     var lastRefusal: String?
     /// Limits how many hellos per second trigger queries, because anyone who may publish on a server can forge them.
     private var helloPace = LinePace(linesMax: 10, milliseconds: 1000)
@@ -93,7 +95,7 @@ final class MasterWatch: PoolWatch {
         return [Shard(pool: context.pool, master: master, replicas: replicas, source: .deciders)]
     }
 
-    var candidates: [Endpoint] { topology.master == nil ? refusedCandidate.map { [$0] } ?? [] : [] }
+    var candidates: [Endpoint] { topology.master == nil ? refusedCandidate.map { [$0.endpoint] } ?? [] : [] }
 
     func start() {
         context.replication.expectsReplicas = true
@@ -205,7 +207,7 @@ final class MasterWatch: PoolWatch {
 
     /// Returns whether `sentinel` names the adopted server, in any spelling.
     func isNamed(by sentinel: SentinelConnection) -> Bool {
-        sentinel.claims[name].map { aliases[$0.endpoint] == topology.master?.endpoint } ?? false
+        sentinel.claims[name].map { aliases[$0.endpoint] == presumedMaster?.endpoint } ?? false
     }
 
     // MARK: What the servers say
@@ -387,13 +389,14 @@ final class MasterWatch: PoolWatch {
             failovers.noteTrouble("decided for \(claim), which says that it is a master", master: old.endpoint.description)
             failovers.switched(to: claim.endpoint.description)
             predecessorBackedAt = backedAt
-            change.take()?.end(successor: claim.endpoint)
-            planned?.adopted(claim)
-            planned = nil
             hasFormerReplicas = true
             hellos.forget(old.endpoint)
         }
         if old?.endpoint != claim.endpoint {
+            if change?.master != claim.endpoint {
+                change.take()?.end(successor: claim.endpoint)
+                planned.take()?.adopted(claim)
+            }
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
             context.log.notice(
                 "master adopted",

@@ -78,6 +78,9 @@ final class ReconnectingStream: StreamSocketDelegate {
     /// The proxy's own address on the open connection.
     var localAddress: SocketAddress? { if case .open(let socket) = state { socket.localAddress } else { nil } }
 
+    /// See ``StreamSocket/peerCertificateTerm``.
+    var peerCertificateTerm: (start: Int, end: Int)? { if case .open(let socket) = state { socket.peerCertificateTerm } else { nil } }
+
     /// Connects, unless the stream is connected, about to be, or pausing.
     func connect() {
         guard case .idle = state, delegate != nil else { return }

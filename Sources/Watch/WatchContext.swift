@@ -126,6 +126,15 @@ package final class WatchContext {
         return lookups.lastAddresses(of: name).contains { $0.endpoint == address }
     }
 
+    /// Returns where the member with the announced `endpoint` runs. An entry of `redis.address_map` may be a tunnel, and so tells nothing.
+    func machine(at endpoint: Endpoint) -> Machine {
+        let isMapped = settings.redis.addressMap[endpoint] != endpoint
+        var machine = isMapped ? Machine() : observers[endpoint]?.record.machine ?? Machine()
+        if let address = endpoint.address { machine.wasReached(at: address) }
+        for address in isMapped ? [] : lookups.lastAddresses(of: endpoint) { machine.wasReached(at: address.ip) }
+        return machine
+    }
+
     /// Returns `endpoint` for a message about a failed connection, with the address that was tried in its place.
     func tried(_ endpoint: Endpoint) -> String {
         let place = settings.redis.addressMap[endpoint]

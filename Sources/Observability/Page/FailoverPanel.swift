@@ -12,6 +12,10 @@ struct FailoverPanel {
     private var id: String { "failover-\(pool)-\(record.number)-\(record.beganAtMilliseconds)" }
 
     func html(isOpen: Bool) -> String {
+        guard !record.isHiccup || isUnderWay && isDown else {
+            let title = "\(record.title): \(record.oldMaster ?? "none") stayed, after \(DurationText.short(milliseconds: record.troubleMilliseconds))"
+            return Markup.panel(id: id + "-hiccup", title, notes: [ClockText.text(record.beganAtMilliseconds, now: now)], eventTable)
+        }
         let fate = record.newMaster.map { "→ \($0)" } ?? FailoverRecord.fate(isUnderWay: isUnderWay, isDown: isDown)
         let duration = record.switchedAfterMilliseconds.map { " in \(DurationText.short(milliseconds: $0))" } ?? ""
         let picture = "<div class=\"scroll\">\(FailoverPicture.svg(record, isUnderWay: isUnderWay, now: now, isDown: isDown))</div>"
@@ -35,8 +39,11 @@ struct FailoverPanel {
     }
 
     private var events: String {
+        "<details id=\"\(HTMLText.escaped(id))-events\"><summary>\(CountText.text(record.entries.count, "event"))</summary>\(eventTable)</details>"
+    }
+
+    private var eventTable: String {
         let rows = record.entries.map { [DurationText.short(milliseconds: $0.milliseconds), HTMLText.escaped($0.source), HTMLText.escaped($0.text)] }
-        return "<details id=\"\(HTMLText.escaped(id))-events\"><summary>\(CountText.text(rows.count, "event"))</summary>"
-            + Markup.table(["after", "source", "event"], rows) + "</details>"
+        return Markup.table(["after", "source", "event"], rows)
     }
 }

@@ -10,11 +10,12 @@ enum PageAssets {
         .degraded .dot{background:var(--warn)}.unavailable .dot{background:var(--bad)}.unavailable .state{color:var(--bad)}.degraded .state{color:var(--warn)}
         .meta,footer,.counts,h1 small{color:var(--soft)}.meta{margin:0}.wide{flex-basis:100%;font-size:13px}h1{font-size:26px;margin:18px 0 0;overflow-wrap:anywhere}h1 small{font-size:15px;font-weight:500;display:block}
         h1.minor{font-size:17px}h2{font-size:13px;font-weight:600;margin:0 0 6px;color:var(--soft)}section>p{margin:2px 0 12px}
-        .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(220px,1fr));gap:12px;margin:10px 0}section>.cards:has(table){grid-template-columns:minmax(0,3fr) minmax(0,2fr)}
+        .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(220px,1fr));gap:12px;margin:10px 0}
         .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
         th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
         code,pre,.log{font:13px/1.5 ui-monospace,monospace}.note{color:var(--soft);font-weight:400;font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .warn{overflow-wrap:normal}td .good,td .bad,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
+        .members td{border:0}.members tr+tr:has(td:first-child>strong){border-top:1px solid var(--line)}.members>p{margin:8px 0 0}
         .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.figure .number{display:inline-block;margin-right:10px}.spark{display:block;width:100%;height:44px}
         .axis{display:flex;justify-content:space-between;padding-top:5px;border-top:1px solid var(--soft);color:var(--soft);font-size:12px;background:linear-gradient(90deg,var(--soft) 1px,transparent 0) 0 0/calc(25% - .25px) 4px repeat-x}
         summary .note{display:inline-block;margin-left:10px}details h2{margin-top:16px;color:var(--ink)}
@@ -29,7 +30,7 @@ enum PageAssets {
         summary{cursor:pointer;font-weight:600;overflow-wrap:anywhere}details details summary,body>main>details summary{font-weight:500;color:var(--soft)}
         pre{overflow:auto;background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px}.log{padding-left:18px;overflow-wrap:anywhere}
         a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:23px}.picture .mark{r:8px}form{grid-template-columns:1fr}
-        section>.cards:has(table){grid-template-columns:minmax(0,1fr)}h1{font-size:21px}
+        h1{font-size:21px}.members td:first-child{flex-basis:100%}
         td:first-child{white-space:normal}.broad thead,.broad td:empty{display:none}.broad tr{display:flex;flex-wrap:wrap;padding:6px 0;border-bottom:1px solid var(--line)}
         .broad tr:last-child{border-bottom:0}.broad td{border:0;padding:0 14px 0 0;min-width:0}.broad td:first-child{font-weight:600}
         .broad td+td::before{content:attr(data-head) " ";color:var(--soft);font-size:13px}}

@@ -6,12 +6,7 @@ struct PoolSection {
     let now: Int
 
     var html: String {
-        let parts = [
-            heading, load, losses, buttons, pool.cluster.map(Self.shards) ?? sentinelsAndReplicas,
-            Markup.card("Confirmed writes", ["master", "replicas in sync"], pool.writes.map(Self.row)),
-            Markup.card("Reads from replicas", ["replica", "reads"], pool.replicaReads.map { [Markup.code($0.address), CountText.text($0.count)] }),
-            pool.rules.map(Self.rules) ?? "", failovers,
-        ]
+        let parts = [heading, load, losses, buttons, MemberTable(pool: pool).html, pool.rules.map(Self.rules) ?? "", failovers]
         return "<section>\(parts.joined())</section>"
     }
 
@@ -53,54 +48,11 @@ struct PoolSection {
         return "<p class=\"commands\">\(buttons.joined(separator: " "))</p>"
     }
 
-    private var sentinelsAndReplicas: String {
-        let rows = pool.replicas.map(Self.row)
-        guard !pool.sentinels.isEmpty else { return Markup.card("Replicas", ["address", "state"], rows) }
-        let sentinels = Markup.card("Sentinels", ["address", "state", "epoch", "last event"], pool.sentinels.map(Self.row))
-        let replicas = rows.isEmpty ? Markup.mark(.warn, "none") : Markup.table(["address", "state", "lag"], rows)
-        return "<div class=\"cards\">\(sentinels)<div class=\"card\"><h2>Replicas</h2>\(replicas)</div></div>"
-    }
-
     private var failovers: String {
         pool.failovers.reversed().prefix(Self.failoversMax).enumerated().map { index, record in
             FailoverPanel(record: record, pool: pool.name, isUnderWay: index < pool.failoversUnderWay, isDown: pool.isDown, now: now)
                 .html(isOpen: index == 0)
         }.joined()
-    }
-
-    private static func row(_ sentinel: StatusFacts.Sentinel) -> [String] {
-        [Markup.code(sentinel.address), state(of: sentinel), sentinel.epoch.map(String.init) ?? "", sentinel.lastEvent.map(Markup.note) ?? ""]
-    }
-
-    private static func state(of sentinel: StatusFacts.Sentinel) -> String {
-        guard sentinel.isAnswering else { return Markup.mark(.warn, "does not answer") }
-        guard sentinel.agrees else { return Markup.mark(.warn, sentinel.claim.map { "reports \($0) as master" } ?? "reports no master") }
-        return sentinel.isSubscribed ? Markup.mark(.good, "agrees") : Markup.mark(.warn, "Pub/Sub connection down")
-    }
-
-    private static func row(_ replica: Replica) -> [String] {
-        let state = Markup.mark(replica.isOnline ? .good : .warn, replica.awaitsMaster ? "not connected to a master" : replica.state)
-        return ["<code class=\"whole\">\(HTMLText.escaped(replica.address))</code>", state, replica.lagBytes.map(DurationText.bytes) ?? ""]
-    }
-
-    private static func row(_ writes: WriteFacts) -> [String] {
-        let replicas = writes.replicasInStep.map(Markup.code).joined(separator: " ")
-        return [Markup.code(writes.master), replicas.isEmpty ? Markup.mark(.warn, "none") : replicas]
-    }
-
-    private static func shards(_ cluster: ClusterState) -> String {
-        func state(_ isAnswering: Bool, otherwise tone: Markup.Tone) -> String {
-            isAnswering ? Markup.mark(.good, "answers") : Markup.mark(tone, "does not answer")
-        }
-        var rows = cluster.shards.map { shard in
-            [
-                Markup.code(shard.address), "\(shard.slotCount) \(Markup.note(ClusterState.text(shard.slots)))", "\(shard.epoch)",
-                CountText.text(shard.linkCount), state(shard.isAnswering, otherwise: .bad),
-                shard.replicas.map { "\(Markup.code($0.address)) \(state($0.isOnline, otherwise: .warn))" }.joined(separator: "<br>"),
-            ]
-        }
-        if !cluster.unownedSlots.isEmpty { rows.append([Markup.mark(.bad, "no master"), ClusterState.text(cluster.unownedSlots), "", "", "", ""]) }
-        return Markup.card("Masters", ["address", "slots", "epoch", "connections", "state", "replicas"], rows)
     }
 
     private static func rules(_ figures: RuleFigures) -> String {

@@ -18,6 +18,7 @@ enum MetricsPage {
         appendClients(admissions, counters, to: &page)
         appendProcess(control, to: &page)
         appendCertificates(control.tls, to: &page)
+        appendServerCertificates(control.pools.current, to: &page)
         return page.text
     }
 
@@ -44,6 +45,16 @@ enum MetricsPage {
         let name = "mastergate_certificate_remaining_seconds"
         page.metric(name, .gauge, "Seconds until the certificate for clients expires.")
         for (front, seconds) in left { page.sample(name, labels: [("front", front.name)], seconds) }
+    }
+
+    private static func appendServerCertificates(_ pools: [WatchedPool], to page: inout PrometheusText) {
+        let name = "mastergate_server_certificate_end_timestamp_seconds"
+        page.metric(name, .gauge, "When the certificate of a server or sentinel expires.")
+        for pool in pools {
+            for (address, term) in pool.checkup.certificates.sorted(by: { $0.key < $1.key }) {
+                page.sample(name, labels: [("name", pool.name), ("addr", address)], term.end)
+            }
+        }
     }
 
     private static func appendMasters(_ control: ControlPlane, to page: inout PrometheusText) {

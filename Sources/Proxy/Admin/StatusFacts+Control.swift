@@ -56,6 +56,8 @@ extension StatusFacts {
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
             master.replicas = pool.watch.shards.flatMap(\.replicas)
+            master.machines = control.health.inspector.machines(of: pool)
+            master.votesNeeded = control.health.inspector.votesNeeded(in: pool)
             master.outlook = StatusText.outlook(of: pool, now: now)
             (master.writes, master.losses) = (control.pools.writeFacts(of: pool), pool.context.losses.last)
             master.rules = control.ruleFigures(of: pool, counters)

@@ -51,7 +51,7 @@ enum StatusText {
         else { return nil }
         let (who, name) = cluster == nil ? ("The sentinels", "down-after-milliseconds") : ("The other masters", "cluster-node-timeout")
         let left = trouble.beganAtMilliseconds + patience - now
-        let due = left > 0 ? "in about \(DurationText.text(max(1000, left)))" : "now; if they do not, check their quorum and the replicas"
+        let due = left > 0 ? "in about \(DurationText.text(max(1000, left)))" : "now; if they do not, the findings say why"
         return "\(who) consider a master dead after \(DurationText.text(patience)) (\(name)), so they are due to act \(due)."
     }
 

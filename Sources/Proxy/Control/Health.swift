@@ -16,6 +16,7 @@ final class Health {
 
     private static let auditedKinds: [FindingKind] = [
         .passwordRefused, .userMissing, .masterauth, .tlsReplication, .rightsMissing, .minReplicas, .fewReplicas, .keyEvents,
+        .usersDiffer, .promotionRefused, .certificateEnds,
     ]
 
     private unowned let control: ControlPlane

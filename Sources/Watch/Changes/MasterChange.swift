@@ -75,7 +75,7 @@ final class MasterChange {
         guard let watch else { return }
         let successors = successors
         let leaders = { [weak watch, master] () -> Set<SentinelID> in
-            guard let watch, let claim = watch.topology.master, claim.endpoint == master else { return [] }
+            guard let watch, let claim = watch.presumedMaster, claim.endpoint == master else { return [] }
             return watch.prospects.leaders(replacing: claim, byOneOf: successors.map(Set.init))
         }
         if let best = successors?.first, !watch.prospects.isFailoverUnderWay, watch.prospects.isTooOld(best) { detach(best) }

@@ -9,20 +9,33 @@ import RESP
 final class AccessAudit {
     private let context: WatchContext
     private let server: Endpoint
+    /// Whether ACL DRYRUN is known to be refused.
+    private let hidesRights: Bool
     private var trials: [LoginTrial] = []
     private(set) var evidence = AccessEvidence()
+    /// The users of the sentinels' connections; nil if CLIENT LIST is refused.
+    private var sentinelUsers: Set<String>?
 
     var isOver: Bool { trials.allSatisfy(\.isOver) }
 
-    /// - Parameter replicationUser: the server's `masteruser`.
-    init(_ context: WatchContext, _ server: Endpoint, replicationUser: String) {
+    /// - Parameters:
+    ///   - replicationUser: the server's `masteruser`.
+    ///   - former: an audit of the same process. What was refused then is not asked again, nor are the long lists.
+    init(_ context: WatchContext, _ server: Endpoint, replicationUser: String, hidesRights: Bool, after former: AccessAudit?) {
         self.context = context
         self.server = server
-        askForClientRules()
+        self.hidesRights = hidesRights
+        askForUsers(after: former?.evidence)
         if !replicationUser.isEmpty {
             check(AccessEvidence.replicaRights, of: replicationUser) { [unowned self] in evidence.rightsMissingForReplicas = $0 }
         }
-        if context.hasSentinels { askForSentinels() }
+        guard context.hasSentinels else { return }
+        guard let former, former.sentinelUsers?.isEmpty != true else {
+            askForSentinels()
+            return
+        }
+        evidence.commands = former.evidence.commands
+        checkSentinels(former.sentinelUsers)
     }
 
     func stop() { for trial in trials { trial.close() } }
@@ -32,6 +45,16 @@ final class AccessAudit {
             if case .accepted(let replies) = outcome { answered(replies) }
         }
         trials.append(trial)
+    }
+
+    private func askForUsers(after former: AccessEvidence?) {
+        if former == nil || former?.clientRules != nil { askForClientRules() }
+        guard former == nil || former?.users != nil else { return }
+        ask([["ACL", "LIST"]]) { [unowned self] replies in
+            guard let lines = replies[0].elements?.compactMap(\.text) else { return }
+            let entries = lines.map { $0.split(separator: " ").map(String.init) }.filter { $0.count > 1 }
+            evidence.users = Dictionary(entries.map { ($0[1], RedisUser(rules: Array($0.dropFirst(2)))) }) { first, _ in first }
+        }
     }
 
     private func askForClientRules() {
@@ -50,14 +73,20 @@ final class AccessAudit {
             let clients = (replies[1].text ?? "").split(separator: "\n").map { $0.split(separator: " ") }
             let fields = clients.filter { $0.contains { $0.hasPrefix("name=sentinel-") && $0.hasSuffix("-cmd") } }.joined()
             let users = Set(fields.filter { $0.hasPrefix("user=") }.map { String($0.dropFirst("user=".count)) })
-            for user in users {
-                check(AccessEvidence.sentinelRights, of: user) { [unowned self] in evidence.rightsMissingForSentinels[user] = $0 }
-            }
+            checkSentinels(replies[1].text == nil ? nil : users)
+        }
+    }
+
+    private func checkSentinels(_ users: Set<String>?) {
+        sentinelUsers = users
+        for user in users ?? [] {
+            check(AccessEvidence.sentinelRights, of: user) { [unowned self] in evidence.rightsMissingForSentinels[user] = $0 }
         }
     }
 
     /// Passes on the rights that `user` lacks, unless the server does not tell.
     private func check(_ rights: [RedisRight], of user: String, _ done: @escaping ([RedisRight]) -> Void) {
+        guard !hidesRights else { return }
         ask(rights.map { ["ACL", "DRYRUN", user] + $0.words }) { [unowned self] replies in
             var missing: [RedisRight] = []
             for (right, reply) in zip(rights, replies) {

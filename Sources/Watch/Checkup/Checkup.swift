@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import Diagnosis
+import Sentinel
 import Settings
 
 /// Asks the servers and sentinels of one pool what the findings need beyond what its watch knows.
@@ -18,17 +19,30 @@ package final class Checkup {
 
     private unowned let pool: WatchedPool
     private var servers: [Endpoint: ServerCheckup] = [:]
+    private var sentinels: [SentinelID: SentinelCheckup] = [:]
     private var awaitedSentinelCount = 0
     /// The masters in the last round. What a server has said in another role is outdated.
     private var masters: Set<Endpoint> = []
     private(set) var hasBegun = false
-    /// Whether to audit the default user, which is seldom restricted, and to try commands where ACL DRYRUN is refused. A running instance
-    /// spares Redis both.
+    /// Whether to try commands where ACL DRYRUN is refused. A running instance spares Redis those errors.
     var isThorough = false
 
     init(_ pool: WatchedPool) { self.pool = pool }
 
-    package var isWaiting: Bool { awaitedSentinelCount > 0 || servers.values.contains(where: \.isWaiting) }
+    package var isWaiting: Bool { 
+        awaitedSentinelCount > 0 || servers.values.contains(where: \.isWaiting) || sentinels.values.contains(where: \.isWaiting)
+    }
+
+    /// The certificates of the servers and sentinels, by their addresses.
+    package var certificates: [String: CertificateTerm] {
+        var terms: [String: CertificateTerm] = [:]
+        for (endpoint, server) in servers { terms["\(endpoint)"] = server.certificate }
+        guard let watcher = pool.sentinels else { return terms }
+        for sentinel in watcher.monitors(of: pool.settings.masterName) { terms["\(watcher.address(of: sentinel))"] = self[sentinel]?.certificate }
+        return terms
+    }
+
+    subscript(sentinel: SentinelConnection) -> SentinelCheckup? { sentinels[sentinel.id] }
 
     /// Whether a server has appeared or become a master since the last round.
     package var isOutdated: Bool {
@@ -47,9 +61,24 @@ package final class Checkup {
         for endpoint in endpoints {
             let server = servers[endpoint] ?? ServerCheckup(pool.context, endpoint, triesRights: isThorough)
             servers[endpoint] = server
+            server.hasPeers = groups.contains { !$0.followers.isEmpty }
             server.ask(accounts, depth: depth)
         }
-        for sentinel in pool.sentinels?.monitors(of: pool.settings.masterName) ?? [] where sentinel.isAnswering {
+        askSentinels(depth)
+    }
+
+    private func askSentinels(_ depth: Depth) {
+        let monitors = pool.sentinels?.monitors(of: pool.settings.masterName) ?? []
+        for id in Set(sentinels.keys).subtracting(monitors.map(\.id)) { sentinels.removeValue(forKey: id)?.stop() }
+        for sentinel in monitors where sentinel.isAnswering {
+            let checkup = sentinels[sentinel.id] ?? SentinelCheckup()
+            sentinels[sentinel.id] = checkup
+            checkup.ask(sentinel, pool.context, depth: depth)
+            // The name tells the sentinel's machine once it is resolved.
+            if let name = pool.sentinels?.announcedAddress(of: sentinel), name.address == nil {
+                awaitedSentinelCount += 1
+                pool.context.resolve(name, isUrgent: false) { [weak self] _ in self?.awaitedSentinelCount -= 1 }
+            }
             guard sentinel.isInTilt != nil || depth == .everything else { continue }
             awaitedSentinelCount += 1
             sentinel.checkFitness { [weak self] _ in self?.awaitedSentinelCount -= 1 }
@@ -62,6 +91,7 @@ package final class Checkup {
     func stop() {
         hasBegun = false
         for server in exchange(&servers, with: [:]).values { server.stop() }
+        for sentinel in exchange(&sentinels, with: [:]).values { sentinel.stop() }
     }
 
     /// Returns nil until the master of `group` has had its checkup.
@@ -88,12 +118,10 @@ package final class Checkup {
         let rights = RequiredRights(pool.settings, in: context.settings)
         let links = ChangingLogin.Login(context.settings.redis.credentials)
         let watch = context.redisLogin.configured
-        func account(_ settings: String, _ login: ChangingLogin.Login, _ rights: [RedisRight]) -> ServerAudit.Account {
-            ServerAudit.Account(settings: settings, login: login, rights: login.user != nil || isThorough ? rights : [])
-        }
-        guard links != watch else { return [account(context.linkCredentials, links, rights.links + rights.watch)] }
+        let ofLinks = { (needed: [RedisRight]) in ServerAudit.Account(settings: context.linkCredentials, login: links, rights: needed) }
+        guard links != watch else { return [ofLinks(rights.links + rights.watch)] }
         // Without a password, clients log in as users that Mastergate does not know beforehand.
-        let ofLinks = links.password == nil ? [] : [account(context.linkCredentials, links, rights.links)]
-        return ofLinks + [account(context.watchCredentials, watch, rights.watch)]
+        let ofWatch = ServerAudit.Account(settings: context.watchCredentials, login: watch, rights: rights.watch)
+        return links.password == nil ? [ofWatch] : [ofLinks(rights.links), ofWatch]
     }
 }

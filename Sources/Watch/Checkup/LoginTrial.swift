@@ -1,5 +1,6 @@
 import Access
 import Bytes
+import Diagnosis
 import EventLoop
 import Forwarding
 import RESP
@@ -23,14 +24,20 @@ final class LoginTrial: ReconnectingStreamDelegate {
     private var deadline: LoopTimer?
     private let answered: (Outcome) -> Void
 
+    /// Nil without TLS, and until the handshake is done.
+    private(set) var certificate: CertificateTerm?
+
     var isOver: Bool { deadline == nil }
 
-    init(_ context: WatchContext, _ server: Endpoint, _ login: ChangingLogin.Login, commands: [[String]] = [], answered: @escaping (Outcome) -> Void)
-    {
+    /// - Parameter options: nil for those of a Redis server.
+    init(
+        _ context: WatchContext, _ server: Endpoint, _ login: ChangingLogin.Login, options: ConnectOptions? = nil, commands: [[String]] = [],
+        answered: @escaping (Outcome) -> Void
+    ) {
         self.login = login
         self.commands = commands
         self.answered = answered
-        let options = context.redisConnectOptions(serverName: context.observers.serverName(of: server) ?? server.host)
+        let options = options ?? context.redisConnectOptions(serverName: context.observers.serverName(of: server) ?? server.host)
         stream = ReconnectingStream(context, to: .name(server, isUrgent: false), peer: "server", backoff: nil, options: { options }, delegate: self)
         deadline = LoopTimer(context.loop, milliseconds: context.patienceMilliseconds) { [weak self] in self?.close() }
         stream?.connect()
@@ -42,6 +49,7 @@ final class LoginTrial: ReconnectingStreamDelegate {
     }
 
     func streamOpened(_ stream: ReconnectingStream) {
+        certificate = stream.peerCertificateTerm.map(CertificateTerm.init)
         if login.password != nil { stream.send(OwnCommand.encode("AUTH", [login.user, login.password].compactMap { $0 })) }
         for words in commands { stream.send(OwnCommand.encode(words[0].uppercased(), words.dropFirst().map { Array($0.utf8) })) }
     }

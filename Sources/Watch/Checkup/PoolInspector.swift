@@ -9,6 +9,8 @@ import Settings
 package struct PoolInspector {
     /// How long a rescue stays a finding.
     private static let rescueMemoryMilliseconds = 3_600_000
+    /// How long all sentinels may still name a former master.
+    private static let laggingMilliseconds = 5000
 
     private let pools: WatchedPools
     private let moves: [MoveWatch]
@@ -36,13 +38,43 @@ package struct PoolInspector {
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
         let routes = pool.context.settings.pools.flatMap(\.routes)
         evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
+        evidence.nowSeconds = MonotonicClock.wallMilliseconds() / 1000
+        evidence.refusesWithoutMajority = pool.context.refusesWithoutMajority
         guard pool.checkup.hasBegun else { return evidence }
+        evidence.machines = machines(of: pool)
+        evidence.idleSentinels = pool.sentinels?.idlers(beside: pool.settings.masterName) ?? []
+        if evidence.outage == nil { Self.noteStraySentinels(in: &evidence.topology) }
         let groups = pool.watch.shards.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
         evidence.groups = groups.sorted { $0.master.address < $1.master.address }
         evidence.leadPanel = (pool.watch as? MasterWatch)?.leader?.lastPanel
         evidence.candidates = pool.checkup.evidenceOfCandidates
         evidence.sentinels = witnesses(of: pool).sorted { $0.address < $1.address }
         return evidence
+    }
+
+    /// Returns the name of each member's machine, by the member's address, as far as that can be told.
+    package func machines(of pool: WatchedPool) -> [String: String] {
+        let servers = pool.watch.shards.flatMap { ($0.master.map { [$0] } ?? []) + $0.replicas.map(\.endpoint) }
+        var members = servers.map { (address: $0, machine: pool.context.machine(at: $0)) }
+        if let watcher = pool.sentinels {
+            members += watcher.monitors(of: pool.settings.masterName).map { (watcher.address(of: $0), watcher.machine(of: $0)) }
+        }
+        members.sort { $0.address.description < $1.address.description }
+        var names: [String: String] = [:]
+        for member in members { names["\(member.address)"] = members.first { $0.machine.isSame(as: member.machine) }?.machine.name }
+        return names
+    }
+
+    /// Returns how many sentinels must vote for a failover; nil if none tells.
+    package func votesNeeded(in pool: WatchedPool) -> Int? { witnesses(of: pool).compactMap(\.report?.votesNeeded).min() }
+
+    /// Sentinels that have all forgotten the last failover contradict no majority, but they contradict the master that still answers.
+    private static func noteStraySentinels(in topology: inout Topology) {
+        guard let master = topology.master, MonotonicClock.wallMilliseconds() - topology.sinceMilliseconds > laggingMilliseconds else { return }
+        for (index, sentinel) in topology.sentinels.enumerated() {
+            guard let claim = sentinel.claim, claim.epoch < master.epoch, claim.endpoint != master.endpoint else { continue }
+            topology.sentinels[index].isContradicting = true
+        }
     }
 
     private func answersUnknown(_ pool: WatchedPool) -> Bool {
@@ -55,10 +87,15 @@ package struct PoolInspector {
     private func witnesses(of pool: WatchedPool) -> [PoolEvidence.Witness] {
         guard let sentinels = pool.sentinels else { return [] }
         let name = pool.settings.masterName
-        let resolved = sentinels.monitors(of: name).map {
-            PoolEvidence.Witness(
-                address: "\(sentinels.address(of: $0))", report: $0.isAnswering ? $0.reports[name] : nil, isInTilt: $0.isInTilt,
-                trouble: sentinels.trouble(of: $0))
+        let resolved = sentinels.monitors(of: name).map { sentinel in
+            var witness = PoolEvidence.Witness(
+                address: "\(sentinels.address(of: sentinel))", report: sentinel.isAnswering ? sentinel.reports[name] : nil,
+                isInTilt: sentinel.isInTilt, trouble: sentinels.trouble(of: sentinel))
+            witness.runID = sentinel.identity?.runID
+            witness.certificate = pool.checkup[sentinel]?.certificate
+            if sentinel.isSubscriptionForbidden { witness.missingRules = ["resetchannels", "&*", "+subscribe"] }
+            if pool.checkup[sentinel]?.isFailoverForbidden == true { witness.missingRules.append("+sentinel|failover") }
+            return witness
         }
         let unresolved = sentinels.unresolvedSeeds.map {
             PoolEvidence.Witness(address: "\($0)", report: nil, isInTilt: nil, trouble: "the name is not known here: see sentinel.addresses")

@@ -15,6 +15,8 @@ final class ServerCheckup {
     private var lastAudit: ServerAudit?
     private var trials: [LoginTrial] = []
     private var accessAudit: AccessAudit?
+    /// Whether a failover would involve other servers, so that the access of sentinels, replicas and users matters.
+    var hasPeers = false
     /// By the names of the settings.
     private var refusedLogins: Set<String> = []
     private var onceAcceptedLogins: Set<String> = []
@@ -29,28 +31,36 @@ final class ServerCheckup {
         self.endpoint = endpoint
         self.triesRights = triesRights
         known = ServerEvidence(address: "\(endpoint)")
-        interest = context.observers.observe(endpoint, .information) { [weak self] in self?.received($0) }
+        interest = context.observers.observe(endpoint, [.information, .role]) { [weak self] in self?.received($0) }
     }
 
     var isWaiting: Bool { interest?.isWaiting == true || trials.contains { !$0.isOver } || accessAudit?.isOver == false }
+
+    /// The last one that was seen: once it has ended, no connection shows it.
+    var certificate: CertificateTerm? { trials.first?.certificate ?? known.certificate }
 
     var evidence: ServerEvidence {
         var evidence = known
         evidence.state = interest?.observer.state ?? .unknown
         evidence.silentMilliseconds = context.loop.nowMilliseconds - (interest?.observer.answeredAt ?? 0)
         evidence.hasEverAnswered = interest?.observer.address != nil
-        if let failure = interest?.observer.failure, failure.isRejection {
-            evidence.trouble = TroubleCause.words(failure, of: .redis, context.mannerTowardsServers)
-        }
-        evidence.access = accessAudit?.evidence
+        evidence.trouble = interest?.observer.failure.flatMap { trouble($0, isUnproven: !evidence.hasEverAnswered) }
+        if let accessAudit, accessAudit.isOver { evidence.access = accessAudit.evidence }
+        evidence.certificate = certificate
         let usesFormer = context.redisLogin.shown != context.redisLogin.configured
         evidence.refusedLogins = refusedLogins.sorted().map { .init(settings: $0, hasWorked: usesFormer || onceAcceptedLogins.contains($0)) }
         return evidence
     }
 
+    /// Returns the cause of `failure`, if that is a setting. A server that has never answered, but is there, is not dead.
+    private func trouble(_ failure: ServerFailure, isUnproven: Bool) -> String? {
+        guard failure.isRejection || isUnproven && [.closed, .unreadable, .unresolved].contains(failure.kind) else { return nil }
+        return TroubleCause.words(failure, of: .redis, context.mannerTowardsServers.unproven(isUnproven, isAnnounced: context.hasSentinels))
+    }
+
     func ask(_ accounts: [ServerAudit.Account], depth: Checkup.Depth) {
         let hasChanged = exchange(&self.accounts, with: accounts) != accounts
-        if hasChanged || depth == .everything { lastAudit = nil }
+        if hasChanged || depth == .everything || hasPeers && accessAudit == nil { lastAudit = nil }
         if lastAudit == nil || depth != .vitals {
             tryLogins()
             runningAudit = ServerAudit(accounts, after: lastAudit)
@@ -66,6 +76,7 @@ final class ServerCheckup {
     }
 
     private func tryLogins() {
+        known.certificate = certificate
         for trial in trials { trial.close() }
         let tried = accounts.filter { $0.login.password != nil }
         refusedLogins.formIntersection(tried.map(\.settings))
@@ -79,6 +90,8 @@ final class ServerCheckup {
                 }
             }
         }
+        // The observer's connection may be older than the certificate.
+        if trials.isEmpty, context.tls.redis != nil { trials = [LoginTrial(context, endpoint, context.redisLogin.shown, commands: [["PING"]]) { _ in }] }
     }
 
     /// Finds missing rights without ACL DRYRUN, which the usual `-@dangerous` forbids.
@@ -102,7 +115,7 @@ final class ServerCheckup {
             // A restarted server may have another configuration.
             if exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber { lastAudit = nil }
             known.demandsPassword = report.information.refusal?.failure?.kind == .passwordRequired
-            read(report.information)
+            read(report.information, role: report.roleReply)
             if report.condition == .busy { runningAudit = nil }
             continueAudit()
         case .interrupted:
@@ -123,16 +136,20 @@ final class ServerCheckup {
         }
         hasResult = true
         guard let audit = runningAudit.take() else { return }
-        lastAudit = audit
+        let isSequel = exchange(&lastAudit, with: audit) != nil
         known.configuration = audit.configuration
         known.missingRights = audit.missingRights
         known.hidesRights = audit.hidesRights
         known.unknownCommands = audit.unknownCommands
         if audit.hidesRights, triesRights { accounts.forEach(tryRights) }
-        if triesRights, accessAudit == nil { accessAudit = AccessAudit(context, endpoint, replicationUser: audit.configuration["masteruser"] ?? "") }
+        guard hasPeers, accessAudit?.isOver != false else { return }
+        known.access = accessAudit?.evidence
+        accessAudit = AccessAudit(
+            context, endpoint, replicationUser: audit.configuration["masteruser"] ?? "", hidesRights: audit.hidesRights,
+            after: isSequel ? accessAudit : nil)
     }
 
-    private func read(_ information: ServerInformation) {
+    private func read(_ information: ServerInformation, role: ReplyValue?) {
         known.vitals = nil
         guard information.refusal == nil else { return }
         var vitals = ServerEvidence.Vitals()
@@ -140,6 +157,7 @@ final class ServerCheckup {
         vitals.memoryBytes = (information.number("used_memory:") ?? 0) &- (information.number("mem_not_counted_for_evict:") ?? 0)
         vitals.memoryBytesMax = information.number("maxmemory:") ?? 0
         vitals.evictionPolicy = information["maxmemory_policy:"] ?? ""
+        vitals.hasExpiringKeys = information.hasExpiringKeys
         let errorCount = information.number("errorstat_OOM:count=") ?? 0
         if errorCount > exchange(&memoryErrorCount, with: errorCount) ?? errorCount { memoryErrorAt = context.loop.nowMilliseconds }
         vitals.hasRefusedForMemory = memoryErrorAt.map { context.loop.nowMilliseconds - $0 < Checkup.roundMilliseconds } ?? false
@@ -147,6 +165,16 @@ final class ServerCheckup {
         vitals.hasAppendOnlyFile = information["aof_enabled:"] == "1"
         vitals.isLinkedToMaster = information["master_link_status:"] == "up"
         vitals.isReplica = information.isReplica
+        vitals.isSyncing = information["master_sync_in_progress:"] == "1"
+        if let host = information["master_host:"], let port = information["master_port:"].flatMap({ UInt16($0) }) {
+            vitals.master = Endpoint(host: host, port: port)
+        }
+        vitals.offset = information.sample.offset
+        vitals.hasConfigurationFile = information["config_file:"] != ""
+        vitals.isContained = information["process_id:"] == "1"
+        vitals.hasAbortedTransactions = information["errorstat_EXECABORT:"] != nil
+        if role.map(MasterOffsets.isUnreadable) == true { vitals.unreadableCommand = "ROLE" }
+        if !information.isMaster, !information.isReplica { vitals.unreadableCommand = "INFO" }
         vitals.isSentinel = information.identity.isSentinel
         vitals.isClusterNode = information["cluster_enabled:"] == "1"
         vitals.hasPriority = information.mayBePromoted

@@ -58,6 +58,11 @@ struct ServerInformation {
     var majorVersion: Int { self["redis_version:"].flatMap { Int($0.prefix { $0 != "." }) } ?? 0 }
     /// Needs the section `keyspace`.
     var hasKeys: Bool { self["db"] != nil }
+    /// Needs the section `keyspace`.
+    var hasExpiringKeys: Bool {
+        let fields = text.split { $0 == ASCII.lineFeed }.filter { $0.starts(with: "db".utf8) }.flatMap { $0.split(separator: UInt8(ascii: ",")) }
+        return fields.contains { $0.starts(with: "expires=".utf8) && !$0.elementsEqual("expires=0".utf8) }
+    }
     /// Clients may have written since.
     var hasStartedEmpty: Bool { !hasKeys || self["rdb_last_load_keys_loaded:"] == "0" && self["aof_enabled:"] == "0" && sample.former == nil }
 

@@ -139,7 +139,7 @@ final class ConfirmationRounds {
         note(reply, to: "ROLE")
         offsets = MasterOffsets(reply)
         if waitLimit == nil { goal = offsets?.offset }
-        isRoleUnreadable = offsets == nil && reply.errorText == nil && reply.elements?.first?.text != "slave"
+        isRoleUnreadable = offsets == nil && MasterOffsets.isUnreadable(reply)
     }
 
     /// Returns whether a command of every round is left out, because each refusal would count in the master's errors.

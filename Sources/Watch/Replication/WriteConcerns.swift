@@ -35,6 +35,7 @@ struct WriteConcerns {
     static func forecast(for group: PoolEvidence.Group, beside known: [WriteConcern]) -> WriteFacts? {
         guard let vitals = group.master.vitals else { return nil }
         var concerns = known + hastySync(by: group.master.configuration)
+        if let command = vitals.unreadableCommand { concerns.insert(.unreadableReply(to: command), at: 0) }
         if vitals.majorVersion < 7 { concerns.append(.oldServer) }
         if vitals.replicas.count == 1 { concerns.append(.singleReplica) }
         return WriteFacts(master: group.master.address, replicasInStep: vitals.replicas, concerns: concerns)

@@ -46,6 +46,8 @@ final class SentinelConnection {
     /// Whether the last subscription has reached another sentinel than the queries do.
     private(set) var isSplit = false
     private var hasSubscription = false
+    /// Whether the ACL has refused the last subscription.
+    private(set) var isSubscriptionForbidden = false
     private(set) var lastEvent: String?
     /// When the last event arrived, in milliseconds since 1970.
     private(set) var lastEventAt = 0
@@ -218,12 +220,14 @@ final class SentinelConnection {
         switch notice {
         case .subscribed:
             hasSubscription = true
+            isSubscriptionForbidden = false
             matchSubscription()
             delegate.sentinelChanged(self)
             ask()
         case .event(let event): received(event)
         case .refused(let text):
             if context.sentinelRefused(login, text) { return subscription?.reconnect() ?? () }
+            if !hasSubscription { isSubscriptionForbidden = text.hasPrefix("NOPERM") }
             isRefusing = true
             delegate.sentinelFailed(self, ServerFailure(reply: text))
         }

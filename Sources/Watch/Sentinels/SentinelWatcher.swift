@@ -50,14 +50,14 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     /// Requests an immediate failover of `master` from one sentinel, which then leads it.
     ///
     /// The leader must name the adopted server: a stray sentinel would move the master of another installation. Its events must be
-    /// subscribed: it announces the promotion in advance, so that commands can wait from then on.
+    /// subscribed, if that is allowed: it announces the promotion in advance, so that commands can wait from then on.
     ///
     /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
     func failOver(
         _ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool, _ done: @escaping (ServerFailure?) -> Void
     ) {
         let masterName = master.name
-        let usable = monitors(of: masterName).filter { $0.isAnswering && $0.isSubscribed }
+        let usable = monitors(of: masterName).filter { $0.isAnswering && ($0.isSubscribed || $0.isSubscriptionForbidden) }
         let ofGroup = usable.filter { master.isNamed(by: $0) || electorates[masterName]?.isKnownToOthers($0.id) == true }
         let newest = ofGroup.compactMap { $0.claims[masterName]?.epoch }.max()
         let informed = ofGroup.filter { master.isNamed(by: $0) && $0.claims[masterName]?.epoch == newest && mayLead($0) }
@@ -89,12 +89,18 @@ final class SentinelWatcher: SentinelConnectionDelegate {
 
     /// Returns where a sentinel runs. The address that it announces comes first: the one in use may be a load balancer's.
     func machine(of sentinel: SentinelConnection) -> Machine {
-        var machine = Machine()
-        if let address = announcedAddress(of: sentinel)?.address ?? sentinel.address.address { machine.wasReached(at: address) }
-        return machine
+        let announced = announcedAddress(of: sentinel)
+        let machine = context.machine(at: announced ?? sentinel.address)
+        // Only the others may be able to resolve its name.
+        return machine.name == nil && sentinel.peer == nil && !sentinel.isSample ? context.machine(at: sentinel.address) : machine
     }
 
-    private func announcedAddress(of sentinel: SentinelConnection) -> Endpoint? {
+    /// Returns the sentinels that answer, but do not monitor `masterName`.
+    func idlers(beside masterName: String) -> Set<SentinelID> {
+        Set(contacts.all.filter { $0.isAnswering && $0.unmonitored.contains(masterName) }.map(\.id))
+    }
+
+    func announcedAddress(of sentinel: SentinelConnection) -> Endpoint? {
         electorates.values.flatMap(\.peers).first { $0.id == sentinel.id }?.endpoint
     }
 

@@ -1,0 +1,68 @@
+import Bytes
+import Sentinel
+
+/// Finds where the sentinels mistake who is who: each other, or the servers.
+struct SentinelGroupRules {
+    let pool: PoolEvidence
+    let list: FindingList
+
+    private var name: String { pool.settings.masterName }
+
+    func apply() {
+        checkAcquaintance()
+        checkSpellings()
+        checkLostPeers()
+        let reports = pool.reports
+        guard !reports.isEmpty, !list.has(.noQuorum), !list.has(.machineLoss) else { return }
+        if reports.allSatisfy({ $0.knownCount < 3 }) {
+            list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
+        } else if reports.allSatisfy({ $0.votesNeeded == $0.knownCount && $0.knownCount >= reports.count }) {
+            list.add(
+                .fewVoters, .notice, "the quorum takes every sentinel, so the loss of one prevents a failover",
+                cure: "run `SENTINEL SET \(name) quorum \(reports[0].knownCount / 2 + 1)` at each sentinel")
+        }
+    }
+
+    private func checkAcquaintance() {
+        let answering = pool.sentinels.filter { $0.report != nil }
+        let copies = Dictionary(grouping: answering, by: \.runID).filter { $0.key != nil && $0.value.count > 1 }.values
+        for twins in copies.map({ $0.map(\.address).joined(separator: ", ") }).sorted() {
+            list.add(
+                .sentinelsApart, .warning, "the sentinels \(twins) have the same id, so they ignore each other",
+                cure: "for all but one of them: stop it, remove the line `sentinel myid` from its file, and start it")
+        }
+        // After a failover, those that lag monitor another server.
+        let informed = answering.filter { $0.report?.monitored == pool.topology.master?.endpoint }
+        let lonely = informed.filter { $0.report?.knownCount ?? 0 < informed.count }
+        guard copies.isEmpty, !lonely.isEmpty else { return }
+        list.add(
+            .sentinelsApart, .warning,
+            "\(informed.count) sentinels monitor \(name), but \(lonely.map(\.address).joined(separator: ", ")) "
+                + "\(lonely.count == 1 ? "does" : "do") not know all the others, so they may elect no leader, or several",
+            cure: "they meet on the channel __sentinel__:hello of the servers: give their auth-user +publish +subscribe and that channel, "
+                + "and if they announce names, set resolve-hostnames yes at each")
+    }
+
+    /// Once such a server is promoted, the sentinels tell it to follow itself.
+    private func checkSpellings() {
+        let twins = pool.reports.flatMap { Dictionary(grouping: $0.runIDs, by: \.value).values.filter { $0.count > 1 } }
+        for spellings in twins.map({ $0.map(\.key.description).sorted() }).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            list.add(
+                .listedTwice, .warning, at: spellings[0],
+                "the sentinels take \(spellings.joined(separator: " and ")) for different servers, and may tell that server to follow itself",
+                cure: "name each server in one way, in `sentinel monitor` and in replica-announce-ip\(reset(if: "then"))")
+        }
+    }
+
+    private func checkLostPeers() {
+        guard pool.reports.contains(where: { !$0.lostPeers.isEmpty }) else { return }
+        list.add(
+            .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
+            cure: "start those peers; \(SentinelRules.peerLoginCure)\(reset(if: "only if the peers are gone for good,"))")
+    }
+
+    /// A reset also forgets the replicas, and only a master that answers names them again.
+    private func reset(if condition: String) -> String {
+        pool.outage == nil ? "; \(condition) run `SENTINEL RESET \(name)` at each sentinel, 30 s apart" : ""
+    }
+}
