@@ -53,11 +53,12 @@ struct ServerRules {
 
     /// A replica ignores its maxmemory until it is promoted.
     private func checkMemory(ofReplica replica: ServerEvidence) {
-        guard let vitals = replica.vitals, vitals.hasPriority, vitals.cannotEvict, vitals.memoryBytesMax > 0,
-            vitals.memoryBytes > vitals.memoryBytesMax
-        else { return }
+        guard let vitals = replica.vitals, vitals.hasPriority, vitals.memoryBytesMax > 0, vitals.memoryBytes > vitals.memoryBytesMax else { return }
+        // The replica of a full cache is as full as its master.
+        guard vitals.cannotEvict || group.master.vitals?.memoryBytesMax != vitals.memoryBytesMax else { return }
+        let consequence = vitals.cannotEvict ? "refuse writes" : "evict keys"
         list.add(
-            .maxmemory, .warning, at: replica.address, "the replica \(replica.address) is above its maxmemory, and will refuse writes as a master",
+            .maxmemory, .warning, at: replica.address, "the replica \(replica.address) is above its maxmemory, and will \(consequence) as a master",
             cure: "raise the maxmemory of that replica")
     }
 

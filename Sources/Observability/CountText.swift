@@ -1,5 +1,5 @@
 /// Counts as text for people.
-enum CountText {
+package enum CountText {
     /// Groups the digits from 10,000 on.
     static func text(_ count: Int) -> String {
         guard count >= 10_000 else { return "\(count)" }
@@ -8,5 +8,5 @@ enum CountText {
         return String(digits)
     }
 
-    static func text(_ count: Int, _ noun: String) -> String { "\(text(count)) \(noun)\(count == 1 ? "" : "s")" }
+    package static func text(_ count: Int, _ noun: String) -> String { "\(text(count)) \(noun)\(count == 1 ? "" : "s")" }
 }

@@ -36,7 +36,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
         return scene.findings
     }
 
-    static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofSuccession + ofRights + ofLeading
+    static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofMachines + ofDeadMasters + ofSuccession + ofRights + ofLeading
 
     private static let confirming = "writes.confirm: replicas"
     private static var refusedLogin: ServerEvidence.RefusedLogin { .init(settings: "redis.password", hasWorked: false) }
@@ -154,6 +154,16 @@ struct Fault: Sendable, CustomTestStringConvertible {
 
     private static let ofServers: [Fault] = [
         Fault(.maxmemory, .critical, "has reached maxmemory") { $0.master.vitals?.memoryBytesMax = 999 },
+        Fault(.maxmemory, .critical, "only for a cache") {
+            $0.master.vitals?.evictionPolicy = "volatile-lru"
+            $0.master.vitals?.memoryBytesMax = 999
+        },
+        Fault(.maxmemory, .warning, "will evict keys as a master") {
+            $0.replicas[0].vitals?.evictionPolicy = "allkeys-lru"
+            $0.replicas[0].vitals?.memoryBytesMax = 500
+        },
+        Fault(.certificateEnds, .warning, "ends within 10 days") { $0.master.certificate = .init(start: -80 * 86_400, end: 10 * 86_400) },
+        Fault(.certificateEnds, .critical, "has ended") { $0.master.certificate = .init(start: -86_400, end: -1) },
         Fault(.maxmemory, .warning, "is close to maxmemory") { $0.master.vitals?.memoryBytesMax = 1040 },
         Fault(.maxmemory, .warning, "the replica replica1:6379 is above") { $0.replicas[0].vitals?.memoryBytesMax = 999 },
         Fault(.saveFailed, .warning, "replica1:6379 has failed to save") { $0.replicas[0].vitals?.hasFailedToSave = true },
@@ -173,7 +183,18 @@ struct Fault: Sendable, CustomTestStringConvertible {
 
     private static let ofSentinels: [Fault] = [
         Fault(.noQuorum, .warning, "no majority of sentinels answers") { $0.pool.topology.hasQuorum = false },
-        Fault(.noQuorum, .warning, "1 of the 3") { $0.pool.topology.failoverObstacle = .tooFewVotes(answering: 1, known: 3, needed: 2) },
+        Fault(.noQuorum, .warning, "1 of the 3") { $0.changeReports { $0.lostPeers = Set($0.peers.map(\.id)) } },
+        Fault(.noQuorum, .warning, "let every sentinel monitor mymaster") {
+            $0.reports.removeLast(2)
+            $0.pool.idleSentinels = [.init("s2"), .init("s3")]
+        },
+        Fault(.sentinelsApart, .warning, "s1:26379, s3:26379 have the same id") { $0.runIDs[2] = "s1" },
+        Fault(.sentinelsApart, .warning, "but s2:26379 does not know all the others") { $0.reports[1]?.peers = [] },
+        Fault(.listedTwice, .warning, "take 10.0.0.2:6379 and replica1:6379 for different servers") {
+            $0.reports[0]?.runIDs = [.init(host: "replica1", port: 6379): "a", .init(host: "10.0.0.2", port: 6379): "a"]
+        },
+        Fault(.rightsMissing, .warning, "lacks rights for SUBSCRIBE") { $0.missingSentinelRules = ["+subscribe"] },
+        Fault(.rightsMissing, .notice, "lacks rights for SENTINEL FAILOVER") { $0.missingSentinelRules = ["+sentinel|failover"] },
         Fault(.noQuorum, .warning, "the quorum is 4, but the sentinels number only 3") { $0.changeReports { $0.quorum = 4 } },
         Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = .disarmed },
         Fault(.sentinelDown, .warning, "s3:26379 does not answer") { $0.reports[2] = nil },
@@ -191,14 +212,97 @@ struct Fault: Sendable, CustomTestStringConvertible {
             stray.isContradicting = true
             $0.pool.topology.sentinels = [stray]
         },
-        Fault(.fewVoters, .notice, "run three sentinels") { $0.changeReports { $0.peers.removeLast() } },
+        Fault(.fewVoters, .notice, "run three sentinels") {
+            $0.changeReports { $0.peers.removeLast() }
+            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
+        },
+        Fault(.fewVoters, .notice, "`SENTINEL SET mymaster quorum 2`") {
+            $0.changeReports { $0.quorum = 3 }
+            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
+        },
         Fault(.noReplica, .warning, "do not start an empty replica") {
             $0.killMaster()
             $0.changeReports { $0.replicas = [] }
         },
     ]
 
+    private static let ofMachines: [Fault] = [
+        Fault(.machineLoss, .warning, "if the machine m1 is lost, no failover comes: 1 of the 3 sentinels is left, and 2 must vote") {
+            $0.place([["master", "s1", "s2"], ["replica1", "replica2", "s3"]])
+        },
+        Fault(.machineLoss, .warning, "`SENTINEL SET mymaster quorum 2`") { $0.changeReports { $0.quorum = 3 } },
+        Fault(.machineLoss, .warning, "1 of the 3 sentinels is left") { $0.changeReports { $0.lostPeers = [.init("s3")] }
+            $0.reports[2] = nil
+        },
+        Fault(.machineLoss, .warning, "no replica is left to take over from master:6379") {
+            $0.replicas[1].vitals?.hasPriority = false
+            $0.place([["master", "s1", "replica1"], ["s2"], ["replica2", "s3"]])
+        },
+        Fault(.machineLoss, .warning, "master:6379 refuses writes") {
+            $0.master.vitals?.goodReplicaCount = 2
+            $0.place([["master", "s1"], ["s2"], ["replica1", "replica2", "s3"]])
+        },
+        Fault(.machineLoss, .warning, "no majority of the sentinels is left", settings: confirming) {
+            $0.place([["master", "s1"], ["replica1"], ["replica2", "s2", "s3"]])
+        },
+        Fault(.machineLoss, .warning, "1 of the 3 masters is left", in: .cluster) { $0.pool.machines["second:6379"] = "m1" },
+        Fault(.oneMachine, .notice, "three machines") { $0.place([["master", "replica1", "replica2", "s1", "s2", "s3"]]) },
+        Fault(.notChecked, .unchecked, "an address of its own") { $0.place([["master"], ["replica1"], ["replica2"], ["s1"], ["s2"], ["s3"]]) },
+        Fault(.notChecked, .unchecked, "in containers") { $0.master.vitals?.isContained = true },
+        Fault(.notChecked, .unchecked, "s3:26379 does not tell its machine") { $0.pool.machines["s3:26379"] = nil },
+        Fault(.notChecked, .unchecked, "replica-announced yes") {
+            $0.master.vitals?.replicas = ["replica1:6379"]
+            $0.replicas = []
+            $0.changeReports { $0.unlistedReplicaCount = 1 }
+        },
+    ]
+
+    private static let ofDeadMasters: [Fault] = [
+        Fault(.noMaster, .critical, "`mastergate failover --force` promotes the best replica, replica2:6379") {
+            $0.killMaster()
+            $0.pool.topology.hasQuorum = false
+            $0.reports = [$0.reports[0], nil, nil]
+        },
+        Fault(.noMaster, .critical, "have not replaced master:6379 in time: see [sentinel-tilt]") {
+            $0.killMaster()
+            $0.isInTilt = true
+            $0.changeReports { $0.reachedAgoMilliseconds = 11_000 }
+        },
+        Fault(.noMaster, .critical, "a sentinel reaches master:6379, so do not replace it") {
+            $0.killMaster()
+            $0.master.silentMilliseconds = 4000
+            $0.changeReports { $0.reachedAgoMilliseconds = 500 }
+        },
+        Fault(.noMaster, .critical, "`SENTINEL MONITOR mymaster replica1 6379 2`") {
+            $0.pool.outage = "no master found yet"
+            $0.master.vitals?.master = .init(host: "replica1", port: 6379)
+        },
+        Fault(.slotsUnserved, .critical, "`CLUSTER FAILOVER FORCE` at replica2:6379", in: .cluster) {
+            $0.pool.cluster?.shards[0].isAnswering = false
+            $0.master.state = .unreachable
+            $0.master.silentMilliseconds = 60_000
+            $0.replicas[1].vitals?.offset = 9
+        },
+        Fault(.slotsUnserved, .critical, "no replica of master:6379 answers", in: .cluster) {
+            $0.pool.cluster?.shards[0].isAnswering = false
+            $0.changeServers { $0.state = .unreachable }
+        },
+    ]
+
     private static let ofSuccession: [Fault] = [
+        Fault(.noReplica, .warning, "resolve-hostnames yes") {
+            $0.master.vitals?.replicas = ["replica1:6379"]
+            $0.replicas = []
+        },
+        Fault(.replicaDown, .notice, "wait for its sync") {
+            $0.replicas[0].vitals?.isLinkedToMaster = false
+            $0.replicas[0].vitals?.isSyncing = true
+        },
+        Fault(.rolesForgotten, .notice, "the role of replica1:6379") { $0.replicas[0].vitals?.hasConfigurationFile = false },
+        Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users = [:] },
+        Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "#2", "~*", "+@all"]) },
+        Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "#1", "~a:*", "+@all"]) },
+        Fault(.notChecked, .unchecked, "other rules for commands") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "nopass", "~*", "+get"]) },
         Fault(.noReplica, .warning, "has no replica left") { $0.replicas = [] },
         Fault(.noReplica, .warning, "replica-priority 100") { $0.changeReplicas { $0.vitals?.hasPriority = false } },
         Fault(.noReplica, .warning, "cluster-replica-no-failover no", in: .cluster) { $0.changeReplicas { $0.isEligible = false } },
@@ -249,6 +353,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.replicas[0].access?.rightsMissingForSentinels = ["sentinel": [right("slaveof no one")]]
         },
         Fault(.notChecked, .unchecked, "CONFIG, which is renamed") { $0.replicas[0].access?.unknownCommands = ["config"] },
+        Fault(.promotionRefused, .warning, "CONFIG renamed and has aborted a transaction") {
+            $0.replicas[0].access?.unknownCommands = ["config"]
+            $0.replicas[0].vitals?.hasAbortedTransactions = true
+        },
         Fault(.userMissing, .warning, "`ACL SETUSER default ~*`") { $0.replicas[0].access?.clientRules = ["+@all"] },
         Fault(.masterauth, .warning, "lacks the masteruser copier") {
             $0.changeServers { $0.configuration["masteruser"] = "copier" }

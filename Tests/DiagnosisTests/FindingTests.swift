@@ -33,8 +33,20 @@ import Testing
         scene.replicas[1].vitals?.hasPriority = false
         // The sentinel may still be connecting again.
         scene.reports[0]?.unansweredMilliseconds = [.init(host: "master", port: 6379): 1500]
-        scene.changeReports { $0.quorum = 3 }
+        scene.master.certificate = CertificateTerm(start: 0, end: 2 * 86_400)
+        scene.replicas[0].vitals?.evictionPolicy = "volatile-lru"
+        scene.replicas[0].vitals?.hasExpiringKeys = true
+        scene.replicas[0].vitals?.memoryBytesMax = 999
+        scene.replicas[0].access?.users?["shop"] = RedisUser(rules: ["on", "#1", "#2", "~*", "+@all"])
+        // The master outlives this machine, and the others outlive the master's.
+        scene.place([["master", "s1"], ["replica1", "s2", "s3"], ["replica2"]])
         #expect(scene.findings == [])
+    }
+
+    @Test("a set-up on one machine gets a notice, however it would fail with that machine") func oneMachine() throws {
+        var scene = try Scene(.sentinels)
+        scene.place([["master", "replica1", "replica2", "s1", "s2", "s3"]])
+        #expect(scene.findings.map(\.id) == ["one-machine"])
     }
 
     @Test("an outage leads the list, and its causes follow") func order() throws {
@@ -89,8 +101,7 @@ import Testing
     @Test("while the master is dead, the sentinels are not told to forget its replicas") func reset() throws {
         var scene = try Scene(.sentinels)
         scene.killMaster()
-        scene.changeReports { $0.lostPeers = [.init("a"), .init("b")] }
-        scene.pool.topology.failoverObstacle = scene.reports[0]?.failoverObstacle
+        scene.changeReports { $0.lostPeers = Set($0.peers.map(\.id)) }
         #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "dead-sentinels"])
         #expect(scene.findings.filter { "\($0.problem) \($0.cure)".contains("RESET") } == [])
     }

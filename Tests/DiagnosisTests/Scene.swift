@@ -26,9 +26,12 @@ struct Scene {
     var pool: PoolEvidence
     var master = Scene.server("master:6379")
     var replicas = [Scene.replica("replica1:6379"), Scene.replica("replica2:6379")]
+    var otherGroups: [PoolEvidence.Group] = []
     /// One for each sentinel; nil for a sentinel that does not answer.
     var reports: [SentinelReport?] = []
     var isInTilt: Bool? = false
+    var runIDs = Scene.sentinelHosts
+    var missingSentinelRules: [String] = []
     var processOutage: String?
     var refusedDocuments: [String] = []
 
@@ -41,19 +44,36 @@ struct Scene {
         topology.majority = 2
         topology.downAfterMilliseconds = kind == .sentinels ? 5000 : nil
         pool = PoolEvidence(settings.pools[0], topology, holdMilliseconds: holdMilliseconds)
+        place([["master", "s1"], ["replica1", "s2"], ["replica2", "s3"]])
         if kind == .sentinels { reports = Self.sentinelHosts.map(Self.report) }
         guard kind == .cluster else { return }
         pool.cluster = Self.cluster()
         changeServers { $0.vitals?.isClusterNode = true }
+        otherGroups = [("second", "replica3"), ("third", "replica4")].map {
+            PoolEvidence.Group(master: Self.server("\($0):6379"), replicas: [Self.replica("\($1):6379"), Self.replica("\($1)b:6379")])
+        }
+        place([["master", "replica3", "replica4"], ["second", "replica1", "replica4b"], ["third", "replica2", "replica3b"]])
     }
 
     var findings: [Finding] {
         var evidence = pool
-        evidence.groups = [PoolEvidence.Group(master: master, replicas: replicas)]
+        evidence.groups = [PoolEvidence.Group(master: master, replicas: replicas)] + otherGroups
         evidence.sentinels = zip(Self.sentinelHosts + ["replaced"], reports).map {
             PoolEvidence.Witness(address: "\($0):26379", report: $1, isInTilt: isInTilt, trouble: nil)
         }
+        for (index, runID) in zip(evidence.sentinels.indices, runIDs) {
+            evidence.sentinels[index].runID = runID
+            evidence.sentinels[index].missingRules = missingSentinelRules
+        }
         return Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments)
+    }
+
+    /// Puts the members with these host names on the machines m1, m2 and so on.
+    mutating func place(_ machines: [[String]]) {
+        pool.machines = [:]
+        for (index, hosts) in machines.enumerated() {
+            for host in hosts { pool.machines["\(host):\(Self.sentinelHosts.contains(host) ? 26379 : 6379)"] = "m\(index + 1)" }
+        }
     }
 
     /// In a cluster, no master is left.
@@ -102,6 +122,7 @@ struct Scene {
         var access = AccessEvidence()
         access.rightsMissingForSentinels = ["default": []]
         access.clientRules = ["~*", "+@all"]
+        access.users = ["shop": RedisUser(rules: ["on", "#1", "~shop:*", "+@all"])]
         var server = ServerEvidence(address: address)
         server.state = .healthy
         server.hasEverAnswered = true
@@ -125,7 +146,7 @@ struct Scene {
         report.quorum = 2
         report.peers = sentinelHosts.filter { $0 != host }.map { SentinelPeer(endpoint: .init(host: $0, port: 26379), runID: $0) }
         report.replicas = ["replica1", "replica2"].map {
-            ReplicaState(endpoint: .init(host: $0, port: 6379), flags: ["slave"], isLinkUp: true)
+            ReplicaState(endpoint: .init(host: $0, port: 6379), flags: ["slave"], isLinkUp: true, offset: $0 == "replica2" ? 200 : 100)
         }
         return report
     }
@@ -136,6 +157,7 @@ struct Scene {
             ClusterState.Shard(address: "second:6379", slots: [5461...10921], isAnswering: true),
             ClusterState.Shard(address: "third:6379", slots: [10922...16383], isAnswering: true),
         ])
+        for index in cluster.shards.indices { cluster.shards[index].replicas = [Replica(.init(host: "replica", port: 6379), isOnline: true)] }
         cluster.nodeTimeoutMilliseconds = 15_000
         return cluster
     }

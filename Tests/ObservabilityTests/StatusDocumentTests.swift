@@ -38,11 +38,37 @@ import Testing
     func content() {
         let page = StatusDocument.html(facts(), nonce: "n0nce")
         for part in [
-            "10.0.0.1:6379</h1>", "Master for 3 min 2 s, config epoch 7.", "✓ agrees", "✗ reports 10.0.0.2:6379 as master", "✗ does not answer",
+            "10.0.0.1:6379</h1>", "Master for 3 min 2 s, config epoch 7.", "✓ agrees", "✗ names another master", "✗ does not answer",
             "✓ online",
             "42 B",
             "Failover 1: 10.0.0.3:6379 → 10.0.0.1:6379 in 1.5 s", "00:00:00 UTC, 1 min 0 s ago", "Mastergate 1.2.3",
         ] { #expect(page.contains(part), "\(part)") }
+    }
+
+    @Test("one table has all members, grouped by machine, and the quorum")
+    func members() throws {
+        var facts = facts()
+        facts.masters[0].machines = ["10.0.0.1:6379": "first", "s2:26379": "first", "10.0.0.2:6379": "second", "s1:26379": "second"]
+        facts.masters[0].votesNeeded = 3
+        let page = StatusDocument.body(facts)
+        let table = try #require(page.components(separatedBy: "<h2>Members</h2>").last?.components(separatedBy: "</table>").first)
+        let parts = [">first<", ">10.0.0.1:6379<", ">s2:26379<", ">second<", "42 B", ">s1:26379<", ">unknown<", ">s3:26379<"]
+        let places = try parts.map { try #require(table.range(of: $0), "\($0)").lowerBound }
+        #expect(places == places.sorted())
+        #expect(page.contains("✗ Quorum: a failover needs 3 of 3 sentinels, and 2 answer."))
+    }
+
+    @Test("only an interruption in which somebody may have waited for long has a chart", arguments: [(300, false), (2500, true)])
+    func hiccup(milliseconds: Int, hasChart: Bool) throws {
+        var timeline = FailoverTimeline()
+        _ = timeline.sign("the master does not answer", from: "mastergate", master: "10.0.0.1:6379", now: 1000, wallMilliseconds: 5)
+        timeline.troubleLasts(now: 1000 + milliseconds)
+        let record = timeline.ended(with: PoolCounters())
+        var facts = facts()
+        facts.masters[0].failovers = [try #require(record)]
+        let page = StatusDocument.body(facts)
+        #expect(page.contains("class=\"picture\"") == hasChart)
+        #expect(page.contains("Interruption 1: 10.0.0.1:6379 stayed"))
     }
 
     @Test("a low rate is not rounded to none", arguments: [(0, "0"), (1, "0.2"), (12, "2.4"), (62, "12")])

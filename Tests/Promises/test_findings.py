@@ -246,5 +246,5 @@ def test_demo_has_no_warning(cell, kind):
         def findings():
             return json.loads(clinic.run("status", "--json", "--admin", admin).stdout)["findings"]
 
-        # This notice shows that the servers have had their checkup.
-        expect(eventually(lambda: {(each["id"], each["severity"]) for each in findings()} == {("no-persistence", "notice")}), findings())
+        notices = {("no-persistence", "notice"), ("one-machine", "notice")}
+        expect(eventually(lambda: {(each["id"], each["severity"]) for each in findings()} == notices), findings())

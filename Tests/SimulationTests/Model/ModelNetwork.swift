@@ -61,7 +61,8 @@ final class ModelNetwork {
     /// Returns the server that would answer at `endpoint` now. Servers and sentinels of the model need no bytes between them.
     func server(at endpoint: Endpoint, from host: ModelHost) -> ModelRedis? {
         let addresses = endpoint.address.map { [$0] } ?? addresses(of: endpoint.host)
-        return servers.first { $0.host.side == host.side && $0.process.isRunning && $0.host.addresses.contains(where: addresses.contains) }
+        let reachable = servers.filter { $0.port == endpoint.port && $0.host.side == host.side && $0.process.isRunning }
+        return reachable.first { $0.host.addresses.contains(where: addresses.contains) }
     }
 
     func connect(from host: ModelHost, to address: SocketAddress) -> Attempt {

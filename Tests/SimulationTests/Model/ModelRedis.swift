@@ -19,7 +19,7 @@ final class ModelRedis: ModelListener {
     static let usualPort: UInt16 = 6379
 
     let host: ModelHost
-    let port = ModelRedis.usualPort
+    var port = ModelRedis.usualPort
     let network: ModelNetwork
     private(set) var process: ModelProcess
     private(set) var runID = ""

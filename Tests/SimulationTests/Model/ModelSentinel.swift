@@ -12,7 +12,7 @@ final class ModelSentinel: ModelListener {
     private static let correctionMilliseconds = 8000
 
     let host: ModelHost
-    let port: UInt16 = 26379
+    var port: UInt16 = 26379
     let network: ModelNetwork
     var runID: String
     private(set) var processID = ""

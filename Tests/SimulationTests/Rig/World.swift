@@ -4,6 +4,13 @@ import Bytes
 
 /// A master with two replicas, three sentinels, and the real proxy with its clients, all following from one seed.
 final class World {
+    /// The numbers of the machines on which the members run. The first server is the master.
+    struct Layout {
+        var servers: [Int]
+        var sentinels: [Int]
+        var quorum: Int
+    }
+
     static let downAfterMilliseconds = 1000
 
     let timeline: Timeline
@@ -23,7 +30,7 @@ final class World {
     /// Those that were replaced. Their last messages may still be on their way.
     private var formerSentinels: [ModelSentinel] = []
 
-    private init(seed: UInt64) {
+    private init(seed: UInt64, layout: Layout?) {
         timeline = Timeline(seed: seed)
         network = ModelNetwork(timeline)
         system = VirtualSystem(network)
@@ -32,15 +39,31 @@ final class World {
         network.hosts.append(stranger.host)
         system.sent = judge.proxySent
         network.listeners = [stranger]
-        for _ in 0..<3 { addServer(following: servers.first) }
-        sentinels = (0..<3).map { startSentinel(on: addHost("sentinel\($0)", "10.0.2.\($0 + 1)"), of: servers[0].endpoint) }
+        if let layout {
+            build(layout)
+        } else {
+            for _ in 0..<3 { addServer(following: servers.first) }
+            sentinels = (0..<3).map { startSentinel(on: addHost("sentinel\($0)", "10.0.2.\($0 + 1)"), of: servers[0].endpoint) }
+        }
         // The replicas copy the master, and the sentinels find them.
         timeline.run(for: 700)
     }
 
+    private func build(_ layout: Layout) {
+        let machines = (0...((layout.servers + layout.sentinels).max() ?? 0)).map { addHost("machine\($0)", "10.0.4.\($0 + 1)") }
+        for machine in layout.servers { addServer(following: servers.first, on: machines[machine]).port += UInt16(servers.count) }
+        for machine in layout.sentinels {
+            sentinels.append(startSentinel(on: machines[machine], of: servers[0].endpoint, quorum: layout.quorum))
+            sentinels.last?.port += UInt16(sentinels.count)
+        }
+        flags["sentinel"] = sentinels.map(\.endpoint.description).joined(separator: ",")
+    }
+
     /// Runs `body` in a new world, whose proxy is not started yet.
-    static func run<Result>(seed: UInt64 = 1, _ body: (World) throws -> Result) rethrows -> Result {
-        let world = World(seed: seed)
+    ///
+    /// - Parameter layout: nil for a machine for each member.
+    static func run<Result>(seed: UInt64 = 1, layout: Layout? = nil, _ body: (World) throws -> Result) rethrows -> Result {
+        let world = World(seed: seed, layout: layout)
         return try Simulation.run(world.system) {
             defer { world.dismantle() }
             return try body(world)
@@ -77,8 +100,8 @@ final class World {
         return end
     }
 
-    @discardableResult func addServer(following master: ModelRedis?) -> ModelRedis {
-        let server = ModelRedis(network, addHost("redis\(servers.count)", "10.0.1.\(servers.count + 1)"), following: master?.endpoint)
+    @discardableResult func addServer(following master: ModelRedis?, on host: ModelHost? = nil) -> ModelRedis {
+        let server = ModelRedis(network, host ?? addHost("redis\(servers.count)", "10.0.1.\(servers.count + 1)"), following: master?.endpoint)
         server.wrote = judge.serverRan
         servers.append(server)
         network.listeners.append(server)
