@@ -5,7 +5,8 @@
 
 hadolint for the Dockerfiles, shellcheck for the scripts, yamllint for the YAML, podman-compose for what compose.yaml comes to,
 kustomize (of kubectl) for each overlay as a whole, and helm for the chart with several sets of values; on their output
-kubernetes-validate --strict, checkov and the rules below; promtool for alert rules, `mastergate check-config` for the configuration in the ConfigMap, systemd-analyze for the units.
+kubernetes-validate --strict, checkov and the rules below; promtool for alert rules and their tests,
+`mastergate check-config` for the configuration in the ConfigMap, systemd-analyze for the units.
 """
 import glob, os, re, shutil, subprocess, sys, tempfile, venv
 
@@ -297,6 +298,8 @@ def broken_settings(config_map, folder):
 
 
 def check_alerts():
+    # alert-tests.yaml names each file of rules by its folder.
+    folder = tempfile.TemporaryDirectory(prefix='mastergate-alerts-')
     for path in files_of('k8s/**/*alert*.yaml'):
         with open(os.path.join(ROOT, path)) as file:
             text = file.read()
@@ -304,10 +307,18 @@ def check_alerts():
             # promtool knows the rules alone, not the object around them.
             body = text.split('\nspec:\n', 1)[1]
             text = '\n'.join(line[2:] if line.startswith('  ') else line for line in body.split('\n'))
-        with tempfile.NamedTemporaryFile('w', suffix='.yaml') as rules:
+        with open(os.path.join(folder.name, os.path.basename(os.path.dirname(path)) + '.yaml'), 'w') as rules:
             rules.write(text)
             rules.flush()
             check('promtool check rules %s' % path, ['promtool', 'check', 'rules', rules.name])
+    tests = shutil.copy(os.path.join(ROOT, 'Tests', 'Tools', 'alert-tests.yaml'), folder.name)
+    check('promtool test rules', ['promtool', 'test', 'rules', tests])
+    folder.cleanup()
+    for path in files_of('k8s/**/dashboard.json'):
+        with open(os.path.join(ROOT, path)) as file:
+            queries = re.findall(r'"expr": "(.*)"', file.read())
+        mixing = r'\b(?:mastergate|process|redis|kube)_\w+\b(?!\{namespace=)'
+        report('%s shows one namespace' % path, [query for query in queries if re.search(mixing, query)])
 
 
 def check_units():
