@@ -25,6 +25,8 @@
 #                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000), and 400 storms (STORMS=2000)
 # make write-histories   confirmed writes through crashes, freezes and partitions, behind sentinels and in a cluster: none is lost, doubled or
 #                   reordered (root, or user namespaces; HISTORIES='--seed 7 --repeat 3', PROGRAM=/path/to/mastergate, REDIS_SERVER)
+# make doctor-judge the verdict of mastergate doctor on sound and broken set-ups, compared with what happens when the master or its machine
+#                   dies (root, or user namespaces; SETUPS='quorum-of-all cluster', PROGRAM=/path/to/mastergate, REDIS_SERVER)
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
@@ -42,9 +44,9 @@
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 # make release-check   the long checks that CI leaves out: the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
-#                   browser and kubernetes
+#                   doctor-judge, browser and kubernetes
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
+.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -230,6 +232,10 @@ write-histories: dependencies $(BUILT)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
 	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
 
+doctor-judge: dependencies $(BUILT)
+	@$(call provide,ip,iproute2)
+	python3 -B Tests/Tools/doctor-judge.py --program '$(BUILT)' $(SETUPS)
+
 http-clients: dependencies build
 	python3 Tests/Tools/http-clients.py
 	python3 Tests/Tools/front-ends.py
@@ -283,6 +289,7 @@ release-check:
 	$(MAKE) fuzz
 	$(MAKE) sanitize
 	$(MAKE) job-queues
+	$(MAKE) doctor-judge
 	$(MAKE) browser
 	$(MAKE) kubernetes
 
