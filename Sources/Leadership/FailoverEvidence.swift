@@ -54,12 +54,13 @@ package struct FailoverEvidence: Sendable {
             return LeadObstacle(.heldByOperator, "an operator has paused Mastergate, or has allowed the restoration of a backup")
         }
         if cause == .processEnded, master != .refuses { return LeadObstacle(.masterReached, "the master does not refuse connections") }
+        // This stays the reason when the sentinels begin their own failover.
+        if let replica = replicas.first(where: { $0.refusal != nil }), let refusal = replica.refusal {
+            return LeadObstacle(.commandRefused, "\(replica.endpoint) would not change its role: \(refusal)")
+        }
         if let obstacle = deciders.obstacle(to: cause) { return obstacle }
         if let silent = silentReplicas.filter({ !deciders.miss($0) }).map(\.description).min() {
             return LeadObstacle(.replicaSilent, "the replica \(silent) does not answer")
-        }
-        if let replica = replicas.first(where: { $0.refusal != nil }), let refusal = replica.refusal {
-            return LeadObstacle(.commandRefused, "\(replica.endpoint) would not change its role: \(refusal)")
         }
         guard cause == .processEnded, let historyID, let linked = replicas.first(where: { $0.follows(historyID) }) else { return nil }
         return LeadObstacle(.masterReached, "the replica \(linked.endpoint) is connected to the master")

@@ -20,7 +20,7 @@ package struct LeadObstacle: Error, Sendable, Equatable, CustomStringConvertible
     package static let noSign = LeadObstacle(.noSign, "the master's process was not seen to end")
     package static let otherLeader = LeadObstacle(.otherLeader, "another instance or a sentinel was quicker")
     static let masterLives = LeadObstacle(.masterReached, "the master answers")
-    static let noPosition = LeadObstacle(.commandRefused, "the master has not told its replication offset, or has not paused its writes")
+    static let noPosition = LeadObstacle(.commandRefused, "the master has not answered INFO with its offset, or has refused CLIENT PAUSE")
 
     package let kind: Kind
     /// For messages only.

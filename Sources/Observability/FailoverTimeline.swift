@@ -76,14 +76,14 @@ package struct FailoverRecord: Sendable, Equatable {
 /// The recent failovers of one master, kept in memory. Pure: it receives the time.
 ///
 ///     quiet ──a sign of trouble──▶ recording ──a new master, and a moment for the clients──▶ quiet
-///                                      └──nothing for a long while──▶ quiet
+///                                      └──nothing for a while──▶ quiet
 package struct FailoverTimeline: Sendable {
     /// How long after the decision clients' commands are still counted.
     package static let settleMilliseconds = 1000
     /// How long after the end of a record late entries are still added to it.
     package static let afterwordMilliseconds = 5000
-    /// Trouble is over after this long without a further sign.
-    package static let quietMilliseconds = 30_000
+    /// Trouble is over after the master has answered for this long, without a further sign. A later failover counts from its own beginning.
+    package static let quietMilliseconds = 5000
 
     private let recordsMax: Int
     private let entriesMax: Int

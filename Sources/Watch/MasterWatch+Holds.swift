@@ -32,7 +32,8 @@ extension MasterWatch {
 
     func noteRelease(_ reason: HoldPolicy.Reason, _ end: HoldPolicy.End) {
         switch (reason, end) {
-        case (.promotion, .aborted), (.handover, .aborted): failovers.note("commands go on: the promotion was aborted")
+        case (.promotion, .aborted): failovers.note("commands go on: the promotion was aborted")
+        case (.handover, .aborted): failovers.note("commands go on: this instance does not move the master")
         case (.promotion, .timedOut), (.handover, .timedOut): failovers.note("commands go on: no replica was promoted within failover.early_hold")
         case (.unconfirmed, .answered):
             failovers.note("the master is confirmed")

@@ -139,7 +139,7 @@ final class MasterWatch: PoolWatch {
         let isNews = subject == nil || subject == master
         if let master, event.masterName == name, event.isSignOfTrouble, isNews {
             failovers.noteTrouble(text, from: "sentinel \(address)", master: master.description)
-        } else {
+        } else if event.masterName ?? name == name {
             failovers.note(text, from: "sentinel \(address)")
         }
         if event.name == "+new-epoch", let epoch = UInt64(event.details) { leader?.lead.epochHeard(epoch) }
@@ -203,6 +203,11 @@ final class MasterWatch: PoolWatch {
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()
+    }
+
+    /// Returns whether `replica` follows the master. A sentinel's word on that may be ten seconds old, so the master's counts too.
+    func follows(_ replica: ReplicaState) -> Bool {
+        replica.isLinkUp || isAnswering && monitor?.observer.record.role?.replicaOffsets[replica.endpoint] != nil
     }
 
     /// Returns whether `sentinel` names the adopted server, in any spelling.

@@ -81,10 +81,10 @@ struct OperationOptions: ParsableArguments {
 /// `mastergate failover`: moves the master to a replica while clients wait.
 struct FailoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "failover", abstract: "Move the master to a replica: commands wait for about a second.",
+        commandName: "failover", abstract: "Move the master to a replica, while commands wait.",
         discussion: "Asks a running Mastergate by its admin port, and says which server is the master then.")
     @OptionGroup var options: OperationOptions
-    @Flag(help: "Move the master even if a finding says that commands or replication will fail afterwards") var force = false
+    @Flag(help: "Replace a dead master, or move the master although a finding says that something will fail afterwards") var force = false
     func run() throws { try options.give("failover", parameter: force ? "force=true" : nil) }
 }
 

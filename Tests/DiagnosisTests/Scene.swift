@@ -49,8 +49,10 @@ struct Scene {
         guard kind == .cluster else { return }
         pool.cluster = Self.cluster()
         changeServers { $0.vitals?.isClusterNode = true }
-        otherGroups = [("second", "replica3"), ("third", "replica4")].map {
-            PoolEvidence.Group(master: Self.server("\($0):6379"), replicas: [Self.replica("\($1):6379"), Self.replica("\($1)b:6379")])
+        otherGroups = [("second", "replica3"), ("third", "replica4")].map { name, replica in
+            var master = Self.server("\(name):6379")
+            master.vitals?.isClusterNode = true
+            return PoolEvidence.Group(master: master, replicas: [Self.replica("\(replica):6379"), Self.replica("\(replica)b:6379")])
         }
         place([["master", "replica3", "replica4"], ["second", "replica1", "replica4b"], ["third", "replica2", "replica3b"]])
     }
@@ -81,6 +83,7 @@ struct Scene {
         master.state = .unreachable
         pool.topology.masterState = .unreachable
         pool.outage = "the master does not answer"
+        otherGroups = []
     }
 
     mutating func changeReports(_ change: (inout SentinelReport) -> Void) {

@@ -6,7 +6,7 @@ import subprocess
 
 from clients import RESP2
 from gate import SETTINGS
-from matrix import expect, promise
+from matrix import expect, expect_equal, promise
 from migrations import Move
 from processes import PATIENCE, eventually
 from servers import PASSWORD
@@ -26,7 +26,9 @@ class Clinic(Move):
     def admit(self, kind, **options):
         self.layout = self.servers(kind, **options)
         self.settings = self.layout.settings() | ({"redis.password": PASSWORD} if "password" in options else {})
-        return self.layout.home
+        home = self.layout.home
+        home.master.direct.must("SET", home.prefix + "kept", "data")
+        return home
 
     def run(self, *words):
         return subprocess.run([self.cell.scene.program, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
@@ -57,11 +59,14 @@ class Clinic(Move):
         expect(eventually(lambda: not self.find(name, server, about)), f"{name} stays: {self.last}")
 
     def cure(self, finding, *daemons, about=""):
-        """Runs the commands that the cure quotes."""
+        """Runs the commands that the cure quotes. The finding must go, and the data stay."""
+        home = self.layout.home
+        data = home.master.direct.must("GET", home.prefix + "kept")
         for daemon in daemons:
             for command in quotes(finding):
                 daemon.direct.must(*command.replace("PASSWORD", PASSWORD).split())
         self.sees_no(finding["id"], next((daemon for daemon in daemons if daemon.address == finding["server"]), None), about)
+        expect_equal((data, home.master.direct.must("GET", home.prefix + "kept")), ("data", "data"), f"the data around the cure of {finding['id']}")
 
     def configure(self, finding, about=""):
         """Takes the setting that the cure quotes."""

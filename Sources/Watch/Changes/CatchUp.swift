@@ -47,7 +47,7 @@ final class CatchUp {
         let endpoint = change.master
         (outgoing, context, self.done, beganAt) = (change.outgoing, watch.context, done, watch.context.loop.nowMilliseconds)
         pauseMilliseconds = watch.handoverMilliseconds ?? 0
-        let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
+        let candidates = watch.replicas.filter { $0.mayBePromoted && $0.isAnswering && watch.follows($0) }.map(\.endpoint)
         // Sentinels do not list a replica with `replica-announced no`, but they promote it.
         let followers = context.observers[endpoint]?.record.role?.replicaOffsets ?? [:]
         replicas = candidates + Set(followers.keys).subtracting(watch.replicas.map(\.endpoint)).filter { $0.port != 0 }

@@ -126,7 +126,7 @@ final class MasterChange {
 
     private func awaitPromotion() {
         guard let watch, !isOver, !exchange(&isUnderWay, with: true) else { return }
-        let online = watch.replicas.filter { $0.mayBePromoted && $0.isOnline }.map(\.endpoint)
+        let online = watch.replicas.filter { $0.mayBePromoted && $0.isAnswering && watch.follows($0) }.map(\.endpoint)
         candidates = (successors ?? online).map { replica in
             // A former master still calls itself one, so only its adoption counts.
             var wasReplica = false

@@ -8,6 +8,7 @@ extension LocalShards {
         var watch = try ShardWatch(keys: keys(prefix: "demo:"), respPort: proxy.respPort)
         try watch.write(milliseconds: 500)
         let (victim, heir) = (nodes[1], nodes[1 + Self.masterCount])
+        if isLed { Demo.say("\nMastergate leads the failover, with the votes of the other masters.") }
         Demo.say("\n+0 ms\tkill -9 \(victim.name) (127.0.0.1:\(victim.port)), a master")
         watch.begin()
         victim.process?.signal(SIGKILL)
