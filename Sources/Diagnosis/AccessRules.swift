@@ -48,7 +48,8 @@ struct AccessRules {
         let cure = "run `SENTINEL SET \(pool.settings.masterName) rename-command \(name) NEWNAME` at each sentinel"
         guard server.vitals?.isReplica == true, server.vitals?.hasAbortedTransactions == true else {
             return list.add(
-                .notChecked, .unchecked, "a failover needs \(name), which is renamed; whether the sentinels know the new name is not checked", cure: cure)
+                .notChecked, .unchecked, "a failover needs \(name), which is renamed; whether the sentinels know the new name is not checked",
+                cure: cure)
         }
         list.add(
             .promotionRefused, .warning, at: server.address,
@@ -72,7 +73,8 @@ struct AccessRules {
         let reworded = wanted.filter { !lacking.contains($0) && users[$0]?.commands != $1.commands }.keys.sorted()
         guard !reworded.isEmpty else { return }
         list.add(
-            .notChecked, .unchecked, at: server, "these users have other rules for commands at \(server) than at the master: \(Self.listed(reworded))",
+            .notChecked, .unchecked, at: server,
+            "these users have other rules for commands at \(server) than at the master: \(Self.listed(reworded))",
             cure: "compare `ACL LIST` at both servers")
     }
 

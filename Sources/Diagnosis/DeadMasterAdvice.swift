@@ -26,7 +26,8 @@ struct DeadMasterAdvice {
         }
         if let obstacle = Self.obstacles.first(where: list.has) {
             let action = obstacle == .noQuorum ? promotion(of: name) : ""
-            return "no failover will come because of [\(obstacle.rawValue)]: cure that, or restore the network to \(name)\(action); \(Caution.unlessAlone)"
+            return
+                "no failover will come because of [\(obstacle.rawValue)]: cure that, or restore the network to \(name)\(action); \(Caution.unlessAlone)"
         }
         let isUnderWay = reports.contains { $0.flags.contains("failover_in_progress") }
         let dueAfter = (pool.topology.downAfterMilliseconds ?? 0) &+ Self.graceMilliseconds
@@ -65,7 +66,8 @@ struct DeadMasterAdvice {
         let isOverdue = silent.compactMap(group).contains { $0.master.hasEverAnswered && $0.master.silentMilliseconds > dueAfter }
         let isForbidden = silent.compactMap(group).contains { !$0.replicas.contains(where: pool.mayTakeOver) }
         guard isOverdue || isForbidden else { return "wait for the failover; \(Caution.unlessAlone)" }
-        let cause = isForbidden ? "cluster-replica-no-failover forbids it" : "the other masters may still reach it, or its replicas are too far behind"
+        let cause =
+            isForbidden ? "cluster-replica-no-failover forbids it" : "the other masters may still reach it, or its replicas are too far behind"
         return "no replica has taken over: \(cause); if the master is dead, run `CLUSTER FAILOVER FORCE` at \(places); \(Caution.deadMaster)"
     }
 

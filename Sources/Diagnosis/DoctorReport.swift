@@ -39,13 +39,17 @@ package struct DoctorReport {
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
-        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + machines(pool) + lead(pool) + ["  \(timeout)"]
+        return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + machines(pool) + lead(pool) + [
+            "  \(timeout)"
+        ]
     }
 
     private func machines(_ pool: PoolEvidence) -> [String] {
         let layout = MachineLayout(pool)
         guard pool.failsOver, pool.outage == nil, layout.members.count > 1, layout.doubt == nil else { return [] }
-        return ["  Checked: the loss of each server, and of each of \(layout.members.count) machines. Not checked: whether those share a host or a zone."]
+        return [
+            "  Checked: the loss of each server, and of each of \(layout.members.count) machines. Not checked: whether those share a host or a zone."
+        ]
     }
 
     private func lead(_ pool: PoolEvidence) -> [String] {

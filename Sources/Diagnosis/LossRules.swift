@@ -136,7 +136,10 @@ struct LossRules {
         case .unconfirmed(let master): return ("no replica is left to confirm the writes of \(master) or its successor", addReplica)
         case .noMajority: return ("writes fail, because no majority of the sentinels is left", "give three sentinels a machine each")
         case .noElection(let votes, let known, let needed):
-            return ("no failover comes: \(votes) of the \(known) \(voters) \(votes == 1 ? "is" : "are") left, and \(needed) must vote", electionCure(votes, known))
+            return (
+                "no failover comes: \(votes) of the \(known) \(voters) \(votes == 1 ? "is" : "are") left, and \(needed) must vote",
+                electionCure(votes, known)
+            )
         }
     }
 

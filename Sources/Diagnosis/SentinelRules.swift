@@ -33,7 +33,8 @@ struct SentinelRules {
         for sentinel in pool.topology.sentinels where sentinel.isAnswering && sentinel.isContradicting {
             // A load balancer at that address may pass the operator's connection to a healthy sentinel.
             let isMinority = pool.topology.sentinels.contains(where: pool.topology.isAgreed)
-            let claim = isMinority ? "another master than the majority" : "\(sentinel.claim?.endpoint.description ?? "none"), not the master \(master)"
+            let claim =
+                isMinority ? "another master than the majority" : "\(sentinel.claim?.endpoint.description ?? "none"), not the master \(master)"
             list.add(
                 .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names \(claim)",
                 cure: "restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
@@ -82,7 +83,9 @@ struct SentinelRules {
         let rules = sentinel.missingRules
         guard !rules.isEmpty else { return }
         let missesEvents = rules.contains("+subscribe")
-        let purposes = [missesEvents ? "SUBSCRIBE, so failovers are noticed late" : nil, rules.contains("+sentinel|failover") ? "SENTINEL FAILOVER" : nil]
+        let purposes = [
+            missesEvents ? "SUBSCRIBE, so failovers are noticed late" : nil, rules.contains("+sentinel|failover") ? "SENTINEL FAILOVER" : nil,
+        ]
         let user = pool.settings.sentinel.credentials?.user ?? "default"
         list.add(
             .rightsMissing, missesEvents || pool.settings.redis.writes.replacesEmptyMaster ? .warning : .notice, at: sentinel.address,

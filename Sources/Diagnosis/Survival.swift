@@ -36,7 +36,9 @@ struct Survival {
         let masters = pool.groups.map(\.master.address) + (silentMaster.map { [$0] } ?? [])
         if !lost.isDisjoint(with: masters) {
             if let failure = pool.cluster == nil ? election(losing: lost) : clusterElection(losing: lost) { failures.insert(failure, at: 0) }
-        } else if needsMajority(losing: lost), pool.sentinels.count(where: { $0.report != nil && !lost.contains($0.address) }) < pool.topology.majority {
+        } else if needsMajority(losing: lost),
+            pool.sentinels.count(where: { $0.report != nil && !lost.contains($0.address) }) < pool.topology.majority
+        {
             failures.append(.noMajority)
         }
         return failures

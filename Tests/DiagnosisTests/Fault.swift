@@ -231,7 +231,8 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.place([["master", "s1", "s2"], ["replica1", "replica2", "s3"]])
         },
         Fault(.machineLoss, .warning, "`SENTINEL SET mymaster quorum 2`") { $0.changeReports { $0.quorum = 3 } },
-        Fault(.machineLoss, .warning, "1 of the 3 sentinels is left") { $0.changeReports { $0.lostPeers = [.init("s3")] }
+        Fault(.machineLoss, .warning, "1 of the 3 sentinels is left") {
+            $0.changeReports { $0.lostPeers = [.init("s3")] }
             $0.reports[2] = nil
         },
         Fault(.machineLoss, .warning, "no replica is left to take over from master:6379") {
@@ -302,7 +303,9 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users = [:] },
         Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "#2", "~*", "+@all"]) },
         Fault(.usersDiffer, .warning, "or keys: shop") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "#1", "~a:*", "+@all"]) },
-        Fault(.notChecked, .unchecked, "other rules for commands") { $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "nopass", "~*", "+get"]) },
+        Fault(.notChecked, .unchecked, "other rules for commands") {
+            $0.replicas[0].access?.users?["shop"] = .init(rules: ["on", "nopass", "~*", "+get"])
+        },
         Fault(.noReplica, .warning, "has no replica left") { $0.replicas = [] },
         Fault(.noReplica, .warning, "replica-priority 100") { $0.changeReplicas { $0.vitals?.hasPriority = false } },
         Fault(.noReplica, .warning, "cluster-replica-no-failover no", in: .cluster) { $0.changeReplicas { $0.isEligible = false } },

@@ -21,7 +21,9 @@ struct MemberTable {
         let rows = order.flatMap { machine in
             (machines[machine] ?? []).enumerated().map { index, member in
                 let name = index > 0 ? "" : "<strong>\(HTMLText.escaped(machine ?? "unknown"))</strong>"
-                return [name, member.role, "<code class=\"whole\">\(HTMLText.escaped(member.address))</code>", member.state, member.lag, member.subject]
+                return [
+                    name, member.role, "<code class=\"whole\">\(HTMLText.escaped(member.address))</code>", member.state, member.lag, member.subject,
+                ]
             }
         }
         let subject = pool.cluster != nil ? "slots or master" : pool.sentinels.isEmpty ? nil : "names"
@@ -33,7 +35,9 @@ struct MemberTable {
         var remarks: [String] = []
         if let cluster = pool.cluster {
             remarks.append(quorum(cluster.shards.count / 2 + 1, of: cluster.shards.map(\.isAnswering), "master"))
-            if !cluster.unownedSlots.isEmpty { remarks.append(Markup.mark(.bad, "no master for the slots \(ClusterState.text(cluster.unownedSlots))")) }
+            if !cluster.unownedSlots.isEmpty {
+                remarks.append(Markup.mark(.bad, "no master for the slots \(ClusterState.text(cluster.unownedSlots))"))
+            }
         } else if !pool.sentinels.isEmpty {
             if let needed = pool.votesNeeded { remarks.append(quorum(needed, of: pool.sentinels.map(\.isAnswering), "sentinel")) }
             if pool.replicas.isEmpty { remarks.append(Markup.mark(.warn, "no replica")) }
@@ -43,7 +47,8 @@ struct MemberTable {
 
     private func quorum(_ needed: Int, of areAnswering: [Bool], _ voter: String) -> String {
         let count = areAnswering.count { $0 }
-        let text = "Quorum: a failover needs \(needed) of \(CountText.text(areAnswering.count, voter)), and \(count) \(count == 1 ? "answers" : "answer")."
+        let text =
+            "Quorum: a failover needs \(needed) of \(CountText.text(areAnswering.count, voter)), and \(count) \(count == 1 ? "answers" : "answer")."
         return Markup.mark(count >= needed ? .good : .bad, text)
     }
 

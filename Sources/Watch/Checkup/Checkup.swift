@@ -29,7 +29,7 @@ package final class Checkup {
 
     init(_ pool: WatchedPool) { self.pool = pool }
 
-    package var isWaiting: Bool { 
+    package var isWaiting: Bool {
         awaitedSentinelCount > 0 || servers.values.contains(where: \.isWaiting) || sentinels.values.contains(where: \.isWaiting)
     }
 

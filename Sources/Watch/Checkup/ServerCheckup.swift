@@ -91,7 +91,9 @@ final class ServerCheckup {
             }
         }
         // The observer's connection may be older than the certificate.
-        if trials.isEmpty, context.tls.redis != nil { trials = [LoginTrial(context, endpoint, context.redisLogin.shown, commands: [["PING"]]) { _ in }] }
+        if trials.isEmpty, context.tls.redis != nil {
+            trials = [LoginTrial(context, endpoint, context.redisLogin.shown, commands: [["PING"]]) { _ in }]
+        }
     }
 
     /// Finds missing rights without ACL DRYRUN, which the usual `-@dangerous` forbids.
