@@ -54,8 +54,11 @@ struct OutageRules {
         if list.has(.loading) { return ServiceRules.loadingCure }
         if let trouble = servers.compactMap(\.trouble).first { return trouble }
         let silent = servers.filter { !$0.state.isServing }
-        guard servers.isEmpty || !silent.isEmpty else { return cureOfAnsweringServers }
-        if pool.settings.source == .sentinels, let master = silent.first { return DeadMasterAdvice(pool: pool, list: list).cure(ofSilent: master) }
+        guard !silent.isEmpty || servers.isEmpty && !pool.topology.masterState.isServing else { return cureOfAnsweringServers }
+        // A master may die before its first checkup.
+        if pool.settings.source == .sentinels, let master = silent.first ?? pool.topology.master.map({ ServerEvidence(address: "\($0.endpoint)") }) {
+            return DeadMasterAdvice(pool: pool, list: list).cure(ofSilent: master)
+        }
         let names = silent.isEmpty ? "the master" : silent.map(\.address).joined(separator: ", ")
         let reach = pool.topology.master == nil ? "correct the address or the TLS settings of \(names)" : "restore the network to \(names)"
         return "\(reach); \(Caution.unlessAlone)"

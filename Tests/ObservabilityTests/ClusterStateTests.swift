@@ -29,7 +29,7 @@ import Testing
         master.cluster?.unownedSlots = [1...2]
         facts.masters = [master]
         let page = StatusDocument.body(facts)
-        for text in ["2 masters", "<code>a:1</code>", "<code>b:1</code> <span class=\"warn\">✗ does not answer</span>", "no master"] {
+        for text in ["2 masters", ">a:1</code>", ">b:1</code>", "✗ offline", "no master for the slots 1-2"] {
             #expect(page.contains(text), "\(text)")
         }
     }

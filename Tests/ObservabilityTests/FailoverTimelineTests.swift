@@ -50,13 +50,13 @@ import Testing
         #expect(timeline.records == [record])
     }
 
-    @Test("without another master, the record ends after a long quiet time")
+    @Test("without another master, the record ends after a quiet time")
     func quiet() {
         var timeline = FailoverTimeline()
         _ = timeline.sign("+sdown", from: "s", master: "m1", now: 0, wallMilliseconds: 0)
-        _ = timeline.sign("+odown", from: "s", master: "m1", now: 10_000, wallMilliseconds: 0)
-        #expect(!timeline.isOver(now: 39_999))
-        #expect(timeline.isOver(now: 40_000))
+        _ = timeline.sign("+odown", from: "s", master: "m1", now: 4000, wallMilliseconds: 0)
+        #expect(!timeline.isOver(now: 8999))
+        #expect(timeline.isOver(now: 9000))
         #expect(timeline.ended(with: PoolCounters())?.newMaster == nil)
         let isFirst6 = timeline.sign("+sdown", from: "s", master: "m1", now: 50_000, wallMilliseconds: 0)
         #expect(isFirst6)

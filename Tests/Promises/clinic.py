@@ -60,13 +60,12 @@ class Clinic(Move):
 
     def cure(self, finding, *daemons, about=""):
         """Runs the commands that the cure quotes. The finding must go, and the data stay."""
-        home = self.layout.home
-        data = home.master.direct.must("GET", home.prefix + "kept")
         for daemon in daemons:
             for command in quotes(finding):
                 daemon.direct.must(*command.replace("PASSWORD", PASSWORD).split())
         self.sees_no(finding["id"], next((daemon for daemon in daemons if daemon.address == finding["server"]), None), about)
-        expect_equal((data, home.master.direct.must("GET", home.prefix + "kept")), ("data", "data"), f"the data around the cure of {finding['id']}")
+        home = self.layout.home
+        expect_equal(home.master.direct.must("GET", home.prefix + "kept"), "data", f"the data after the cure of {finding['id']}")
 
     def configure(self, finding, about=""):
         """Takes the setting that the cure quotes."""

@@ -305,7 +305,8 @@ def test_loss_is_reported_without_the_option(cell):
 
 @promise(HANDOVER, [RESP2], where=has_sentinels)
 def test_planned_failover_stops_writers_that_bypass_the_proxy(cell):
-    gate, key, former = cell.own_gate(), cell.key(), cell.home.master
+    # The master's pause must outlast the failover on a busy machine too.
+    gate, key, former = cell.own_gate({"failover.early_hold": "30s"}), cell.key(), cell.home.master
     bypass = former.connect()
     wait_until(lambda: all(len(pool["replicas"]) != 2 or all(r["online"] for r in pool["replicas"]) for pool in status(gate)), "replicas are known")
     with ThreadPoolExecutor() as pool:

@@ -59,7 +59,7 @@ def test_logins_and_rights(cell):
         home.master.direct.must("ACL", "SETUSER", WATCHER[0], "-wait", "-config")
         clinic.sees("not-checked", "unchecked")
         clinic.cure(clinic.sees("rights-missing", "warning", home.master), home.master)
-        clinic.sees_no("not-checked")
+        clinic.sees_no("not-checked", about="refuses")
 
 
 @alone()

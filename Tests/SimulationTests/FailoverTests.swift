@@ -127,6 +127,20 @@ import Testing
         }
     }
 
+    @Test("a request that follows an answer gets its own reply, also while further questions are due") func repliesInOrder() throws {
+        try play { scene in
+            let (proxy, timeline) = (scene.proxy, scene.world.timeline)
+            var outcome = ""
+            proxy.operate { _ in
+                let sentinel = proxy.pool.sentinels?.monitors(of: ModelSentinel.masterName).first
+                sentinel?.checkFitness { _ in sentinel?.send([["PING"]]) { outcome = "\($0 ?? [])" } }
+                sentinel?.ask()
+            }
+            timeline.run(for: 100)
+            #expect(outcome.contains("PONG"), "\(outcome)")
+        }
+    }
+
     @Test("a master that tells no offset is moved only by force", arguments: [false, true]) func noOffset(isForced: Bool) throws {
         try play { scene in
             scene.world.servers[0].tellsOffset = false

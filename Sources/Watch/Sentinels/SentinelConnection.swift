@@ -280,9 +280,10 @@ extension SentinelConnection: ReconnectingStreamDelegate {
             if stream === query {
                 stream.succeeded()
                 let (answers, output) = try querySession.received(bytes)
+                // The session awaits these replies next, so they must precede whatever an answer causes to be sent.
+                stream.send(output)
                 for answer in answers where stream.isOpen { received(answer) }
                 if !output.isEmpty { askedAt = context.loop.nowMilliseconds }
-                stream.send(output)
             } else {
                 for notice in try subscriptionSession.received(bytes) where stream.isOpen { received(notice) }
             }
