@@ -26,9 +26,13 @@ class Clinic(Move):
     def admit(self, kind, **options):
         self.layout = self.servers(kind, **options)
         self.settings = self.layout.settings() | ({"redis.password": PASSWORD} if "password" in options else {})
-        home = self.layout.home
-        home.master.direct.must("SET", home.prefix + "kept", "data")
-        return home
+        self.entrust(self.layout.home.master, self.layout.home.prefix)
+        return self.layout.home
+
+    def entrust(self, master, prefix=""):
+        """Stores data, which no cure may lose."""
+        self.keeper, self.kept = master, prefix + "kept"
+        master.direct.must("SET", self.kept, "data")
 
     def run(self, *words):
         return subprocess.run([self.cell.scene.program, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
@@ -64,8 +68,7 @@ class Clinic(Move):
             for command in quotes(finding):
                 daemon.direct.must(*command.replace("PASSWORD", PASSWORD).split())
         self.sees_no(finding["id"], next((daemon for daemon in daemons if daemon.address == finding["server"]), None), about)
-        home = self.layout.home
-        expect_equal(home.master.direct.must("GET", home.prefix + "kept"), "data", f"the data after the cure of {finding['id']}")
+        expect_equal(self.keeper.direct.must("GET", self.kept), "data", f"the data after the cure of {finding['id']}")
 
     def configure(self, finding, about=""):
         """Takes the setting that the cure quotes."""

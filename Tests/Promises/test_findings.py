@@ -133,6 +133,7 @@ def test_frozen_and_dead_sentinel(cell):
         clinic.sees_no("sentinel-tilt")
         clinic.sees_no("sentinel-down")
         victim.kill()
+        clinic.entrust(group.master)
         clinic.cure(clinic.sees("dead-sentinels", "warning"), *others)
 
 
