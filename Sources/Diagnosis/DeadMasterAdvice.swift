@@ -32,7 +32,7 @@ struct DeadMasterAdvice {
         let isUnderWay = reports.contains { $0.flags.contains("failover_in_progress") }
         let dueAfter = (pool.topology.downAfterMilliseconds ?? 0) &+ Self.graceMilliseconds
         guard reachedAgo ?? 0 > dueAfter, !isUnderWay || list.has(.promotionRefused) else {
-            return "if \(name) is dead, wait for the failover; \(TroubleCause.announcedAddressCure); \(Caution.deadMaster)"
+            return "if \(name) is dead, wait for the failover; \(Caution.deadMaster)"
         }
         let cause =
             Self.hindrances.first(where: list.has).map { "see [\($0.rawValue)]" }

@@ -17,6 +17,8 @@ package struct StatusFacts: Sendable {
         package var outlook: String?
         package var sentinels: [Sentinel] = []
         package var replicas: [Replica] = []
+        /// What its servers say of themselves.
+        package var nodes: [NodeFacts] = []
         /// The name of each member's machine, by the member's address, where that can be told.
         package var machines: [String: String] = [:]
         /// How many sentinels must vote for a failover; nil if none has told.

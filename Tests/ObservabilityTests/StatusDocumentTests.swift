@@ -50,9 +50,11 @@ import Testing
         var facts = facts()
         facts.masters[0].machines = ["10.0.0.1:6379": "first", "s2:26379": "first", "10.0.0.2:6379": "second", "s1:26379": "second"]
         facts.masters[0].votesNeeded = 3
+        facts.masters[0].nodes = [NodeFacts(pool: "", address: "10.0.0.1:6379", master: nil)]
+        facts.masters[0].nodes[0].commandsPerSecond = 7
         let page = StatusDocument.body(facts)
         let table = try #require(page.components(separatedBy: "<h2>Members</h2>").last?.components(separatedBy: "</table>").first)
-        let parts = [">first<", ">10.0.0.1:6379<", ">s2:26379<", ">second<", "42 B", ">s1:26379<", ">unknown<", ">s3:26379<"]
+        let parts = [">first<", ">10.0.0.1:6379<", "7 commands/s", ">s2:26379<", ">second<", "42 B", ">s1:26379<", ">unknown<", ">s3:26379<"]
         let places = try parts.map { try #require(table.range(of: $0), "\($0)").lowerBound }
         #expect(places == places.sorted())
         #expect(page.contains("✗ Quorum: a failover needs 3 of 3 sentinels, and 2 answer."))

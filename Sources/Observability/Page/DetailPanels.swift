@@ -2,12 +2,7 @@
 struct DetailPanels {
     let facts: StatusFacts
 
-    var html: String { "<section>\([servers, troubles, clients, commands, warnings].joined())</section>" }
-
-    private var servers: String {
-        let content = tables("nodes")
-        return content.isEmpty ? "" : "<div class=\"card\">\(content)</div>"
-    }
+    var html: String { "<section>\([troubles, clients, commands, warnings].joined())</section>" }
 
     private var troubles: String {
         let report = facts.report

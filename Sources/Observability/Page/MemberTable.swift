@@ -13,7 +13,7 @@ struct MemberTable {
 
     var html: String {
         let members = pool.cluster.map(nodes) ?? master + pool.replicas.map { replica($0) } + pool.sentinels.map(sentinel)
-        guard members.count > 1 || pool.cluster != nil, !members.isEmpty else { return "" }
+        guard !members.isEmpty, pool.rules == nil else { return "" }
         let machines = Dictionary(grouping: members) { pool.machines[$0.address] }
         // The master's machine comes first, and the members of no known machine last.
         var order: [String?] = []
@@ -21,14 +21,26 @@ struct MemberTable {
         let rows = order.flatMap { machine in
             (machines[machine] ?? []).enumerated().map { index, member in
                 let name = index > 0 ? "" : "<strong>\(HTMLText.escaped(machine ?? "unknown"))</strong>"
-                return [
-                    name, member.role, "<code class=\"whole\">\(HTMLText.escaped(member.address))</code>", member.state, member.lag, member.subject,
-                ]
+                return [name, member.role, Self.whole(member.address), member.state, member.lag, load(of: member.address), member.subject]
             }
         }
         let subject = pool.cluster != nil ? "slots or master" : pool.sentinels.isEmpty ? nil : "names"
-        let table = Markup.titled("Members", ["machine", "role", "address", "state", "lag"] + (subject.map { [$0] } ?? []), rows)
+        let table = Markup.titled("Members", ["machine", "role", "address", "state", "lag", "load"] + (subject.map { [$0] } ?? []), rows)
         return "<div class=\"card members\">\(table)\(remarks.map { "<p>\($0)</p>" }.joined())</div>"
+    }
+
+    private static func whole(_ address: String) -> String { "<code class=\"whole\">\(HTMLText.escaped(address))</code>" }
+
+    private func node(at address: String) -> NodeFacts? { pool.nodes.first { $0.address == address } }
+
+    private func load(of address: String) -> String {
+        guard let node = node(at: address) else { return "" }
+        let limit = node.memoryBytesMax.flatMap { $0 > 0 ? " of \(DurationText.bytes($0))" : nil } ?? ""
+        let parts = [
+            node.commandsPerSecond.map { "\(CountText.text($0, "command"))/s" }, node.clients.map { CountText.text($0, "connection") },
+            node.memoryBytes.map { DurationText.bytes($0) + limit },
+        ].compactMap(\.self)
+        return parts.isEmpty ? "" : Markup.note(parts.joined(separator: ", "))
     }
 
     private var remarks: [String] {
@@ -54,7 +66,8 @@ struct MemberTable {
 
     private var master: [Member] {
         guard let address = pool.address else { return [] }
-        let state = pool.problem.map { Markup.mark(pool.isPaused ? .warn : .bad, $0) } ?? Markup.mark(.good, "answers")
+        let state =
+            (pool.problem ?? node(at: address)?.problem).map { Markup.mark(pool.isPaused ? .warn : .bad, $0) } ?? Markup.mark(.good, "answers")
         return [Member(role: "master", address: address, state: state)]
     }
 
@@ -69,17 +82,20 @@ struct MemberTable {
     }
 
     private func replica(_ replica: Replica, subject: String = "") -> Member {
-        let state = Markup.mark(replica.isOnline ? .good : .warn, replica.awaitsMaster ? "not connected to a master" : replica.state)
+        // The replica's own word is newer than that of the sentinels.
+        let node = node(at: replica.address)
+        let problem = node?.problem ?? (replica.isOnline ? nil : replica.awaitsMaster ? "not connected to a master" : replica.state)
+        let state = problem.map { Markup.mark(.warn, $0) } ?? Markup.mark(.good, replica.state)
         let confirms = pool.writes.contains { $0.replicasInStep.contains(replica.address) } ? ["confirms writes"] : []
         let duties = confirms + pool.replicaReads.filter { $0.address == replica.address }.map { CountText.text($0.count, "read") }
         return Member(
             role: "replica", address: replica.address, state: duties.isEmpty ? state : "\(state) \(Markup.note(duties.joined(separator: ", ")))",
-            lag: replica.lagBytes.map(DurationText.bytes) ?? "", subject: subject)
+            lag: (node?.lagBytes ?? replica.lagBytes).map(DurationText.bytes) ?? "", subject: subject)
     }
 
     private func sentinel(_ sentinel: StatusFacts.Sentinel) -> Member {
         let event = sentinel.lastEvent.map { "<br>\(Markup.note($0))" } ?? ""
-        let claim = sentinel.claim.map { "<code class=\"whole\">\(HTMLText.escaped($0))</code> \(Markup.note("epoch \(sentinel.epoch ?? 0)"))" }
+        let claim = sentinel.claim.map { "\(Self.whole($0)) \(Markup.note("epoch \(sentinel.epoch ?? 0)"))" }
         return Member(role: "sentinel", address: sentinel.address, state: Self.state(of: sentinel) + event, subject: claim ?? "")
     }
 

@@ -56,6 +56,7 @@ extension StatusFacts {
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
             master.replicas = pool.watch.shards.flatMap(\.replicas)
+            master.nodes = nodes.filter { $0.pool == pool.name }
             master.machines = control.health.inspector.machines(of: pool)
             master.votesNeeded = control.health.inspector.votesNeeded(in: pool)
             master.outlook = StatusText.outlook(of: pool, now: now)
