@@ -25,24 +25,33 @@ struct DeadMasterAdvice {
             return "a sentinel reaches \(name), so do not replace it: restore the network from here\(settings)"
         }
         if let obstacle = Self.obstacles.first(where: list.has) {
-            let action = obstacle == .noQuorum ? promotion(of: name) : ""
+            let action = obstacle == .sentinelsDisarmed ? "" : promotion(of: name)
             return
                 "no failover will come because of [\(obstacle.rawValue)]: cure that, or restore the network to \(name)\(action); \(Caution.unlessAlone)"
         }
-        let isUnderWay = reports.contains { $0.flags.contains("failover_in_progress") }
         let dueAfter = (pool.topology.downAfterMilliseconds ?? 0) &+ Self.graceMilliseconds
-        guard reachedAgo ?? 0 > dueAfter, !isUnderWay || list.has(.promotionRefused) else {
+        guard reachedAgo ?? 0 > dueAfter else {
             return "if \(name) is dead, wait for the failover; \(Caution.deadMaster)"
         }
         let cause =
             Self.hindrances.first(where: list.has).map { "see [\($0.rawValue)]" }
-            ?? "their logs say why, and after a failed attempt they pause for twice their failover-timeout"
+            ?? "compare their down-after-milliseconds, and see their logs; after a failed attempt they pause for twice their failover-timeout"
         return "the sentinels have not replaced \(name) in time: \(cause)\(promotion(of: name)); \(Caution.deadMaster)"
     }
 
     private func promotion(of master: String) -> String {
-        guard let best = pool.reports.compactMap(\.bestReplica).first?.endpoint else { return "" }
-        return "; if \(master) is dead, `mastergate failover --force` promotes the best replica, \(best)"
+        pool.forcedPromotion.map { "; if \(master) is dead, \($0.advice)" } ?? ""
+    }
+
+    /// For an instance that has found no majority of the sentinels, and so trusts none of them.
+    var cureWithoutMajority: String {
+        let cure = "make a majority of the sentinels answer" + (list.has(.sentinelDown) ? "; see [sentinel-down]" : "")
+        guard let witness = pool.sentinels.first(where: { $0.report?.flags.contains("s_down") == true }), let master = witness.report?.monitored,
+            let promotion = pool.forcedPromotion, promotion.staleFavourite == nil
+        else { return pool.reports.isEmpty || pool.reports.contains { $0.flags.contains("s_down") } ? "\(cure); \(Caution.deadMaster)" : cure }
+        return
+            "\(cure); the sentinel \(witness.address) has lost the master \(master): if that is dead, `SENTINEL FAILOVER \(pool.settings.masterName)` "
+            + "there promotes the best replica, \(promotion.heirs[0]); \(Caution.deadMaster)"
     }
 
     func cure(ofUnserved cluster: ClusterState) -> String {

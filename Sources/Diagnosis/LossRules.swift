@@ -25,6 +25,7 @@ struct LossRules {
         case .noSuccessor(let master): noteNoSuccessor(of: master)
         case .noElection(let votes, let known, let needed):
             if pool.cluster == nil { noteNoElection(votes: votes, known: known, needed: needed) } else { noteFewMasters(known) }
+        case .lateElection(let milliseconds): list.add(.shortHold, .warning, Self.lateness(milliseconds), cure: timerCure)
         case .tooFewReplicas(let server, let left): noteTooFewReplicas(at: server, left: left)
         case .unconfirmed(let master) where master == lost:
             list.add(
@@ -58,6 +59,11 @@ struct LossRules {
     }
 
     private func noteNoSuccessor(of master: String) {
+        if master == survival.silentMaster, let promotion = pool.forcedPromotion {
+            return list.add(
+                .noReplica, .warning, at: master, "the replicas have been without \(master) for too long for the sentinels to promote one",
+                cure: "if that master is dead, \(promotion.advice)")
+        }
         guard let group = survival.groups.first(where: { $0.master.address == master }) else {
             return list.add(
                 .noReplica, .warning, at: master, "the sentinels reach no replica of \(master) that may be promoted",
@@ -107,7 +113,8 @@ struct LossRules {
         }
         if survival.groups.contains(where: { survival.unlistedReplicaCount(of: $0) > 0 }) {
             list.add(
-                .notChecked, .unchecked, "replicas that the sentinels do not list are not checked", cure: "set replica-announced yes at each replica")
+                .notChecked, .unchecked, "replicas that the sentinels do not list are not checked",
+                cure: "set replica-announced yes at each replica, and give sentinel.user +sentinel|replicas")
         }
         guard layout.members.count > 1 else { return }
         for (machine, members) in layout.members.sorted(by: { $0.key < $1.key }) where members.count > 1 {
@@ -122,7 +129,7 @@ struct LossRules {
 
     private static func areAlike(_ first: Survival.Failure, _ second: Survival.Failure) -> Bool {
         switch (first, second) {
-        case (.noElection, .noElection): true
+        case (.noElection, .noElection), (.lateElection, .lateElection): true
         case (.tooFewReplicas(let one, _), .tooFewReplicas(let other, _)): one == other
         default: first == second
         }
@@ -134,6 +141,7 @@ struct LossRules {
         case .noSuccessor(let master): return ("no replica is left to take over from \(master)", addReplica)
         case .tooFewReplicas(let server, _): return ("\(server) refuses writes: too few replicas are left for its min-replicas-to-write", addReplica)
         case .unconfirmed(let master): return ("no replica is left to confirm the writes of \(master) or its successor", addReplica)
+        case .lateElection(let milliseconds): return (Self.lateness(milliseconds), timerCure)
         case .noMajority: return ("writes fail, because no majority of the sentinels is left", "give three sentinels a machine each")
         case .noElection(let votes, let known, let needed):
             return (
@@ -142,6 +150,12 @@ struct LossRules {
             )
         }
     }
+
+    private static func lateness(_ milliseconds: Int) -> String {
+        "a quorum of the sentinels notices the master's death only after \(FailoverForecast.seconds(milliseconds)) s, which is longer than commands wait"
+    }
+
+    private var timerCure: String { "give all sentinels the same down-after-milliseconds" }
 
     private func electionCure(_ votes: Int, _ known: Int) -> String {
         guard pool.cluster == nil else { return "spread the masters over three machines, with `CLUSTER FAILOVER` at replicas on other machines" }

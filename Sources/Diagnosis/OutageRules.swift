@@ -47,7 +47,7 @@ struct OutageRules {
         guard pool.settings.source == .sentinels, !pool.topology.hasQuorum else { return nil }
         // One sentinel is enough to replace a master by hand.
         if !pool.reports.isEmpty, pool.groups.first?.master.state.isServing == false { return nil }
-        return "make a majority of the sentinels answer" + (list.has(.sentinelDown) ? "; see [sentinel-down]" : "")
+        return DeadMasterAdvice(pool: pool, list: list).cureWithoutMajority
     }
 
     private var cureOfServers: String {

@@ -89,6 +89,11 @@ package struct PoolEvidence {
     /// The reports of the sentinels that answer.
     var reports: [SentinelReport] { sentinels.compactMap(\.report) }
 
+    /// Who should take over from a dead master. A forced failover asks the sentinel with the lowest id.
+    var forcedPromotion: ForcedPromotion? {
+        sentinels.sorted { $0.runID ?? "" < $1.runID ?? "" }.compactMap(\.report).compactMap(ForcedPromotion.init).first
+    }
+
     /// Returns whether `replica` is allowed to take over. A cluster ignores `replica-priority`.
     func mayTakeOver(_ replica: ServerEvidence) -> Bool { cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible }
 

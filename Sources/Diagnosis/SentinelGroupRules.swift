@@ -10,6 +10,7 @@ struct SentinelGroupRules {
 
     func apply() {
         checkAcquaintance()
+        checkIdlers()
         checkSpellings()
         checkLostPeers()
         let reports = pool.reports
@@ -41,6 +42,16 @@ struct SentinelGroupRules {
                 + "\(lonely.count == 1 ? "does" : "do") not know all the others, so they may elect no leader, or several",
             cure: "they meet on the channel __sentinel__:hello of the servers: give their auth-user +publish +subscribe and that channel, "
                 + "and if they announce names, set resolve-hostnames yes at each")
+    }
+
+    private func checkIdlers() {
+        guard let report = pool.reports.first, let master = report.monitored else { return }
+        let idlers = Set(pool.reports.flatMap(\.peers).filter { pool.idleSentinels.contains($0.id) }.map(\.endpoint.description))
+        for idler in idlers.sorted() {
+            list.add(
+                .sentinelsApart, .warning, at: idler, "the sentinel \(idler) does not monitor \(name), but the others count on its vote",
+                cure: "run `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(report.quorum)` there, and set its auth-pass and timers")
+        }
     }
 
     /// Once such a server is promoted, the sentinels tell it to follow itself.

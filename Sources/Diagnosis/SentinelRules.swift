@@ -37,7 +37,8 @@ struct SentinelRules {
                 isMinority ? "another master than the majority" : "\(sentinel.claim?.endpoint.description ?? "none"), not the master \(master)"
             list.add(
                 .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names \(claim)",
-                cure: "restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
+                cure:
+                    "if that lasts, restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
                     + "there, and set its auth-pass and timers again; first see on the same connection that `SENTINEL GET-MASTER-ADDR-BY-NAME \(name)` "
                     + "does not name \(master), since one address may lead to several sentinels")
         }

@@ -8,6 +8,8 @@ struct Survival {
         case noSuccessor(master: String)
         /// The sentinels or the other masters cannot elect anybody.
         case noElection(votes: Int, known: Int, needed: Int)
+        /// The sentinels that are left have a longer `down-after-milliseconds` than the others.
+        case lateElection(milliseconds: Int)
         /// Mastergate refuses writes for lack of a majority of the sentinels.
         case noMajority
         /// The server that is the master then has fewer replicas than its `min-replicas-to-write`.
@@ -85,10 +87,16 @@ struct Survival {
             let absent = report.peers.count { report.lostPeers.contains($0.id) || gone.contains($0.id) || lost.contains("\($0.endpoint)") }
             // A sentinel that does not list its peers has lost the same ones.
             let votes = report.knownCount - absent - min(report.unlistedPeerCount, pool.sentinels.count { lost.contains($0.address) })
-            if votes >= report.votesNeeded { return nil }
+            if votes >= report.votesNeeded { return delay(losing: lost, quorum: SentinelQuorum(report.quorum).armed) }
             if votes > best.votes { best = (votes, report) }
         }
         return .noElection(votes: best.votes, known: best.report.knownCount, needed: best.report.votesNeeded)
+    }
+
+    private func delay(losing lost: Set<String>, quorum: Int) -> Failure? {
+        let timers = pool.sentinels.filter { !lost.contains($0.address) }.compactMap(\.report?.downAfterMilliseconds).sorted()
+        guard let needed = timers.dropFirst(max(0, quorum - 1)).first, let usual = pool.topology.downAfterMilliseconds else { return nil }
+        return needed > max(usual, pool.holdMilliseconds) ? .lateElection(milliseconds: min(needed, 1 << 40)) : nil
     }
 
     private func clusterElection(losing lost: Set<String>) -> Failure? {

@@ -4,7 +4,7 @@ import Glibc
 public struct IOError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Why TLS has failed.
     public enum TLSFault: Sendable {
-        case untrustedCertificate
+        case untrustedCertificate, expiredCertificate
         /// The peer wants a certificate of this side, or does not accept the one that it has got.
         case certificateRequired, certificateRejected
         /// The peer does not speak TLS.

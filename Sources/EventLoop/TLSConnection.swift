@@ -80,7 +80,8 @@ final class TLSConnection {
             }
         }
         ERR_clear_error()
-        return IOError(operation, detail: detail, tlsFault: fault(ERR_GET_REASON(code)))
+        let isExpired = ERR_GET_REASON(code) == SSL_R_CERTIFICATE_VERIFY_FAILED && ssl.map(SSL_get_verify_result) == Int(X509_V_ERR_CERT_HAS_EXPIRED)
+        return IOError(operation, detail: detail, tlsFault: isExpired ? .expiredCertificate : fault(ERR_GET_REASON(code)))
     }
 
     private static func fault(_ reason: Int32) -> IOError.TLSFault? {

@@ -37,9 +37,9 @@ package struct PromotionProspects: Sendable {
         reports.values.filter { $0.report.claim?.endpoint == master }.map(\.report.replicas).max { $0.count < $1.count } ?? []
     }
 
-    /// Returns the replica that a sentinel would promote in place of `master`.
-    package func bestReplica(of master: Endpoint) -> Endpoint? {
-        reports.sorted { $0.key < $1.key }.map(\.value.report).filter { $0.monitored == master }.compactMap(\.bestReplica).first?.endpoint
+    /// Returns who should take over from `master` if that is dead, by the sentinel that would be asked first.
+    package func forcedPromotion(after master: Endpoint) -> ForcedPromotion? {
+        reports.sorted { $0.key < $1.key }.map(\.value.report).filter { $0.monitored == master }.compactMap(ForcedPromotion.init).first
     }
 
     /// Returns the other servers of the group of `master`, its predecessor among them.

@@ -64,11 +64,6 @@ package struct SentinelReport: Sendable, Equatable {
     /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
     package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0) } }
 
-    /// The replica that it would promote now: by priority, then by offset.
-    package var bestReplica: ReplicaState? {
-        promotableReplicas.filter(\.isIdentified).min { ($0.priority, $1.offset ?? 0) < ($1.priority, $0.offset ?? 0) }
-    }
-
     /// Returns whether `replica` has been without its master for too long. The time for which the master is down does not count.
     func isTooOld(_ replica: ReplicaState) -> Bool {
         let downAfter = min(max(0, downAfterMilliseconds ?? .max), 1 << 40)

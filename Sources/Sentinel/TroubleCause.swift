@@ -59,6 +59,9 @@ package enum TroubleCause {
                     ? "correct the address that is announced for Redis, or set redis.address_map" : "see \(addresses) and listen.address")
         case .unreadable where !manner.speaksTLS: "\(who) may require TLS: see \(group).tls"
         case .untrustedCertificate: "the certificate of \(who) is not trusted: see \(group).tls_ca and \(group).tls_server_name"
+        case .expiredCertificate:
+            "the certificate of \(who), or of its authority, has expired: renew it, and "
+                + (peer == .sentinel ? "restart the sentinel" : "load it with CONFIG SET tls-cert-file; a restart can lose data")
         case .certificateRequired: "\(who) wants a client certificate: set \(certificate)"
         case .certificateRejected:
             "\(who) ends the handshake, most likely for a client certificate that is missing or that it does not accept: see \(certificate)"

@@ -165,7 +165,9 @@ final class ClusterWatch: PoolWatch {
     }
 
     func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
-        done(.failed("a cluster has many masters: send CLUSTER FAILOVER to the replica that shall take over"))
+        done(
+            .failed(
+                "a cluster has many masters: send CLUSTER FAILOVER to the replica that shall take over; for a dead master, see `mastergate status`"))
     }
 
     // MARK: Nodes

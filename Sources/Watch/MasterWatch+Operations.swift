@@ -25,11 +25,21 @@ extension MasterWatch {
             done(outcome)
         }
         self.planned = planned
+        if isSilent, isForced { return replaceSilent(master.endpoint, planned, change) }
         let catchUp: SentinelLeader.WriteStop = { [weak self, weak planned, weak change] next in
             guard let self, let planned, let change else { return }
             awaitReplicas(for: planned, change, isForced: isForced, next)
         }
-        change.request(for: .planned, prepare: isSilent && isForced ? { $0(nil) } : catchUp) { [weak planned] in planned?.answered(refusal: $0) }
+        change.request(for: .planned, prepare: catchUp) { [weak planned] in planned?.answered(refusal: $0) }
+    }
+
+    private func replaceSilent(_ master: Endpoint, _ planned: PlannedFailover, _ change: MasterChange) {
+        change.heirs = prospects.forcedPromotion(after: master)?.heirs
+        change.request(for: .planned) { [weak self, weak planned, weak change] refusal in
+            planned?.answered(refusal: refusal) { [weak self, weak planned, weak change] in
+                if let planned, let change { self?.replaceSilent(master, planned, change) }
+            }
+        }
     }
 
     private func refusal(toMove master: Endpoint) -> String? {
@@ -45,10 +55,10 @@ extension MasterWatch {
 
     /// While its replicas still follow it, a silent master is moved as any other.
     private func refusal(toReplaceSilent master: Endpoint, isForced: Bool) -> String? {
-        guard !isForced, refusal(toMove: master) != nil else { return nil }
-        let best = prospects.bestReplica(of: master).map { "the best replica, \($0)" } ?? "a replica, if the sentinels reach one"
-        return "\(master) does not answer, so nothing shows that a replica has its last writes; "
-            + "if it is dead, `mastergate failover --force` promotes \(best); do not start the old master before"
+        let promotion = prospects.forcedPromotion(after: master)
+        guard isForced ? promotion?.staleFavourite != nil : refusal(toMove: master) != nil else { return nil }
+        let advice = promotion?.advice ?? "`mastergate failover --force` promotes a replica, if the sentinels reach one"
+        return "\(master) does not answer; if it is dead, \(advice); do not start the old master before"
     }
 
     private func awaitReplicas(for planned: PlannedFailover, _ change: MasterChange, isForced: Bool, _ next: @escaping (UInt64?) -> Void) {

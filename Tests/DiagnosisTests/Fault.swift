@@ -190,6 +190,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
         },
         Fault(.sentinelsApart, .warning, "s1:26379, s3:26379 have the same id") { $0.runIDs[2] = "s1" },
         Fault(.sentinelsApart, .warning, "but s2:26379 does not know all the others") { $0.reports[1]?.peers = [] },
+        Fault(.sentinelsApart, .warning, "s3:26379 does not monitor mymaster") {
+            $0.reports.removeLast()
+            $0.pool.idleSentinels = [.init("s3")]
+        },
         Fault(.listedTwice, .warning, "take 10.0.0.2:6379 and replica1:6379 for different servers") {
             $0.reports[0]?.runIDs = [.init(host: "replica1", port: 6379): "a", .init(host: "10.0.0.2", port: 6379): "a"]
         },
@@ -247,6 +251,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.place([["master", "s1"], ["replica1"], ["replica2", "s2", "s3"]])
         },
         Fault(.machineLoss, .warning, "1 of the 3 masters is left", in: .cluster) { $0.pool.machines["second:6379"] = "m1" },
+        Fault(.machineLoss, .warning, "only after 600 s") {
+            $0.changeReports { $0.downAfterMilliseconds = 5000 }
+            $0.reports[1]?.downAfterMilliseconds = 600_000
+        },
         Fault(.oneMachine, .notice, "three machines") { $0.place([["master", "replica1", "replica2", "s1", "s2", "s3"]]) },
         Fault(.notChecked, .unchecked, "an address of its own") { $0.place([["master"], ["replica1"], ["replica2"], ["s1"], ["s2"], ["s3"]]) },
         Fault(.notChecked, .unchecked, "in containers") { $0.master.vitals?.isContained = true },
@@ -259,6 +267,18 @@ struct Fault: Sendable, CustomTestStringConvertible {
     ]
 
     private static let ofDeadMasters: [Fault] = [
+        Fault(.noMaster, .critical, "`CONFIG SET replica-priority 0` at replica1:6379") {
+            $0.killMaster()
+            $0.changeReports { $0.replicas[0].priority = 10 }
+            $0.changeReports { $0.quorum = 4 }
+        },
+        Fault(.noReplica, .warning, "promotes the best replica, replica2:6379") {
+            $0.killMaster()
+            $0.changeReports { report in
+                report.downAfterMilliseconds = 5000
+                for index in report.replicas.indices { report.replicas[index].linkDownMilliseconds = 60_000 }
+            }
+        },
         Fault(.noMaster, .critical, "`mastergate failover --force` promotes the best replica, replica2:6379") {
             $0.killMaster()
             $0.pool.topology.hasQuorum = false

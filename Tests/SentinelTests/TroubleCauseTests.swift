@@ -31,6 +31,7 @@ import Testing
         "a failed connection is explained by its kind, whatever its words",
         arguments: [
             (ServerFailure.Kind.untrustedCertificate, encrypted, "is not trusted: see GROUP.tls_ca"),
+            (.expiredCertificate, encrypted, "has expired: renew it"),
             (.plainText, encrypted, "does not speak TLS at this port: see GROUP.tls"), (.timedOut, encrypted, "see GROUP.tls"),
             (.refused, plain, "nobody listens there: see ADDRESSES"), (.unresolved, plain, "the name is not known here: see ADDRESSES"),
         ])

@@ -69,4 +69,24 @@ import Testing
             #expect(isWritable(proxy, in: world) && world.servers[1].data.lists["probe"]?.count == 2)
         }
     }
+
+    @Test("a forced failover also promotes a replica that the sentinels find too old") func oldReplicas() throws {
+        try World.run(layout: .init(servers: [0, 1, 2], sentinels: [0, 1, 2], quorum: 2)) { world in
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 2000)
+            #expect(isWritable(proxy, in: world))
+            world.timeline.run(for: 100)
+            for sentinel in world.sentinels { sentinel.crash() }
+            world.servers[0].crash()
+            world.timeline.run(for: 20_000)
+            for sentinel in world.sentinels { sentinel.restart() }
+            world.timeline.run(for: 8000)
+            #expect(world.servers.dropFirst().allSatisfy { !$0.isMaster })
+            var outcome = ""
+            proxy.operate { $0.planFailover(proxy.pool, isForced: true) { outcome = "\($0)" } }
+            world.timeline.run(for: 5000)
+            #expect(outcome.hasPrefix("switched"), "\(outcome)")
+            #expect(isWritable(proxy, in: world) && world.rightMaster?.data.lists["probe"]?.count == 2)
+        }
+    }
 }

@@ -21,6 +21,8 @@ final class MasterChange {
     /// Nil when the change is over.
     private(set) var outgoing: OutgoingMaster?
     private var cause = FailoverCause.planned
+    /// The replicas among which a planned failover must choose; nil for any.
+    var heirs: [Endpoint]?
     private var candidates: [ServerInterest] = []
     private var detached: ServerInterest?
     private var isUnderWay = false
@@ -38,7 +40,7 @@ final class MasterChange {
     /// The servers at whose promotion by others the master is demoted, the best first; nil for any.
     private var successors: [Endpoint]? {
         switch cause {
-        case .planned: nil
+        case .planned: heirs
         case .rescue(let holders): holders
         case .processEnded, .shutdown: []
         }

@@ -15,6 +15,10 @@ package final class PlannedFailover {
         case failed(String)
     }
 
+    /// A sentinel promotes no replica of a dead master whose INFO is older than 5 s, and may ask for that only every 10 s.
+    private static let retryingMilliseconds = 12_000
+    private static let retryMilliseconds = 500
+
     private let old: MasterClaim
     private let loop: EventLoop
     private let startedAt: Int
@@ -22,6 +26,7 @@ package final class PlannedFailover {
     private var deadline: LoopTimer?
     /// The wait for the replicas, which ends with the failover at the latest.
     var catchUp: CatchUp?
+    private var retry: LoopTimer?
 
     init(_ loop: EventLoop, from old: MasterClaim, _ done: @escaping (Outcome) -> Void) {
         self.loop = loop
@@ -45,6 +50,14 @@ package final class PlannedFailover {
             ))
     }
 
+    /// Does the same, but has `again` called after a pause if the sentinel may soon know more.
+    func answered(refusal: ServerFailure?, orRetry again: @escaping () -> Void) {
+        guard refusal?.kind == .failoverImpossible, !isOver, loop.nowMilliseconds - startedAt < Self.retryingMilliseconds else {
+            return answered(refusal: refusal)
+        }
+        retry = LoopTimer(loop, milliseconds: Self.retryMilliseconds, again)
+    }
+
     func found(late replica: Endpoint) {
         end(.failed("\(replica) lacks the latest writes, and could be promoted without them; try again, or set its replica-priority to 0"))
     }
@@ -56,7 +69,9 @@ package final class PlannedFailover {
 
     func watchEnded() { end(.failed("this master is no longer watched")) }
 
-    func aborted() { end(.failed("the sentinel has aborted the failover")) }
+    func aborted() {
+        end(.failed("the sentinel has aborted the failover; its log says why, and `mastergate doctor` finds missing rights and renamed commands"))
+    }
 
     func adopted(_ claim: MasterClaim) {
         if claim.endpoint != old.endpoint { end(.switched(from: old, to: claim, milliseconds: loop.nowMilliseconds - startedAt)) }
@@ -64,6 +79,7 @@ package final class PlannedFailover {
 
     private func end(_ outcome: Outcome) {
         deadline = nil
+        retry = nil
         catchUp?.cancel()
         let done = done
         self.done = nil

@@ -16,7 +16,11 @@ final class AccessAudit {
     /// The users of the sentinels' connections; nil if CLIENT LIST is refused.
     private var sentinelUsers: Set<String>?
 
+    private var answeredCount = 0
+
     var isOver: Bool { trials.allSatisfy(\.isOver) }
+    /// Whether no connection has failed, so that what is unknown was refused.
+    var isComplete: Bool { answeredCount == trials.count }
 
     /// - Parameters:
     ///   - replicationUser: the server's `masteruser`.
@@ -41,7 +45,8 @@ final class AccessAudit {
     func stop() { for trial in trials { trial.close() } }
 
     private func ask(_ commands: [[String]], _ answered: @escaping ([ReplyValue]) -> Void) {
-        let trial = LoginTrial(context, server, context.redisLogin.shown, commands: commands) { outcome in
+        let trial = LoginTrial(context, server, context.redisLogin.shown, commands: commands) { [unowned self] outcome in
+            answeredCount += 1
             if case .accepted(let replies) = outcome { answered(replies) }
         }
         trials.append(trial)

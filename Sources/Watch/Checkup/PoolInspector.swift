@@ -109,7 +109,7 @@ package struct PoolInspector {
         if routes.holds.contains(.move) { return moveProblem(of: pool) ?? Hold.move.reason }
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
         let masterProblem = pool.watch.masterProblem.map { "the master \($0)" }
-        if pool.watch.topology.masterState == .loading { return masterProblem }
+        if [.loading, .unreachable].contains(pool.watch.topology.masterState), pool.watch.cluster == nil { return masterProblem }
         if !routes.isOpen, routes.holds != [.pause] { return "the master is being changed" }
         if let cluster = pool.watch.cluster {
             // At the start, slots have no master only until it is heard.

@@ -45,7 +45,7 @@ final class ServerCheckup {
         evidence.silentMilliseconds = context.loop.nowMilliseconds - (interest?.observer.answeredAt ?? 0)
         evidence.hasEverAnswered = interest?.observer.address != nil
         evidence.trouble = interest?.observer.failure.flatMap { trouble($0, isUnproven: !evidence.hasEverAnswered) }
-        if let accessAudit, accessAudit.isOver { evidence.access = accessAudit.evidence }
+        if let accessAudit, accessAudit.isComplete || accessAudit.isOver && known.access == nil { evidence.access = accessAudit.evidence }
         evidence.certificate = certificate
         let usesFormer = context.redisLogin.shown != context.redisLogin.configured
         evidence.refusedLogins = refusedLogins.sorted().map { .init(settings: $0, hasWorked: usesFormer || onceAcceptedLogins.contains($0)) }
@@ -145,10 +145,10 @@ final class ServerCheckup {
         known.unknownCommands = audit.unknownCommands
         if audit.hidesRights, triesRights { accounts.forEach(tryRights) }
         guard hasPeers, accessAudit?.isOver != false else { return }
-        known.access = accessAudit?.evidence
+        known.access = evidence.access
         accessAudit = AccessAudit(
             context, endpoint, replicationUser: audit.configuration["masteruser"] ?? "", hidesRights: audit.hidesRights,
-            after: isSequel ? accessAudit : nil)
+            after: isSequel && accessAudit?.isComplete == true ? accessAudit : nil)
     }
 
     private func read(_ information: ServerInformation, role: ReplyValue?) {
