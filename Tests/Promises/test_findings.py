@@ -44,6 +44,7 @@ def test_misconfigured_servers(cell):
 
 @alone()
 def test_logins_and_rights(cell):
+    needs_version(7, 0, feature="ACL DRYRUN")
     with Clinic(cell) as clinic:
         home = clinic.admit("cluster")
         clinic.settings |= {"redis.user": WRITER[0], "redis.password": WRITER[1], "redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]}
@@ -64,6 +65,7 @@ def test_logins_and_rights(cell):
 
 @alone()
 def test_slow_paused_dead_and_loading_master(cell):
+    needs_version(7, 0, feature="loading-process-events-interval-bytes")
     with Clinic(cell) as clinic:
         master = clinic.admit(
             "server", configuration=["lua-time-limit 1", "key-load-delay 100000", "loading-process-events-interval-bytes 1024", "rdbcompression no"]
@@ -102,6 +104,7 @@ def test_cluster_that_serves_nothing_is_red(cell):
 
 @alone()
 def test_misconfigured_sentinel(cell):
+    needs_version(7, 0, feature="a new login after SENTINEL SET")
     with Clinic(cell) as clinic:
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
@@ -205,6 +208,7 @@ def test_renamed_command(cell):
 @alone()
 @thorough
 def test_migration_that_is_cut_short(cell):
+    needs_version(7, 0, feature="a migration")
     with Clinic(cell) as clinic:
         clinic.arrange("sentinels")
         run, stop = clinic.start_until("pause")
@@ -240,6 +244,7 @@ def test_no_master_for_lack_of_the_right_sentinel(cell):
 @alone(kind=["sentinels", "cluster"])
 @thorough
 def test_demo_has_no_warning(cell, kind):
+    needs_version(7, 0, feature="ACL DRYRUN")
     with Clinic(cell) as clinic:
         demo = clinic.workspace.start([cell.scene.program, "demo", *(["--cluster"] if kind == "cluster" else [])], clinic.workspace.folder)
         admin = wait_until(lambda: demo.assert_alive() or re.search(r"Watch: +http://(.*?)/", demo.log.read_text()), "the demo stands")[1]

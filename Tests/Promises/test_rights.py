@@ -1,7 +1,7 @@
 """Each feature works with just the rights that `mastergate doctor --acl` prints."""
 
 from clinic import Clinic, alone, quotes
-from matrix import expect, expect_equal
+from matrix import expect, expect_equal, needs_version
 from migrations import output_of
 from processes import HOST, eventually
 from selection import thorough
@@ -38,6 +38,7 @@ def expect_no_refusal(shards):
 
 @alone(kind=["sentinels", "cluster"], feature=list(FEATURES))
 def test_feature_needs_no_other_rights(cell, kind, feature):
+    needs_version(7, 0, feature="rights to subcommands")
     with Clinic(cell) as clinic:
         clinic.admit(kind)
         clinic.settings |= FEATURES[feature]
@@ -53,6 +54,7 @@ def test_feature_needs_no_other_rights(cell, kind, feature):
 @alone()
 @thorough
 def test_move_to_a_standalone_route_needs_no_other_rights(cell):
+    needs_version(7, 0, feature="rights to subcommands")
     with Clinic(cell) as clinic:
         clinic.arrange("server", "standalone")
         unrestricted = dict(clinic.settings)
@@ -68,6 +70,7 @@ def test_move_to_a_standalone_route_needs_no_other_rights(cell):
 
 @alone(kind=["sentinels", "cluster"], dry_run=["allowed", "refused"])
 def test_doctor_finds_each_needed_right_and_changes_nothing(cell, kind, dry_run):
+    needs_version(7, 0, feature="rights to subcommands")
     needed = {"role", "info", "wait", "set", "pexpire", "pexpireat", "pexpiretime", "select", "client|kill", "client|pause"}
     needed |= {"asking", "readonly", "cluster|failover"} if kind == "cluster" else {"client|tracking"}
     with Clinic(cell) as clinic:
