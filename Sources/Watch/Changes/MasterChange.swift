@@ -82,7 +82,8 @@ final class MasterChange {
         }
         if let best = successors?.first, !watch.prospects.isFailoverUnderWay, watch.prospects.isTooOld(best) { detach(best) }
         if leaders().isEmpty, let obstacle { return done(obstacle) }
-        watch.sentinels.failOver(watch, where: { leaders().contains($0.id) }) { [weak self] refusal in
+        let mayLead = { (sentinel: SentinelConnection) in leaders().contains(sentinel.id) }
+        watch.sentinels.failOver(watch, where: mayLead) { [weak self] refusal in
             if refusal == nil { self?.awaitPromotion() }
             done(refusal)
         }
