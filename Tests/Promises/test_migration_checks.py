@@ -43,6 +43,7 @@ def test_a_cutover_stops_until_each_lack_of_the_target_is_overridden(cell: Cell)
         move.target.configuration += ["databases 2", 'rename-command LPOS ""']
         move.target.kill()
         move.target.start()
+        move.target.direct.must("PING")
         move.settings["pools"]["alias"] = {"servers": [f"localhost:{move.source.port}"]}
         client = move.source.connect()
         move.callback(client.close)
