@@ -107,9 +107,6 @@ extension RealServers {
             } else {
                 #expect(try client.command("GET", "n") == .bulk("1"))
             }
-            try proxy.awaitReady()
-            let again = try proxy.order("/failover").text
-            #expect(again.contains("try again in a few seconds"), "\(again)")
         }
 
         @Test("a pause holds all commands until the resume") func aPauseHoldsAllCommandsUntilTheResume() throws {

@@ -4,6 +4,7 @@ import asyncio
 import collections
 import contextlib
 import ctypes
+import re
 import socket
 import struct
 import threading
@@ -15,6 +16,7 @@ SO_ATTACH_FILTER = 26
 SO_DETACH_FILTER = 27
 # A socket filter of one instruction: "return 0".
 DROP_EVERY_PACKET = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+AUDIT = re.compile(rb"(\*\d\r\n\$4\r\nAUTH\r\n[^*]*)?\*\d+\r\n\$\d\r\n(ACL\r\n\$\d\r\n(LIST|GETUSER|DRYRUN)|COMMAND\r\n\$4\r\nLIST)\r\n")
 # In lock step, a round trip ends when so many looks in a row have found nothing going on.
 QUIET_LOOKS = 4
 LOOK_SECONDS = 0.002
@@ -72,7 +74,7 @@ class Network:
 
     @property
     def opened(self):
-        return len(self.connections)
+        return sum(not each.is_audit for each in self.connections)
 
     def open_at(self, server):
         return sum(each.server is server and not each.client.is_closing() for each in self.connections)
@@ -87,7 +89,7 @@ class Network:
 
     @property
     def closed(self):
-        return sum(each.client.is_closing() for each in self.connections)
+        return sum(each.client.is_closing() and not each.is_audit for each in self.connections)
 
     @property
     def opened_for_clients(self):
@@ -197,6 +199,11 @@ class Connection(asyncio.Protocol):
         self.requests = bytearray()
         self.replies = collections.deque()
         self.is_muted = False
+
+    @property
+    def is_audit(self):
+        """The watch checks rights on short connections of its own, by the clock and whatever the clients do."""
+        return AUDIT.match(self.requests) is not None
 
     def connection_made(self, transport):
         network = self.network
