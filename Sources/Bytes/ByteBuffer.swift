@@ -48,11 +48,16 @@ public struct ByteBuffer: ~Copyable {
         return true
     }
 
+    /// Returns ``place(for:)`` if that needs no more memory; otherwise nil.
+    @inline(__always) public func room(for count: Int) -> UnsafeMutableRawPointer? {
+        guard let block, block.capacity &- block.tail >= count else { return nil }
+        return block.bytes + block.tail
+    }
+
     /// Returns the place where up to `count` bytes can be written after the unread ones. Report what was written with
     /// ``noteWritten(_:)``. A buffer without memory takes a block from the reserve first.
     @inline(__always) public mutating func place(for count: Int, _ reserve: inout ByteBufferReserve) -> UnsafeMutableRawPointer {
-        if let block, block.capacity &- block.tail >= count { return block.bytes + block.tail }
-        return newPlace(for: count, &reserve)
+        room(for: count) ?? newPlace(for: count, &reserve)
     }
 
     /// Does the same without a reserve.

@@ -9,23 +9,21 @@ extension Span<UInt8> {
         guard count == other.count else { return false }
         return withUnsafeBytes { left in
             other.withUnsafeBytes { right in
+                guard left.count >= 8 else { return left.elementsEqual(right) }
+                func isSame(at offset: Int) -> Bool {
+                    left.loadUnaligned(fromByteOffset: offset, as: UInt64.self) == right.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+                }
+                // The last eight bytes may overlap the previous ones.
+                let last = left.count &- 8
                 var index = 0
-                while left.count &- index >= 8 {
-                    guard left.loadUnaligned(fromByteOffset: index, as: UInt64.self) == right.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-                    else { return false }
-                    index &+= 8
-                }
-                while index < left.count {
-                    guard left[index] == right[index] else { return false }
-                    index &+= 1
-                }
-                return true
+                while index < last, isSame(at: index) { index &+= 8 }
+                return index >= last && isSame(at: last)
             }
         }
     }
 
     /// Returns whether these bytes are exactly those of `word`.
-    @inlinable public func spells(_ word: StaticString) -> Bool {
+    @inlinable @inline(__always) public func spells(_ word: StaticString) -> Bool {
         guard count == word.utf8CodeUnitCount else { return false }
         let expected = UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
         for index in 0..<count where self[index] != expected[index] { return false }

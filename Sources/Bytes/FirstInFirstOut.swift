@@ -40,15 +40,10 @@ public struct FirstInFirstOut<Element> {
 
     /// Removes and returns the oldest element. The queue must not be empty.
     @inlinable public mutating func removeFirst() -> Element {
+        // A sole element is moved out, not copied.
+        if items.count == 1 { return items.removeLast() }
         let first = items[head]
-        headIndex &+= 1
-        if isEmpty {
-            items.removeAll(keepingCapacity: true)
-            headIndex = 0
-        } else if head >= Self.keptMax, head &* 2 >= items.count {
-            items.removeFirst(head)
-            headIndex = 0
-        }
+        dropFirst(1)
         return first
     }
 
@@ -62,12 +57,18 @@ public struct FirstInFirstOut<Element> {
     @inlinable public mutating func dropFirst(_ count: Int) {
         guard count > 0 else { return }
         precondition(count <= self.count, "Cannot drop more elements than there are")
-        headIndex &+= UInt32(truncatingIfNeeded: count &- 1)
-        _ = removeFirst()
+        headIndex &+= UInt32(truncatingIfNeeded: count)
+        if isEmpty {
+            items.removeAll(keepingCapacity: true)
+            headIndex = 0
+        } else if head >= Self.keptMax, head &* 2 >= items.count {
+            items.removeFirst(head)
+            headIndex = 0
+        }
     }
 
     /// Drops the oldest element, if there is one.
-    @inlinable public mutating func dropFirst() { if !isEmpty { _ = removeFirst() } }
+    @inlinable public mutating func dropFirst() { if !isEmpty { dropFirst(1) } }
 
     /// Removes and returns all elements, and releases the queue's memory.
     @inlinable public mutating func takeAll() -> ArraySlice<Element> {

@@ -1,44 +1,47 @@
 /// Writes bytes in sequence into memory that the caller has made large enough.
 public struct RawWriter {
     /// Where the next byte goes.
-    public private(set) var next: UnsafeMutableRawPointer
+    public var next: UnsafeMutableRawPointer
 
-    @inline(__always) public init(_ start: UnsafeMutableRawPointer) { next = start }
+    @inlinable @inline(__always) public init(_ start: UnsafeMutableRawPointer) { next = start }
 
-    @inline(__always) public mutating func write(_ byte: UInt8) {
+    @inlinable @inline(__always) public mutating func write(_ byte: UInt8) {
         next.storeBytes(of: byte, as: UInt8.self)
         next += 1
     }
 
-    @inline(__always) public mutating func write(_ bytes: UnsafeRawBufferPointer) {
+    @inlinable @inline(__always) public mutating func write(_ bytes: UnsafeRawBufferPointer) {
         guard let source = bytes.baseAddress else { return }
         // For a name or a key, the call of memmove costs more than the copy.
-        switch bytes.count {
-        case 16...32: copy(source, bytes.count, inTwo: SIMD16<UInt8>.self)
-        case 8..<16: copy(source, bytes.count, inTwo: UInt64.self)
-        case 4..<8: copy(source, bytes.count, inTwo: UInt32.self)
-        case 2..<4: copy(source, bytes.count, inTwo: UInt16.self)
-        default: next.copyMemory(from: source, byteCount: bytes.count)
+        if bytes.count > 32 || bytes.count < 2 {
+            next.copyMemory(from: source, byteCount: bytes.count)
+        } else if bytes.count < 4 {
+            copy(source, bytes.count, inTwo: UInt16.self)
+        } else if bytes.count < 8 {
+            copy(source, bytes.count, inTwo: UInt32.self)
+        } else if bytes.count < 16 {
+            copy(source, bytes.count, inTwo: UInt64.self)
+        } else {
+            copy(source, bytes.count, inTwo: SIMD16<UInt8>.self)
         }
         next += bytes.count
     }
 
     /// Copies the first word and the last one, which may overlap.
-    @inline(__always) private func copy<Word: BitwiseCopyable>(_ source: UnsafeRawPointer, _ count: Int, inTwo word: Word.Type) {
+    @inlinable @inline(__always) func copy<Word: BitwiseCopyable>(_ source: UnsafeRawPointer, _ count: Int, inTwo word: Word.Type) {
         let offset = count &- MemoryLayout<Word>.size
         let (first, last) = (source.loadUnaligned(as: word), source.loadUnaligned(fromByteOffset: offset, as: word))
         next.storeBytes(of: first, as: word)
         next.storeBytes(of: last, toByteOffset: offset, as: word)
     }
 
-    @inline(__always) public mutating func write(_ bytes: Span<UInt8>) { bytes.withUnsafeBytes { write($0) } }
+    @inlinable @inline(__always) public mutating func write(_ bytes: Span<UInt8>) { bytes.withUnsafeBytes { write($0) } }
 
-    @inline(__always) public mutating func write(_ text: StaticString) {
-        next.copyMemory(from: text.utf8Start, byteCount: text.utf8CodeUnitCount)
-        next += text.utf8CodeUnitCount
+    @inlinable @inline(__always) public mutating func write(_ text: StaticString) {
+        write(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
-    @inline(__always) public mutating func writeLineEnd() {
+    @inlinable @inline(__always) public mutating func writeLineEnd() {
         next.storeBytes(of: UInt16(0x0A0D).littleEndian, as: UInt16.self)
         next += 2
     }
@@ -54,15 +57,16 @@ public struct RawWriter {
     }
 
     /// Writes `value`, which must not be negative, in ``Decimal/digitCount(_:)`` decimal digits.
-    @inline(__always) public mutating func write(decimal value: Int) {
+    @inlinable @inline(__always) public mutating func write(decimal value: Int) {
         // Most lengths have one digit or two.
         guard value < 100 else { return write(longDecimal: value) }
         let small = UInt8(truncatingIfNeeded: value)
-        if small >= 10 { write(0x30 &+ small / 10) }
+        guard small >= 10 else { return write(0x30 &+ small) }
+        write(0x30 &+ small / 10)
         write(0x30 &+ small % 10)
     }
 
-    private mutating func write(longDecimal value: Int) {
+    @usableFromInline mutating func write(longDecimal value: Int) {
         var rest = UInt(bitPattern: value)
         let count = Decimal.digitCount(value)
         var place = count

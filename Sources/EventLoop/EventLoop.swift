@@ -28,11 +28,11 @@ public final class EventLoop {
     var splicePipe = SplicePipe()
     private var turnEndActions: [() -> Void] = []
     private var turnEndWorkers: [any TurnEndWorker] = []
-    private var unsent: [StreamSocket] = []
+    private var unsent: [StreamSocket?] = []
     // The batch being processed while the arrays above refill. They are swapped, so none is allocated again.
     private var runningActions: [() -> Void] = []
     private var runningWorkers: [any TurnEndWorker] = []
-    private var flushing: [StreamSocket] = []
+    private var flushing: [StreamSocket?] = []
     private var retired: [AnyObject] = []
     private var isStopping = false
     /// Monotonic time in milliseconds at the start of the latest callback, or of the last ``refreshNow()``.
@@ -76,8 +76,10 @@ public final class EventLoop {
     /// - Parameter waiting: whether to wait until an event is ready.
     func turn(waiting: Bool = true) {
         event_base_loop(base, EVLOOP_ONCE | (waiting ? 0 : EVLOOP_NONBLOCK))
-        let (readCount, began) = (gatheredInput.count, turnBeganAt)
+        let readCount = gatheredInput.count
         guard readCount > 0 else { return endTurn() }
+        beginCallback()
+        let began = turnBeganAt
         gatheredInput.deliver(on: self)
         endTurn()
         let pause = batchPause.after(readingFrom: readCount, now: began)
@@ -155,7 +157,11 @@ public final class EventLoop {
         swap(&unsent, &flushing)
         // The process may have been stopped since the callback began. Whoever must not send any longer learns it now.
         if sleepLimitMilliseconds < .max { noticeSleep() }
-        for socket in flushing { socket.flush() }
-        flushing.popAll()
+        // Taking each socket out of the list counts no reference, unlike a loop over it.
+        var sockets = exchange(&flushing, with: [])
+        var entries = sockets.mutableSpan
+        for index in entries.indices { entries[index].take()?.flush(on: self) }
+        sockets.popAll()
+        flushing = sockets
     }
 }

@@ -2,10 +2,18 @@ import CLibevent
 
 /// An object that waits for events of a file descriptor.
 public class SocketEventHandler {
-    unowned(unsafe) let loop: EventLoop
+    /// The loop outlives its handlers.
+    private let uncountedLoop: Unmanaged<EventLoop>
 
-    init(_ loop: EventLoop) { self.loop = loop }
+    init(_ loop: EventLoop) { uncountedLoop = .passUnretained(loop) }
 
+    final var loop: EventLoop { uncountedLoop.takeUnretainedValue() }
+
+    /// Lends ``loop`` without counting the reference.
+    @inline(always) final func withLoop<Result>(_ body: (EventLoop) -> Result) -> Result { uncountedLoop._withUnsafeGuaranteedRef(body) }
+
+    /// Returns true if the input is read later in the turn, in place of ``becameReadable()``.
+    func defersReading() -> Bool { false }
     func becameReadable() {}
     func becameWritable() {}
 }
@@ -26,8 +34,10 @@ struct SocketEvent: ~Copyable {
             { _, kind, context in
                 guard let context else { return }
                 Unmanaged<SocketEventHandler>.fromOpaque(context)._withUnsafeGuaranteedRef { handler in
+                    let isReadable = Int32(kind) & EV_READ != 0
+                    if isReadable, handler.defersReading() { return }
                     handler.loop.beginCallback()
-                    if Int32(kind) & EV_READ != 0 { handler.becameReadable() } else { handler.becameWritable() }
+                    if isReadable { handler.becameReadable() } else { handler.becameWritable() }
                 }
             }, Unmanaged.passUnretained(handler).toOpaque())
     }

@@ -42,7 +42,7 @@ extension StreamSocket {
     public func carrierHasRoom() {
         guard extras?.isCarrierFull == true else { return }
         extras?.isCarrierFull = false
-        if phase == .open || phase == .finishing { writeOutput() }
+        if phase == .open || phase == .finishing { writeOutput(on: loop) }
     }
 
     /// Closes the socket because the carrier has finished with the stream.

@@ -12,7 +12,7 @@ extension StreamSocket {
             delegate?.stream(self, received: UnsafeRawBufferPointer(rebasing: loop.receiveBuffer[..<count]))
         } while phase != .closed && isReadingWanted && tls?.hasPending == true
         // TLS may have needed this read before it could continue writing.
-        if tls != nil, phase != .closed, unsentBytes > 0 { writeOutput() }
+        if tls != nil, phase != .closed, unsentBytes > 0 { writeOutput(on: loop) }
     }
 
     func discard() {
@@ -37,14 +37,11 @@ extension StreamSocket {
                 return nil
             }
         }
-        return readPlain(into: buffer)
-    }
-
-    /// Does the same without TLS, into `buffer`.
-    @inline(__always) func readPlain(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
         let count = mg_receive(fd, buffer.baseAddress, buffer.count)
         if count >= 0 { return count }
-        if errno != EAGAIN, errno != EINTR { fail(.failed(IOError("recv", errno))) }
+        readFailed(errno)
         return nil
     }
+
+    func readFailed(_ code: Int32) { if code != EAGAIN, code != EINTR { fail(.failed(IOError("recv", code))) } }
 }

@@ -118,32 +118,44 @@ public final class StreamSocket: SocketEventHandler {
     // MARK: Writing
 
     /// Buffers `bytes`, to be sent at the end of the turn.
-    public func send(_ bytes: UnsafeRawBufferPointer) {
-        // Fast path: the socket is already due to send at the end of this turn.
-        if isListedUnsent, phase == .open, output.appendIfRoom(bytes) { return noteWatermark() }
+    @inlinable @inline(__always) public func send(_ bytes: UnsafeRawBufferPointer) { if !addToDueOutput(bytes) { beginOutput(bytes) } }
+
+    /// Buffers `bytes` if the socket is due to send, and nothing else has to be done. It releases no object, so callers count no reference.
+    public func addToDueOutput(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        isListedUnsent && phase == .open && output.count &+ bytes.count <= watermarkBytes && output.appendIfRoom(bytes)
+    }
+
+    @usableFromInline func beginOutput(_ bytes: UnsafeRawBufferPointer) {
         guard phase != .closed, phase != .finishing, phase != .lingering else { return }
-        output.append(bytes, &loop.outputReserve)
+        withLoop { loop in
+            output.append(bytes, &loop.outputReserve)
+            listUnsent(on: loop)
+        }
         noteWatermark()
-        listUnsent()
     }
 
     /// Returns the place in the output buffer where up to `count` bytes can be written, to be sent at the end of the turn; nil if
     /// the socket is not open. Report what was written with ``noteWritten(_:)``.
     @inline(__always) public func place(for count: Int) -> UnsafeMutableRawPointer? {
-        phase == .open ? output.place(for: count, &loop.outputReserve) : nil
+        guard phase == .open else { return nil }
+        if let room = output.room(for: count) { return room }
+        return withLoop { loop in
+            listUnsent(on: loop)
+            return output.place(for: count, &loop.outputReserve)
+        }
     }
 
     /// Adds the `count` bytes that were written at ``place(for:)``.
     public func noteWritten(_ count: Int) {
         output.noteWritten(count)
         noteWatermark()
-        listUnsent()
+        if !isListedUnsent { listUnsent(on: loop) }
     }
 
     /// Makes `bytes` the output of a socket that has none, without a copy.
     func send(taking bytes: inout ByteBuffer) {
         swap(&output, &bytes)
-        listUnsent()
+        listUnsent(on: loop)
     }
 
     /// Requests a `streamDrained` call once everything is sent, however little it is.
@@ -175,12 +187,12 @@ public final class StreamSocket: SocketEventHandler {
     }
 
     /// Sends the buffered output. Called by the loop at the end of its turn.
-    @inline(__always) func flush() {
+    @inline(__always) func flush(on loop: EventLoop) {
         isListedUnsent = false
         guard phase == .open || phase == .finishing, !isWritingHeld else { return }
         // The kernel's buffer is full; the write event will report room.
         if isWaitingWritable { return }
-        writeOutput()
+        writeOutput(on: loop)
     }
 
     /// Suspends sending until ``resumeWriting()``. Output is buffered meanwhile.
@@ -191,17 +203,17 @@ public final class StreamSocket: SocketEventHandler {
 
     public func resumeWriting() {
         extras?.isWritingHeld = false
-        if !output.isEmpty { listUnsent() }
+        if !output.isEmpty { listUnsent(on: loop) }
     }
 
-    private func listUnsent() {
+    private func listUnsent(on loop: EventLoop) {
         guard !isListedUnsent, phase == .open else { return }
         isListedUnsent = true
         loop.hasUnsent(self)
     }
 
     // Inlined, so that no return lies between the system calls for two sockets; see `mg_transfer`.
-    @inline(__always) func writeOutput() {
+    @inline(__always) func writeOutput(on loop: EventLoop) {
         guard !isWritingHeld else { return }
         while !output.isEmpty {
             switch writeOnce(output.readable) {
@@ -267,12 +279,17 @@ public final class StreamSocket: SocketEventHandler {
         if extras.tls?.hasPending == true { loop.atTurnEnd { [self] in becameReadable() } }
     }
 
+    override func defersReading() -> Bool {
+        guard phase == .open, input == .gathered, extras?.tls == nil else { return false }
+        withLoop { $0.gatheredInput.add(self) }
+        return true
+    }
+
     override func becameReadable() {
         switch phase {
         case .connecting, .closed: return
         case .handshaking: return handshake()
         case .lingering: return discard()
-        case .open where input == .gathered && tls == nil: return loop.gatheredInput.add(self)
         case .open, .finishing: readAndDeliver()
         }
     }
@@ -298,7 +315,7 @@ public final class StreamSocket: SocketEventHandler {
                 handshake()
             }
         case .handshaking: handshake()
-        case .open, .finishing: writeOutput()
+        case .open, .finishing: writeOutput(on: loop)
         case .lingering, .closed: break
         }
     }
@@ -309,7 +326,7 @@ public final class StreamSocket: SocketEventHandler {
         unwatchWritable()
         if isReadingWanted { readEvent?.add() } else { readEvent?.remove() }
         delegate?.streamOpened(self)
-        if phase == .open { listUnsent() }
+        if phase == .open { listUnsent(on: loop) }
     }
 
     // MARK: Closing

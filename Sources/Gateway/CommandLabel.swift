@@ -9,6 +9,9 @@ public struct CommandLabel: Sendable, Equatable {
     /// Length of the name; `.max` if it is too long to be stored here.
     private var byteCount: UInt8 = 0
 
+    /// Whether the name is known to have only letters, so that no format has to escape it.
+    private(set) var hasOnlyLetters = false
+
     public init() {}
 
     @inline(__always) public init(_ name: Span<UInt8>) {
@@ -20,7 +23,12 @@ public struct CommandLabel: Sendable, Equatable {
         // The processor stalls when it loads a word that was just stored in pieces.
         if name.count <= 8 {
             var word: UInt64 = 0
-            for index in 0..<name.count { word |= UInt64(name[index]) &<< UInt64(8 &* index) }
+            var highest: UInt8 = 0
+            for index in name.indices.reversed() {
+                word = word &<< 8 | UInt64(name[index])
+                highest = max(highest, (name[index] | 0x20) &- UInt8(ascii: "a"))
+            }
+            hasOnlyLetters = highest < 26
             words.0 = word.littleEndian
             return
         }

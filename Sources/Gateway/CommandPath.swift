@@ -11,24 +11,26 @@ enum CommandPath {
     /// this limit a body could grow sixfold.
     static let argumentCountMax = 1024 * 1024
 
-    /// Parses `path` into `command`, with `body` as the last argument if there is one. Returns the refusal, or nil.
+    /// Parses `path` into `command`, with `body` as the last argument if there is one.
     ///
     /// One leading slash is skipped. If the first segment consists of digits and another follows, it is the database.
     /// - Parameter plusIsSpace: whether `+` means a space, as in Webdis. Paths have no such rule (RFC 3986), but clients encode
     ///   spaces this way.
-    static func read(_ path: Span<UInt8>, body: Span<UInt8>?, plusIsSpace: Bool = false, into command: inout GatewayCommand) -> GatewayAnswer? {
+    static func read(_ path: Span<UInt8>, body: Span<UInt8>?, plusIsSpace: Bool = false, into command: inout GatewayCommand) throws(GatewayAnswer) {
         var start = path.count > 0 && path[0] == slash ? 1 : 0
-        var nameEnd = segmentEnd(in: path, from: start)
-        if nameEnd < path.count, let database = database(path.extracting(start..<nameEnd)) {
-            command.database = database
-            start = nameEnd + 1
-            nameEnd = segmentEnd(in: path, from: start)
+        if start < path.count, ASCII.isDigit(path[start]) {
+            let firstEnd = segmentEnd(in: path, from: start)
+            if firstEnd < path.count, let database = database(path.extracting(start..<firstEnd)) {
+                command.database = database
+                start = firstEnd + 1
+            }
         }
+        let marks = Marks(path, from: start)
+        var nameEnd = marks.firstEnd
         guard nameEnd > start else {
-            return GatewayAnswer(status: 403, message: "the request names no command; try /SET/hello/world, then /GET/hello")
+            throw GatewayAnswer(status: 403, message: "the request names no command; try /SET/hello/world, then /GET/hello")
         }
 
-        let marks = Marks(path, from: start)
         let lastStart = marks.lastStart
         var end = path.count
         if let dot = marks.lastDot, dot > lastStart || lastStart > start,
@@ -40,9 +42,8 @@ enum CommandPath {
         }
 
         let count = marks.slashes &+ (body == nil ? 1 : 2)
-        guard count <= argumentCountMax else { return GatewayAnswer(status: 413, message: "the command has too many arguments") }
+        guard count <= argumentCountMax else { throw GatewayAnswer(status: 413, message: "the command has too many arguments") }
         encode(path, name: start..<nameEnd, end: end, body: body, plusIsSpace: plusIsSpace, marks, count: count, into: &command)
-        return nil
     }
 
     private static let slash = UInt8(ascii: "/")
@@ -132,6 +133,8 @@ enum CommandPath {
     /// The delimiters in a path after the database, found in one pass.
     private struct Marks {
         var slashes = 0
+        /// End of the first segment.
+        var firstEnd: Int
         /// Start of the last segment.
         var lastStart: Int
         /// The last dot in the last segment.
@@ -140,11 +143,19 @@ enum CommandPath {
         var hasEscapes = false
 
         init(_ path: Span<UInt8>, from start: Int) {
+            firstEnd = path.count
             lastStart = start
-            for index in start..<path.count {
-                let byte = path[unchecked: index]
+            path.withUnsafeBytes { read($0, from: start) }
+        }
+
+        @inline(always) private mutating func read(_ path: UnsafeRawBufferPointer, from start: Int) {
+            var index = start
+            while index < path.count {
+                defer { index &+= 1 }
+                let byte = path[index]
                 guard byte < 0x30 else { continue }
                 if byte == CommandPath.slash {
+                    if slashes == 0 { firstEnd = index }
                     slashes &+= 1
                     lastStart = index &+ 1
                     lastDot = nil

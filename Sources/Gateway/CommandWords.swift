@@ -36,7 +36,7 @@ enum CommandWords {
     }
 
     /// Checks the options from the argument `first` on. `valueCount` returns how many values follow an option.
-    private static func areOptionsReadable(_ request: Span<UInt8>, from first: Int, _ valueCount: (Span<UInt8>) -> Int?) -> Bool {
+    @inline(never) private static func areOptionsReadable(_ request: Span<UInt8>, from first: Int, _ valueCount: (Span<UInt8>) -> Int?) -> Bool {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request) else { return false }
         var skipped = first

@@ -21,7 +21,7 @@ enum EntityTag {
         start.storeBytes(of: UInt8(ascii: "\""), toByteOffset: count - 1, as: UInt8.self)
     }
 
-    private static func write(_ half: UInt64, at start: UnsafeMutableRawPointer) {
+    @inline(always) private static func write(_ half: UInt64, at start: UnsafeMutableRawPointer) {
         let half = half.littleEndian
         start.storeBytes(of: digits(UInt32(truncatingIfNeeded: half)), as: UInt64.self)
         start.storeBytes(of: digits(UInt32(truncatingIfNeeded: half &>> 32)), toByteOffset: 8, as: UInt64.self)

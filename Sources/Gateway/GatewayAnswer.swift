@@ -5,7 +5,7 @@ import HTTP1
 ///
 /// The body is `{"error":{"status":403,"message":"…"}}`, except for ``options`` and a few others. These two members are stable;
 /// the messages are for people. Where Webdis sends the same status with an empty body, only the body differs.
-public struct GatewayAnswer: Sendable, CustomStringConvertible {
+public struct GatewayAnswer: Error, CustomStringConvertible {
     public let status: Int
     /// The message in the JSON body; empty for a response without a body.
     public let message: StaticString

@@ -57,16 +57,16 @@ public struct GatewayCommand: Equatable {
     public mutating func endConnection() { presentation.framing.keepAlive = false }
 
     /// Clears the command, but keeps its memory for the next one.
-    public mutating func reset() {
+    @inline(__always) public mutating func reset() {
         if !arguments.isEmpty { arguments.removeAll(keepingCapacity: true) }
         argumentCount = 0
         name = 0..<0
         firstArgument = nil
         database = 0
-        presentation = ReplyPresentation()
-        kind = .single
         acceptsEvents = false
+        presentation.reset()
         // Each assignment would call the runtime to release nothing.
+        if case .single = kind {} else { kind = .single }
         if sender != nil { sender = nil }
         if lastEventID != nil { lastEventID = nil }
         if held !== nil { held = nil }
@@ -80,11 +80,14 @@ public struct GatewayCommand: Equatable {
     public mutating func holdIfLarge() { held = isLarge ? HeldCommand(arguments.count) : nil }
 
     /// Whether the client may wait long for the reply, or the response is endless.
-    public var mayLast: Bool {
+    @inline(__always) public var mayLast: Bool {
         guard case .single = kind else { return true }
-        let name = arguments.span.extracting(name)
+        return name.count > 4 && Self.blocks(arguments.span.extracting(name))
+    }
+
+    @inline(never) private static func blocks(_ name: Span<UInt8>) -> Bool {
         // All blocking commands begin with these letters, except WAIT, which hands out nothing.
-        guard name.count > 4, name[0] | 0x20 == UInt8(ascii: "b") || name[0] | 0x20 == UInt8(ascii: "x") else { return false }
+        guard name[0] | 0x20 == UInt8(ascii: "b") || name[0] | 0x20 == UInt8(ascii: "x") else { return false }
         return CommandTable.standard.traits(of: name, second: Span()).flags.contains(.blocking)
     }
 

@@ -1,5 +1,6 @@
 import Bytes
 import HTTP1
+import RESP
 import Rendering
 
 /// Writes the HTTP response to a command once its reply has arrived.
@@ -20,6 +21,30 @@ public enum GatewayResponse {
     @inline(__always) public static func write(
         _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, at place: (_ room: Int) -> UnsafeMutableRawPointer?
     ) -> Int? {
+        writeCommon(shown, reply: reply, rules, at: place)
+    }
+
+    /// Does the same for the first of `replies`, until `bytesMax` bytes are written or a response is not that common.
+    ///
+    /// - Parameter wrote: gets the length of each response.
+    public static func writeLeading(
+        _ awaited: ArraySlice<ReplyPresentation>, replies: Span<UInt8>, bytesMax: Int, _ rules: GatewayRules,
+        at place: (_ room: Int) -> UnsafeMutableRawPointer?, wrote: (Int) -> Void
+    ) -> (count: Int, replyBytes: Int, responseBytes: Int) {
+        let presentations = awaited.span
+        var (count, start, total) = (0, 0, 0)
+        while count < presentations.count, total < bytesMax, start < replies.count, let end = ReplyFramer.wholeReply(replies, from: start),
+            let written = writeCommon(presentations[count], reply: replies.extracting(start..<end), rules, at: place)
+        {
+            wrote(written)
+            (count, start, total) = (count &+ 1, end, total &+ written)
+        }
+        return (count, start, total)
+    }
+
+    @inline(always) private static func writeCommon(
+        _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, at place: (_ room: Int) -> UnsafeMutableRawPointer?
+    ) -> Int? {
         guard shown.options == nil, shown.framing.isUsual else { return nil }
         var count: Int?
         _ = PlainResponse.write(shown, reply: reply, rules) { room, write in
@@ -30,7 +55,7 @@ public enum GatewayResponse {
         return count
     }
 
-    /// Does the same for all kinds of replies and requests.
+    /// Appends the response to any reply and request.
     static func appendAny(_ shown: ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, to output: inout [UInt8]) -> Int {
         if let upstash = shown.options?.values.upstash { return appendUpstash(shown, upstash, reply: reply, rules, to: &output) }
         if !rules.isWebdis, ErrorReply.isError(reply) {

@@ -58,7 +58,9 @@ public struct GatewayRouter {
         if !rules.isWebdis, head.method == .post || head.authorization != nil || rules.asksForToken {
             if let plan = UpstashDialect.plan(head, in: bytes, body: body, peer: peer, rules, framing, into: &command) { return plan }
         }
-        if let answer = read(head, in: bytes, body: body, into: &command) {
+        do {
+            try read(head, in: bytes, body: body, into: &command)
+        } catch let answer {
             return .respond(answer, answer.endsConnection(rules) ? framing.closing : framing)
         }
         if rules.compressionBytesMin > 0, let value = head.acceptEncoding, AcceptedCodings.takeGzip(bytes.extracting(value)) {
@@ -69,61 +71,64 @@ public struct GatewayRouter {
 
     @inline(__always) private func read(
         _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
-    ) -> GatewayAnswer? {
+    ) throws(GatewayAnswer) {
         switch head.method {
         case .get, .post, .put: break
         // Webdis does not support HEAD.
-        case .head: if rules.isWebdis { return .methodNotAllowed }
-        case .options: return .options
-        case .delete: return .methodNotAllowed
-        case .patch: return rules.isWebdis ? .unknownMethod : .methodNotAllowed
-        case .other: return Self.isKnown(bytes.extracting(head.methodName)) ? .methodNotAllowed : .unknownMethod
+        case .head: if rules.isWebdis { throw .methodNotAllowed }
+        case .options: throw .options
+        case .delete: throw .methodNotAllowed
+        case .patch: throw rules.isWebdis ? .unknownMethod : .methodNotAllowed
+        case .other: throw Self.isKnown(bytes.extracting(head.methodName)) ? .methodNotAllowed : .unknownMethod
         }
         let targetBytes = bytes.extracting(head.target)
         guard let target = RequestTarget(targetBytes) else {
-            return GatewayAnswer(status: 400, message: "the request target is neither a path nor a URL of this server")
+            throw GatewayAnswer(status: 400, message: "the request target is neither a path nor a URL of this server")
         }
         let path = targetBytes.extracting(target.path)
-        if rules.isWebdis, head.method == .get, path.spells("/crossdomain.xml") { return .crossDomainPolicy }
-        if !rules.isWebdis, head.method == .get || head.method == .head, BrowserFile.isNamed(path) { return .noFile }
+        if rules.isWebdis, head.method == .get, path.spells("/crossdomain.xml") { throw .crossDomainPolicy }
+        if !rules.isWebdis, head.method == .get || head.method == .head, BrowserFile.isNamed(path) { throw .noFile }
         if !rules.defaultRoot.isEmpty, head.method != .post, BasePath.isRoot(path, rules) {
-            let root = rules.defaultRoot
-            if let answer = readPath(root.span, head, in: bytes, body: body, into: &command) { return answer }
-        } else if let answer = readPath(path, head, in: bytes, body: body, into: &command) {
-            return answer
+            try readDefaultRoot(head, in: bytes, body: body, into: &command)
+        } else {
+            try readPath(path, head, in: bytes, body: body, into: &command)
         }
         if !target.query.isEmpty {
             let parameters = QueryParameters(target.query, in: targetBytes)
             let allowsJSONP = rules.allowsJSONP || (parameters.callback != nil && !head.isFromBrowser(in: bytes))
-            if let answer = show(parameters, in: targetBytes, allowsJSONP: allowsJSONP, into: &command) { return answer }
+            if let answer = show(parameters, in: targetBytes, allowsJSONP: allowsJSONP, into: &command) { throw answer }
         }
         if !rules.isWebdis, head.range != nil || rules.hasCacheTTL {
             PrefacedCommand.prepare(&command, head, in: bytes, rules) { mayRun($0, head, in: bytes) }
         }
-        return nil
     }
 
-    @inline(__always) private func readPath(
+    @inline(never) private func readDefaultRoot(_ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand)
+        throws(GatewayAnswer)
+    {
+        let root = rules.defaultRoot
+        try readPath(root.span, head, in: bytes, body: body, into: &command)
+    }
+
+    @inline(always) private func readPath(
         _ path: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
-    ) -> GatewayAnswer? {
-        let answer =
-            switch head.method {
-            // A question mark ends the path in the body too, but the text after it is ignored.
-            case .post where rules.isWebdis || path.count < 2 || PostedCommand.isBody(body, besides: path):
-                CommandPath.read(
-                    body.extracting(first: ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count),
-                    body: nil, plusIsSpace: rules.isWebdis, into: &command)
-            case .post: CommandPath.read(path, body: body.count > 0 && !Self.isSubscription(path) ? body : nil, into: &command)
-            // Without a declared body there is nothing to store; a declared empty body is the empty string.
-            case .put: CommandPath.read(path, body: head.declaresBody ? body : nil, plusIsSpace: rules.isWebdis, into: &command)
-            default: CommandPath.read(path, body: nil, plusIsSpace: rules.isWebdis, into: &command)
-            }
-        if let answer { return answer }
-        if let answer = refusal(of: &command, head, in: bytes) { return answer }
+    ) throws(GatewayAnswer) {
+        switch head.method {
+        // A question mark ends the path in the body too, but the text after it is ignored.
+        case .post where rules.isWebdis || path.count < 2 || PostedCommand.isBody(body, besides: path):
+            try CommandPath.read(
+                body.extracting(first: ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count),
+                body: nil, plusIsSpace: rules.isWebdis, into: &command)
+        case .post: try CommandPath.read(path, body: body.count > 0 && !Self.isSubscription(path) ? body : nil, into: &command)
+        // Without a declared body there is nothing to store; a declared empty body is the empty string.
+        case .put: try CommandPath.read(path, body: head.declaresBody ? body : nil, plusIsSpace: rules.isWebdis, into: &command)
+        default: try CommandPath.read(path, body: nil, plusIsSpace: rules.isWebdis, into: &command)
+        }
+        if let answer = refusal(of: &command, head, in: bytes) { throw answer }
         if command.argumentCount > 1, let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name)),
             subscription.isSubscribe
         {
-            guard head.method != .head else { return .methodNotAllowed }
+            guard head.method != .head else { throw .methodNotAllowed }
             command.kind = .subscription(isPattern: subscription.isPattern)
             if !rules.isWebdis { command.acceptsEvents = StreamFollower.takesEvents(head, in: bytes) }
             if command.acceptsEvents, let value = head.field("last-event-id", in: bytes) { command.lastEventID = Self.copy(value, of: bytes) }
@@ -134,7 +139,6 @@ public struct GatewayRouter {
         }
         if command.mayLast { command.sender = CommandSender(GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)) }
         if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
-        return nil
     }
 
     /// Returns whether a path names SUBSCRIBE or PSUBSCRIBE. Some clients send a meaningless body with them.
@@ -196,7 +200,7 @@ public struct GatewayRouter {
     }
 
     /// Returns whether the method is registered or known to Webdis. Other methods get a 501 (RFC 9110, section 15.6.2).
-    private static func isKnown(_ method: Span<UInt8>) -> Bool {
+    @inline(never) private static func isKnown(_ method: Span<UInt8>) -> Bool {
         switch method.count {
         case 4: method.spells("COPY") || method.spells("LOCK") || method.spells("MOVE")
         case 5: method.spells("TRACE") || method.spells("MKCOL") || method.spells("MERGE")

@@ -24,6 +24,10 @@ public final class GatewayRules: Sendable {
     let readOnlyToken: Secret?
     /// Further tokens, each of which is a login of ``access``.
     let tokens: [AccessToken]
+    /// Whether tokens give access to the gateway.
+    let asksForToken: Bool
+    /// Whether every request needs a token or the credentials.
+    let asksForLogin: Bool
     /// The database of commands whose URL names none.
     public let database: Int
     /// The path that `/` stands for; empty for none.
@@ -112,6 +116,8 @@ public final class GatewayRules: Sendable {
         self.token = token
         self.readOnlyToken = readOnlyToken
         self.tokens = tokens
+        asksForToken = token != nil || readOnlyToken != nil || !tokens.isEmpty
+        asksForLogin = asksForToken || credentials != nil
         self.database = database
         self.defaultRoot = defaultRoot
         self.hasWebSockets = hasWebSockets
@@ -149,7 +155,7 @@ public final class GatewayRules: Sendable {
     }
 
     /// Whether two clients may get different responses to the same request.
-    var answersDepend: Bool { credentials != nil || asksForToken || !access.isOpen }
+    var answersDepend: Bool { asksForLogin || !access.isOpen }
 
     /// Appends the token that an Upstash client returns with its next request in order to read its own writes. Here every read
     /// does, because everything goes to the master, but the client expects a new token in each response.
@@ -158,7 +164,4 @@ public final class GatewayRules: Sendable {
         Decimal.append(Int(truncatingIfNeeded: syncTokens.wrappingAdd(1, ordering: .relaxed).newValue & 0xFFFF_FFFF_FFFF), to: &output)
         output.append("\r\n" as StaticString)
     }
-
-    /// Whether tokens give access to the gateway.
-    var asksForToken: Bool { token != nil || readOnlyToken != nil || !tokens.isEmpty }
 }

@@ -123,7 +123,7 @@ public struct HTTPIntake {
         }
     }
 
-    private mutating func begin(
+    @inline(never) private mutating func begin(
         _ given: AssembledHead, _ rules: GatewayRules, _ peer: IPAddress?, _ memo: inout FieldMemo, _ command: inout GatewayCommand
     ) -> Step {
         let bytes = given.bytes
@@ -157,13 +157,18 @@ public struct HTTPIntake {
             guard !head.declaresBody else { return (end(refusal, framing), headBytes) }
             return (planned(.respond(refusal, framing), command), headBytes)
         }
-        guard rules.basePath.isEmpty else {
-            var below = head
-            if BasePath.take(off: &below, in: headSpan, rules) { return read(below, headSpan, bytes, rules, peer, memo.sender, &command) }
-            let framing = ResponseFraming.ofRefusal(head, in: headSpan, rules)
-            return (head.declaresBody ? end(.notBelowBasePath, framing) : planned(.respond(.notBelowBasePath, framing), command), headBytes)
-        }
+        guard rules.basePath.isEmpty else { return readBelowBasePath(head, headSpan, bytes, rules, peer, memo.sender, &command) }
         return read(head, headSpan, bytes, rules, peer, memo.sender, &command)
+    }
+
+    @inline(never) private mutating func readBelowBasePath(
+        _ head: RequestHead, _ headSpan: Span<UInt8>, _ bytes: Span<UInt8>, _ rules: GatewayRules, _ peer: IPAddress?, _ sender: FieldMemo.Sender,
+        _ command: inout GatewayCommand
+    ) -> (Step, used: Int) {
+        var below = head
+        if BasePath.take(off: &below, in: headSpan, rules) { return read(below, headSpan, bytes, rules, peer, sender, &command) }
+        let framing = ResponseFraming.ofRefusal(head, in: headSpan, rules)
+        return (head.declaresBody ? end(.notBelowBasePath, framing) : planned(.respond(.notBelowBasePath, framing), command), headSpan.count)
     }
 
     /// Plans an accepted request, or starts reading its body.
@@ -176,13 +181,23 @@ public struct HTTPIntake {
         if head.hasContentCoding, head.declaresBody, !rules.isWebdis {
             return (end(.bodyIsEncoded, .ofRefusal(head, in: headSpan, rules)), headBytes)
         }
-        let router = GatewayRouter(rules, peer: peer)
-        guard head.declaresBody else { return (planned(router.plan(head, in: headSpan, body: Span(), into: &command), command), headBytes) }
+        guard head.declaresBody else {
+            return (planned(GatewayRouter(rules, peer: peer).plan(head, in: headSpan, body: Span(), into: &command), command), headBytes)
+        }
+        return beginBody(head, headSpan, bytes, rules, peer, sender, &command)
+    }
+
+    /// Plans a request whose body has come with its head, or waits for the body.
+    @inline(never) private mutating func beginBody(
+        _ head: RequestHead, _ headSpan: Span<UInt8>, _ bytes: Span<UInt8>, _ rules: GatewayRules, _ peer: IPAddress?, _ sender: FieldMemo.Sender,
+        _ command: inout GatewayCommand
+    ) -> (Step, used: Int) {
+        let headBytes = headSpan.count
         if let length = head.contentLength, !head.expectsContinue, !head.isBodyOpen, length <= min(rules.limits.bodyBytesMax, LargeRequest.bytesMin),
             length <= bytes.count - headBytes
         {
             let body = bytes.extracting(headBytes..<(headBytes + length))
-            return (planned(router.plan(head, in: headSpan, body: body, into: &command), command), headBytes + length)
+            return (planned(GatewayRouter(rules, peer: peer).plan(head, in: headSpan, body: body, into: &command), command), headBytes + length)
         }
         var decoder = BodyDecoder(head, limits: rules.limits)
         var body: [UInt8] = []
@@ -196,7 +211,7 @@ public struct HTTPIntake {
         return (.bodyBegins(expectsContinue: head.expectsContinue), headBytes)
     }
 
-    private mutating func readBody(
+    @inline(never) private mutating func readBody(
         _ partial: Partial, _ bytes: Span<UInt8>, _ rules: GatewayRules, _ peer: IPAddress?, _ command: inout GatewayCommand
     ) -> (Step, used: Int) {
         guard let reading = partial.reading, let progress = partial.decode(bytes) else { return (.needInput, 0) }
@@ -217,14 +232,14 @@ public struct HTTPIntake {
     }
 
     /// Returns the step for `plan`.
-    private mutating func planned(_ plan: GatewayPlan, _ command: borrowing GatewayCommand) -> Step {
+    @inline(always) private mutating func planned(_ plan: consuming GatewayPlan, _ command: borrowing GatewayCommand) -> Step {
         took(plan, command)
         return .plan(plan)
     }
 
     /// Records the plan for the last request. Nothing is read after a response that ends the connection, because a client that
     /// asked for that does not expect further requests to run (RFC 9112, section 9.6).
-    public mutating func took(_ plan: GatewayPlan, _ command: borrowing GatewayCommand) {
+    @inline(__always) public mutating func took(_ plan: GatewayPlan, _ command: borrowing GatewayCommand) {
         let isLast =
             switch plan {
             case .respond(_, let framing), .health(_, let framing): !framing.keepAlive
@@ -262,7 +277,9 @@ public struct HTTPIntake {
     }
 
     /// Returns the refusal of the host that a request names, or of the page that sent it; nil if both are acceptable.
-    private static func refusalOfNames(_ head: RequestHead, _ bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules) -> GatewayAnswer? {
+    @inline(never) private static func refusalOfNames(_ head: RequestHead, _ bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules)
+        -> GatewayAnswer?
+    {
         if rules.service != nil {
             // The name is that of the service.
         } else if !rules.hosts.isEmpty {
@@ -277,7 +294,9 @@ public struct HTTPIntake {
     }
 
     /// Returns who sends a request. The password is a part of the login, so that nobody can use up another's rate.
-    private static func sender(_ head: RequestHead, in bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules) -> FieldMemo.Sender {
+    @inline(never) private static func sender(_ head: RequestHead, in bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules)
+        -> FieldMemo.Sender
+    {
         let address = rules.trustedProxies.isEmpty ? peer : ClientAddress.of(head, in: bytes, peer: peer, rules).0
         guard let place = BearerToken.place(head, in: bytes) ?? head.authorization else { return FieldMemo.Sender(address: address) }
         return FieldMemo.Sender(login: bytes.extracting(place).withUnsafeBytes { SipHash.hash($0).0 }, address: address)
@@ -285,7 +304,7 @@ public struct HTTPIntake {
 
     private static func refusalOfCredentials(_ head: RequestHead, _ bytes: Span<UInt8>, _ rules: GatewayRules) -> GatewayAnswer? {
         // A browser sends OPTIONS before it knows about any password. The response reveals nothing.
-        guard head.method != .options, rules.credentials != nil || rules.asksForToken else { return nil }
+        guard rules.asksForLogin, head.method != .options else { return nil }
         if !rules.isWebdis, let token = BearerToken.place(head, in: bytes) {
             return BearerToken.rights(token, in: bytes, rules) == .none ? .wrongToken : nil
         }

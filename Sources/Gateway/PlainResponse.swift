@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 import Rendering
 
 /// A fast path for the most common response: a short string, status or number for a client that keeps its connection and has no
@@ -23,7 +24,7 @@ enum PlainResponse {
 
     /// Does the same, but writes where `place` decides. `place` receives the room needed and a function that writes the response
     /// to an address and returns its length. It returns false if there is no room.
-    @inline(__always) static func write(
+    @inline(always) static func write(
         _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules,
         at place: (_ room: Int, _ write: (UnsafeMutableRawPointer) -> Int) -> Bool
     ) -> Bool {
@@ -43,19 +44,21 @@ enum PlainResponse {
             default: return false
             }
             let text = reply.extracting(range)
-            guard JSONText.isClean(name), JSONText.isClean(text) else { return false }
+            guard shown.isNameOfLetters || JSONText.isClean(name), JSONText.isClean(text) else { return false }
             let bodyCount = 2 + name.count + before.utf8CodeUnitCount + text.count + after.utf8CodeUnitCount
-            let head = rules.heads[ResponseHeadTemplate.place(shown)]
+            let headPlace = ResponseHeadTemplate.place(shown)
+            let headCount = rules.heads[headPlace].bytes.count
+            let tagField = rules.heads[headPlace].tagField
             let isVaried = rules.fields.varies(bodyCount, shown.format, rules)
-            guard head.tagField.isEmpty || bodyCount <= rules.etagBytesMax else { return false }
-            return place(head.bytes.count + 110 + bodyCount) { start in
+            guard tagField.isEmpty || bodyCount <= rules.etagBytesMax else { return false }
+            return place(headCount + 110 + bodyCount) { start in
                 var writer = RawWriter(start)
                 if let age = shown.framing.age, !rules.isWebdis {
-                    write(head, age: Int(age), by: &writer)
+                    write(rules.heads[headPlace], age: Int(age), by: &writer)
                 } else {
-                    head.bytes.withUnsafeBytes { writer.write($0) }
+                    rules.heads[headPlace].bytes.withUnsafeBytes { writer.write($0) }
                 }
-                let headStart = writer.next - head.bytes.count
+                let headStart = writer.next - headCount
                 if isVaried { writer.write("Vary: Accept-Encoding\r\n") }
                 writer.write("Content-Length: ")
                 writer.write(decimal: bodyCount)
@@ -67,9 +70,9 @@ enum PlainResponse {
                 writer.write(before)
                 writer.write(text)
                 writer.write(after)
-                if !head.tagField.isEmpty {
+                if !tagField.isEmpty {
                     let digest = rules.digest(UnsafeRawBufferPointer(start: body, count: bodyCount))
-                    EntityTag.write(digest, at: headStart + head.tagField.upperBound - 2 - EntityTag.count)
+                    EntityTag.write(digest, at: headStart + tagField.upperBound - 2 - EntityTag.count)
                 }
                 return UnsafeRawPointer(writer.next) - UnsafeRawPointer(start)
             }
@@ -88,16 +91,10 @@ enum PlainResponse {
     }
 
     /// Returns the range of a bulk string's text; nil if `reply` is not a complete bulk string, or is nil.
-    private static func bulk(_ reply: Span<UInt8>) -> Range<Int>? {
-        var index = 1
-        var length = 0
-        while index < reply.count, ASCII.isDigit(reply[index]), length <= replyBytesMax {
-            length = length &* 10 &+ Int(reply[index] &- ASCII.zero)
-            index &+= 1
-        }
-        // Allow for the line ends after the length and after the text.
-        guard index > 1, index < reply.count, reply[index] == ASCII.carriageReturn, reply.count == index + 2 + length + 2 else { return nil }
-        return (index + 2)..<(index + 2 + length)
+    @inline(always) private static func bulk(_ reply: Span<UInt8>) -> Range<Int>? {
+        var end = 0
+        let content = RequestScanner.bulk(reply, &end, bytesMax: replyBytesMax)
+        return end == reply.count ? content : nil
     }
 
     /// Returns whether an integer is written canonically, so that its digits can be copied.

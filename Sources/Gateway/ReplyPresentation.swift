@@ -12,13 +12,22 @@ public struct ReplyPresentation: Equatable {
 
     public init() {}
 
-    /// Sets the command's name.
-    mutating func setName(_ name: Span<UInt8>) {
-        label = CommandLabel(name)
-        guard label.isTooLong else { return }
-        let copy = [UInt8](name)
-        setOption(\.longName, copy)
+    mutating func reset() {
+        label = CommandLabel()
+        format = .json
+        framing = ResponseFraming()
+        if options !== nil { options = nil }
     }
+
+    /// Sets the command's name.
+    @inline(always) mutating func setName(_ name: Span<UInt8>) {
+        label = CommandLabel(name)
+        if label.isTooLong { setLongName(name) }
+    }
+
+    @inline(never) private mutating func setLongName(_ name: Span<UInt8>) { setOption(\.longName, [UInt8](name)) }
+
+    var isNameOfLetters: Bool { label.hasOnlyLetters }
 
     /// Calls `body` with the command's name as typed.
     public func withName<Result: ~Copyable>(_ body: (Span<UInt8>) -> Result) -> Result {

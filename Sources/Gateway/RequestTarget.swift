@@ -9,11 +9,15 @@ struct RequestTarget {
     let query: Range<Int>
 
     /// Nil unless `target` is a path or a URL of this server.
-    init?(_ target: Span<UInt8>) {
+    @inline(always) init?(_ target: Span<UInt8>) {
         // A target that consisted only of the base path is empty by now.
         guard let start = target.count == 0 ? 0 : Self.pathStart(of: target) else { return nil }
         let questionMark = ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: target, from: start) ?? target.count
         path = start..<questionMark
+        guard questionMark < target.count else {
+            query = questionMark..<questionMark
+            return
+        }
         var queryStart = questionMark
         while queryStart < target.count, target[queryStart] == UInt8(ascii: "?") { queryStart &+= 1 }
         query = queryStart..<(ByteSearch.firstIndex(of: UInt8(ascii: "#"), in: target, from: queryStart) ?? target.count)
@@ -28,7 +32,7 @@ struct RequestTarget {
     }
 
     /// Returns the range of the authority in a target in absolute form (RFC 9112, section 3.2.2); nil for any other form.
-    static func authority(of target: Span<UInt8>) -> Range<Int>? {
+    @inline(never) static func authority(of target: Span<UInt8>) -> Range<Int>? {
         guard target.count > 0, target[0] != UInt8(ascii: "/") else { return nil }
         var authority: Int
         if target.count > 7, ASCII.equalsIgnoringCase(target.extracting(0..<7), "http://") {

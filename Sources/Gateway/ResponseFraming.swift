@@ -26,7 +26,7 @@ public struct ResponseFraming: Equatable, Sendable {
     public init() {}
 
     /// The framing for the request with this head.
-    init(_ head: borrowing RequestHead, in bytes: Span<UInt8>, _ rules: borrowing GatewayRules) {
+    @inline(always) init(_ head: borrowing RequestHead, in bytes: Span<UInt8>, _ rules: borrowing GatewayRules) {
         version = head.version
         keepAlive = head.keepAlive
         omitsBody = head.method == .head

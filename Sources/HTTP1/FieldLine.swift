@@ -2,7 +2,7 @@ import Bytes
 
 extension RequestHead {
     /// Parses one field line (RFC 9112, section 5) into the head. Returns the problem with it, or nil.
-    mutating func readFieldLine(_ line: Range<Int>, _ leniency: HTTPLeniency, in bytes: Span<UInt8>) -> HTTPProblem? {
+    @inline(never) mutating func readFieldLine(_ line: Range<Int>, _ leniency: HTTPLeniency, in bytes: Span<UInt8>) -> HTTPProblem? {
         if FieldSyntax.isBlank(bytes[line.lowerBound]) {
             return .badRequest("a header line begins with white space; folded headers are not accepted")
         }
@@ -23,7 +23,7 @@ extension RequestHead {
     }
 
     /// Checks that the fields agree with each other, once all are read. Returns the problem, or nil.
-    mutating func finish(_ leniency: HTTPLeniency) -> HTTPProblem? {
+    @inline(never) mutating func finish(_ leniency: HTTPLeniency) -> HTTPProblem? {
         if host == nil, version != .http10, !leniency.contains(.missingHost) { return .badRequest("an HTTP/1.1 request needs a Host header") }
         if hasTransferEncoding {
             // Two framings, or one that the sender's version does not have, are typical of request smuggling (RFC 9112, section

@@ -63,7 +63,7 @@ public struct FieldMemo: Sendable {
     }
 
     /// Keeps the fields of `head`, which ends at `end`.
-    mutating func remember(_ head: RequestHead, upTo end: Int, in bytes: Span<UInt8>) {
+    @inline(never) mutating func remember(_ head: RequestHead, upTo end: Int, in bytes: Span<UInt8>) {
         let start = head.fieldLines.lowerBound
         forget()
         guard head.authorization == nil, !head.hasOtherVersion, end &- start <= Self.bytesMax else { return }

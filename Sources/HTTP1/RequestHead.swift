@@ -83,7 +83,7 @@ public struct RequestHead: Equatable, Sendable {
     var expects100 = false
 
     /// Copies the values of the fields of `other`. The same fields are here `distance` bytes further on.
-    mutating func takeFields(of other: RequestHead, movedBy distance: Int) {
+    @inline(always) mutating func takeFields(of other: RequestHead, movedBy distance: Int) {
         contentLength = other.contentLength
         isChunked = other.isChunked
         expectsContinue = other.expectsContinue

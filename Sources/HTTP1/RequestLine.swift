@@ -7,7 +7,8 @@ extension RequestHead {
     /// two parsers come to disagree.
     mutating func readRequestLine(_ line: Range<Int>, _ leniency: HTTPLeniency, in bytes: Span<UInt8>) -> HTTPProblem? {
         var index = line.lowerBound
-        if line.count > 4, bytes.extracting(line.lowerBound..<(line.lowerBound &+ 4)).spells("GET ") {
+        let isGet = line.count > 4 && bytes.extracting(line.lowerBound..<(line.lowerBound &+ 4)).spells("GET ")
+        if isGet {
             index &+= 3
         } else {
             while index < line.upperBound, FieldSyntax.isToken(bytes[index]) { index &+= 1 }
@@ -16,7 +17,7 @@ extension RequestHead {
         guard !methodName.isEmpty, index < line.upperBound, bytes[index] == ASCII.space else {
             return .badRequest("the request line does not begin with a method and a space")
         }
-        method = HTTPMethod(bytes.extracting(methodName))
+        method = isGet ? .get : HTTPMethod(bytes.extracting(methodName))
 
         let skipsSpaces = leniency.contains(.extraSpaces)
         var targetStart = index &+ 1

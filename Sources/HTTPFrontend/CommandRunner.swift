@@ -39,9 +39,12 @@ struct CommandRunner {
 
     // MARK: Commands
 
-    @inline(__always) func run(_ command: borrowing GatewayCommand) -> Bool {
-        guard client.unfinished?.isOverdue == true else { return start(command) }
-        return logging(command.arguments) { start(command) }
+    func run(_ command: consuming GatewayCommand) -> Bool { run(inPlace: &command) }
+
+    /// Does the same without a copy of the command, which is large. The command stays as it is.
+    @inline(__always) func run(inPlace command: inout GatewayCommand) -> Bool {
+        guard client.unfinished?.isOverdue == true else { return start(&command, context) }
+        return logging(command.arguments) { start(&command, context) }
     }
 
     /// Runs `work` for a client that has waited too long, and logs `requests` if they are refused for lack of a master.
@@ -51,7 +54,7 @@ struct CommandRunner {
         return work()
     }
 
-    @inline(__always) private func start(_ command: borrowing GatewayCommand) -> Bool {
+    @inline(never) private func start(_ command: inout GatewayCommand, _ context: LoopContext) -> Bool {
         guard case .single = command.kind else { return beginStream(command) }
         var identity = 0
         if command.presentation.options != nil || !client.sending.isServed || client.sending.isSharedTransaction {
@@ -61,15 +64,15 @@ struct CommandRunner {
         let frame = RequestFrame(
             byteCount: request.count, argumentCount: command.argumentCount, name: command.name, second: command.firstArgument ?? 0..<0,
             isInline: false)
-        let known = Request(frame, in: request, pool.context.kinds)
+        let known = Request(frame, in: request, context.kinds)
         let (kind, seen) = (known.kind, seen(as: identity, database: command.database))
-        if pool.cluster != nil { pool.context.run.set(known) }
+        if pool.cluster != nil { context.run.set(known) }
         guard kind == .read || kind == .plain && !pool.serverIsPaused, !command.isLarge, !command.isRerun else { return place(command, known, seen) }
         if kind == .read, let hotKeys = pool.hotKeys(of: client.service), let isDone = answer(command, frame, from: hotKeys, seen) { return isDone }
         let hasMore = pool.cluster != nil && client.inputCount > 0
         let answer = client.dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: hasMore, at: pool, for: seen)
-        guard case .ready(let link) = answer else { return send(command, kind, by: answer, seen) }
-        send(command, kind, on: link)
+        guard case .ready(let link) = answer, !link.isDedicated else { return send(command, kind, by: answer, seen) }
+        share(command.arguments, command.presentation, kind, on: link)
         return true
     }
 
@@ -78,19 +81,31 @@ struct CommandRunner {
             client.owner, identity: identity, database: database, inFlight: client.inFlight.count, isProven: client.hasRepliesOfUsualSize)
     }
 
-    @inline(__always) private func noteInFlight(_ command: borrowing GatewayCommand, _ kind: CommandKind) {
+    @inline(always) private func noteInFlight(_ shown: borrowing ReplyPresentation, _ kind: CommandKind) {
         stopWaiting()
         context.counters.countHTTPCommands(1)
-        client.inFlight.append(command.presentation.reading(kind == .read || kind == .readBlocksWhenTold), &client.http.presentationReserve)
+        client.inFlight.append(shown.reading(kind == .read || kind == .readBlocksWhenTold), &client.http.presentationReserve)
     }
 
-    @inline(__always) private func send(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
-        noteInFlight(command, kind)
+    /// Notes a command that goes over `link` next.
+    @inline(always) private func noteSent(
+        _ request: borrowing [UInt8], _ shown: borrowing ReplyPresentation, _ kind: CommandKind, on link: SharedLink
+    ) {
+        noteInFlight(shown, kind)
         pool.tally.count(kind)
-        if kind != .read { command.arguments.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) } }
-        guard !link.isDedicated else { return sendAlone(command, kind, on: link) }
-        command.arguments.withUnsafeBytes { link.submit($0, count: 1, onlyReads: kind == .read, for: client.owner) }
+        if kind != .read { request.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) } }
+    }
+
+    @inline(always) private func share(_ request: borrowing [UInt8], _ shown: borrowing ReplyPresentation, _ kind: CommandKind, on link: SharedLink) {
+        noteSent(request, shown, kind, on: link)
+        request.withUnsafeBytes { link.submit($0, count: 1, onlyReads: kind == .read, for: client.owner) }
         if !client.hasRepliesOfUsualSize { context.newcomers.noteQueue(link.session.ledger.count) }
+    }
+
+    private func send(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
+        guard link.isDedicated else { return share(command.arguments, command.presentation, kind, on: link) }
+        noteSent(command.arguments, command.presentation, kind, on: link)
+        sendAlone(command, kind, on: link)
     }
 
     @inline(never) private func send(
@@ -102,7 +117,7 @@ struct CommandRunner {
         // Its replies tell when there is room again. Without any, nothing would.
         case .full(let link) where client.inFlight.isEmpty: send(command, kind, on: link)
         case .routed(let router):
-            noteInFlight(command, kind)
+            noteInFlight(command.presentation, kind)
             var manner = Router.Manner()
             (manner.isRepeat, manner.isRerun, manner.translation) = (client.unfinished?.returned?.isEmpty == false, command.isRerun, translation)
             if command.isLarge {
@@ -150,7 +165,7 @@ struct CommandRunner {
         guard case .ready(let link) = answer, !link.isDedicated else { return send(command, .scan, by: answer, seen, .cursor) }
         let isSent = link.submitTranslated(command.arguments, by: .cursor, written: command.arguments, for: client.owner)
         guard isSent || client.inFlight.isEmpty else { return false }
-        noteInFlight(command, .scan)
+        noteInFlight(command.presentation, .scan)
         pool.tally.count(.scan)
         if !isSent { ScanCursor.staleReply.withUnsafeBytes { client.receivedRouted($0, completing: 1) } }
         return true
@@ -167,7 +182,7 @@ struct CommandRunner {
         return client.dispatcher.dedicatedLink(use, at: pool, for: seen)
     }
 
-    private func sendAlone(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
+    @inline(never) private func sendAlone(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
         let (request, owner) = (command.arguments, client.owner)
         if !kind.leavesLinkCleanAlone { link.spend() }
         if kind.mayForgeReplies { link.noteScripts(inTransaction: false) }
@@ -193,7 +208,9 @@ struct CommandRunner {
     }
 
     /// Answers a read from memory. Returns nil if it must be sent.
-    private func answer(_ command: borrowing GatewayCommand, _ frame: RequestFrame, from hotKeys: HotKeys, _ seen: Dispatcher.Client) -> Bool? {
+    @inline(never) private func answer(_ command: borrowing GatewayCommand, _ frame: RequestFrame, from hotKeys: HotKeys, _ seen: Dispatcher.Client)
+        -> Bool?
+    {
         guard client.inFlight.isEmpty, client.unfinished?.isOverdue != true, client.dispatcher.mayRead(at: pool, for: seen) else { return nil }
         switch hotKeys.answer(command.arguments.span, frame, seen.state, for: client.owner) {
         case .ask: return nil
@@ -209,7 +226,7 @@ struct CommandRunner {
     }
 
     /// Begins a response without end.
-    private func beginStream(_ command: borrowing GatewayCommand) -> Bool {
+    @inline(never) private func beginStream(_ command: borrowing GatewayCommand) -> Bool {
         guard client.inFlight.isEmpty else { return false }
         dropLink()
         var identity = 0

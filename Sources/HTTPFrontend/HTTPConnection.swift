@@ -29,6 +29,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     let http: HTTPLoopState
+    /// That of ``http``. Reaching it through another object would count a reference each time.
+    let context: LoopContext
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
     /// The socket, until it is closed.
@@ -51,6 +53,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// - Parameter service: index into the loop's services.
     init(_ http: HTTPLoopState, _ service: Int, _ transport: Transport, _ owner: RequestLedger.Owner) {
         (self.http, self.owner, serviceNumber) = (http, owner, UInt16(clamping: service))
+        context = http.context
         pool = http.context.services[service].pool
         lastActivity = ShortStamp(http.context.loop.nowMilliseconds)
         switch transport {
@@ -66,7 +69,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         connection?.gatherInput()
     }
 
-    var context: LoopContext { http.context }
     var service: Int { Int(serviceNumber) }
     /// The gateway's current rules.
     var rules: GatewayRules { http.rules[service] }
@@ -97,7 +99,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Whether everything is answered.
     private var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }
     /// Whether another request may be read.
-    var hasRoom: Bool { isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies }
+    @inline(always) var hasRoom: Bool { isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies }
     /// Whether the client has read enough to be sent more.
     var hasRoomForReplies: Bool { bufferedBytes <= context.comfortableOutputBytes }
 
@@ -220,7 +222,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Returns whether more input may be added to an incomplete request that holds `held` bytes. If not, reading pauses until there is memory.
-    func mayTakeIn(_ held: Int, isUnfinished: Bool) -> Bool {
+    @inline(__always) func mayTakeIn(_ held: Int, isUnfinished: Bool) -> Bool {
         guard isUnfinished, !context.memory.mayGrow(held, by: inputCount) else {
             unfinished?.memorySince = nil
             return true
@@ -256,7 +258,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         startRequests()
         if isHeld { refuseWhileMasterIsGivenUp() }
         context.accountHTTPCommands(since: before, to: owner)
-        guard let socket else { return }
+        guard socket != nil else { return }
         if let stream, flags[.isDraining] { return stream.finish() }
         if let webSocket, flags[.isDraining], inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
         // Requests that were sent before the client closed its side wait for room like all others.
@@ -266,13 +268,21 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // While something is waiting, some more input is read, so that the client's end is noticed.
         let readsOn =
             (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
-        if readsOn { socket.resumeReading() } else { socket.pauseReading() }
+        if !readsOn { socket?.pauseReading() } else if flags[.isCarried] || socket?.isReadingWanted == false { socket?.resumeReading() }
     }
 
-    @inline(__always) private func startRequests() { while socket != nil, unfinished == nil || beginBacklog(), readRequest() {} }
+    @inline(__always) private func startRequests() {
+        var served: Int
+        repeat {
+            // The rules are read once, unless a request names another service.
+            served = service
+            let rules = rules
+            while service == served, socket != nil, unfinished == nil ? inputCount > 0 || intake.isMidRequest : beginBacklog(), readRequest(rules) {}
+        } while service != served
+    }
 
     /// Starts the steps that are planned. Returns false if nothing more may be read now.
-    private func beginBacklog() -> Bool {
+    @inline(never) private func beginBacklog() -> Bool {
         while let work = unfinished, socket != nil, work.stream == nil, work.webSocket?.isChangingSubscriptions != true {
             guard work.returned?.run() != false, socket != nil else { return false }
             guard let step = work.backlog.first else { return true }
@@ -283,14 +293,21 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
-    private func readRequest() -> Bool {
+    private func readRequest(_ rules: GatewayRules) -> Bool {
         if let webSocket { return webSocket.readFrame() }
         let count = inputCount
-        guard count > 0 || intake.hasStep, hasRoom, !isPostponed(count), mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) else {
+        guard count > 0 || intake.isMidRequest && intake.hasStep, hasRoom, !isPostponed(count) else { return false }
+        guard intake.isMidRequest ? mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) : mayTakeIn(0, isUnfinished: false) else {
             return false
         }
-        let (http, rules) = (http, rules)
-        let (slot, peer) = (http.freeCommandSlot, rules.asksForPeer ? socket?.peer?.ip : nil)
+        let slot = http.freeCommandSlot.take() ?? CommandSlot()
+        let readsOn = readStep(into: slot, rules, http)
+        http.freeCommandSlot = consume slot
+        return readsOn
+    }
+
+    private func readStep(into slot: CommandSlot, _ rules: GatewayRules, _ http: HTTPLoopState) -> Bool {
+        let peer = rules.asksForPeer ? socket?.peer?.ip : nil
         if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: carrier ?? owner) }
         var step = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
         if http.fieldMemo.wantsUser { http.meter.noteUser(step, &http.fieldMemo, of: carrier ?? owner) }
@@ -311,7 +328,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if isLastRequest() { slot.command.endConnection() }
             if inFlight.isEmpty, case .single = slot.command.kind { http.meter.beginTiming(owner) }
             // A command that can start at once is not stored.
-            http.use(slot) { if !sender.run($0) { begunWork.backlog.append(.run($0)) } }
+            if !sender.run(inPlace: &slot.command) { begunWork.backlog.append(.run(slot.command)) }
         case .plan(let plan): add(plan, slot.command)
         }
         unfinished?.headStartedAt = nil
@@ -325,7 +342,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Adds the plan for the request that was read last.
-    private func add(_ plan: GatewayPlan, _ command: GatewayCommand) {
+    @inline(never) private func add(_ plan: GatewayPlan, _ command: GatewayCommand) {
         let (isLast, work) = (isLastRequest(), begunWork)
         var command = command
         if isLast { command.endConnection() }
@@ -374,7 +391,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Serves the next request by the service that it names. Returns false while earlier ones are unanswered.
-    private func moveToService(_ number: Int?) -> Bool {
+    @inline(never) private func moveToService(_ number: Int?) -> Bool {
         guard isQuiet else { return false }
         guard let index = context.service(chosen: number) else {
             intake.end()
@@ -404,7 +421,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
-        dispatcher.repliesArrived(at: pool, for: owner)
+        dispatcher.repliesArrived(in: link.context, for: owner)
         receivedRouted(bytes, completing: count)
     }
 
@@ -416,7 +433,11 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         replySizes.add(bytes: bytes.count, completed: count)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
         if count > 0, ReplicaRefusal.matches(bytes), unfinished?.replies?.hasPart != true { return replies.fail(.noReplica) }
-        if count > 0, unfinished?.replies?.isEmpty != false { responder.respondToOldest(bytes) } else { replies.take(bytes, isWhole: count > 0) }
+        if count > 0, unfinished?.replies?.isEmpty != false {
+            responder.respondToOldest(bytes, http)
+        } else {
+            replies.take(bytes, isWhole: count > 0)
+        }
     }
 
     private var replies: ReplyAssembly {
@@ -530,7 +551,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             pump()
             if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isQuiet { return refuseForMemory() }
         }
-        if inFlight.isEmpty { inFlight.releaseMemory() }
+        if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) }
         if let webSocket { return webSocket.sweep(now: now) }
         // A blocking command would take an element for nobody, and requests are not kept for a later master.
         if stream != nil || isBlocked || awaitsAbsentMaster, socket.hasPeerLeftUnread { return leave() }
@@ -608,7 +629,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()
         unfinished?.end()
-        inFlight.releaseMemory()
+        inFlight.removeAll()
+        inFlight.returnMemory(to: &http.presentationReserve)
         defer { flags[.hasLeft] = true }
         return socket
     }

@@ -22,10 +22,8 @@ package final class HTTPLoopState {
     var arriving: (owner: RequestLedger.Owner, bytes: UnsafeRawBufferPointer?) = (RequestLedger.Owner(slot: 0, generation: 0), nil)
     /// The header fields of a client's last request.
     var fieldMemo = FieldMemo()
-    /// For the command of the request that is being read.
-    private(set) var freeCommandSlot = CommandSlot()
-    /// For the next one while that is being started.
-    private var spareCommandSlot: CommandSlot? = CommandSlot()
+    /// For the command of the next request. It is taken out while that is read and started, so that other requests cannot change the command.
+    var freeCommandSlot: CommandSlot? = CommandSlot()
     /// Memory for clients' queues of commands in flight.
     var presentationReserve = FirstInFirstOut<ReplyPresentation>.Reserve()
     /// The buffer in which the loop builds responses; empty between two uses.
@@ -47,13 +45,6 @@ package final class HTTPLoopState {
     /// - Parameter service: index into the loop's services.
     package func connection(_ accepted: AcceptedSocket, service: Int, _ owner: RequestLedger.Owner) -> any FrontConnection {
         HTTPConnection(self, service, .accepted(accepted), owner)
-    }
-
-    /// Calls `body` with the command in `slot`. Reading other requests meanwhile does not change it.
-    @inline(__always) func use(_ slot: CommandSlot, _ body: (inout GatewayCommand) -> Void) {
-        freeCommandSlot = spareCommandSlot.take() ?? CommandSlot()
-        body(&slot.command)
-        spareCommandSlot = exchange(&freeCommandSlot, with: slot)
     }
 
     /// Forgets the remembered header fields, because the limits for requests may have changed.

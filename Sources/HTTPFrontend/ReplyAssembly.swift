@@ -129,7 +129,7 @@ final class ReplyAssembly {
             if let refusal = next.refusal {
                 refuseOldest(refusal)
             } else if next.bytes.count <= Self.renderedBytesMax || !renderElsewhere(next) {
-                client.responder.respondToOldest(next.bytes.readable)
+                client.responder.respondToOldest(next.bytes.readable, client.http)
             }
         }
     }

@@ -77,9 +77,9 @@ package final class RequestMeter {
 
     /// Counts the responses to the client's oldest requests.
     @inline(__always) func count(_ status: Int, _ format: LoopCounters.HTTPFormat, times: Int = 1, of client: HTTPConnection) {
-        context.counters.countResponse(status: status, format, times: times)
+        client.context.counters.countResponse(status: status, format, times: times)
         // The errors of Redis, and the lack of a master, are counted where they arise.
-        if format == .own, (400..<503).contains(status) { context.traffic.sawError(kind: "HTTP \(status)", for: client.owner) }
+        if case .own = format, (400..<503).contains(status) { context.traffic.sawError(kind: "HTTP \(status)", for: client.owner) }
         if !logged.isEmpty { for _ in 0..<times { log(status, client) } }
         guard timed.owner == client.owner.key, times > 0 else { return }
         latencies.record(context.loop.turnStamp &- timed.since)

@@ -19,9 +19,10 @@ struct Responder {
     // MARK: Replies
 
     /// Answers the oldest command in flight.
-    func respondToOldest(_ reply: UnsafeRawBufferPointer) {
+    ///
+    /// - Parameter http: the client's. Its parts are reached without counting references only if it is passed.
+    @inline(never) func respondToOldest(_ reply: UnsafeRawBufferPointer, _ http: HTTPLoopState) {
         let shown = client.inFlight.removeFirst()
-        if client.inFlight.isEmpty { client.inFlight.returnMemory(to: &http.presentationReserve) }
         let span = reply.bindMemory(to: UInt8.self).span
         // The most common responses are written directly to where they are sent from.
         guard client.webSocket == nil, let socket = client.socket,
@@ -39,14 +40,10 @@ struct Responder {
     /// Writes the most common responses to a pipeline in one go. Returns how many replies it has taken, and their length.
     func respondToLeading(_ bytes: Span<UInt8>, countMax: Int) -> (count: Int, byteCount: Int) {
         guard let socket = client.socket else { return (0, 0) }
-        let (rules, room) = (client.rules, context.comfortableOutputBytes - socket.unsentBytes)
-        var (taken, start, total) = (0, 0, 0)
-        while taken < countMax, total < room, start < bytes.count, let end = ReplyFramer.wholeReply(bytes, from: start),
-            let written = GatewayResponse.write(client.inFlight[taken], reply: bytes.extracting(start..<end), rules, at: { socket.place(for: $0) })
-        {
-            socket.noteWritten(written)
-            (taken, start, total) = (taken &+ 1, end, total &+ written)
-        }
+        let room = context.comfortableOutputBytes - socket.unsentBytes
+        let (taken, start, total) = GatewayResponse.writeLeading(
+            client.inFlight.all.prefix(max(0, countMax)), replies: bytes, bytesMax: room, client.rules,
+            at: { socket.place(for: $0) }, wrote: { socket.noteWritten($0) })
         client.inFlight.dropFirst(taken)
         http.meter.count(200, .json, times: taken, of: client)
         context.countBytes(total, to: client.owner)

@@ -23,7 +23,7 @@ package struct CommandSamples: Sendable {
     /// - Parameter readKey: its key, if it reads that and does nothing else.
     package mutating func note(_ name: String, readKey: String? = nil, weight: Int = 1) {
         if let readKey { keys.note(readKey, weight: weight) }
-        if byName[name] != nil || byName.count < Self.namesMax { byName[name, default: Count(name: name)].count += weight }
+        if byName.count < Self.namesMax || byName[name] != nil { byName[name, default: Count(name: name)].count += weight }
         sampleCount += 1
         guard sampleCount >= KeySamples.samplesMax else { return }
         sampleCount /= 2
@@ -34,8 +34,9 @@ package struct CommandSamples: Sendable {
     }
 
     package mutating func answered(_ name: String, microseconds: Int) {
-        byName[name]?.timedCount += 1
-        byName[name]?.sumMicroseconds += microseconds
+        guard let index = byName.index(forKey: name) else { return }
+        byName.values[index].timedCount += 1
+        byName.values[index].sumMicroseconds += microseconds
     }
 
     /// Adds another loop's samples.

@@ -103,7 +103,7 @@ package struct LoopCounters: Sendable, Equatable {
     package mutating func countResponse(status: Int, _ format: HTTPFormat, times: Int = 1) {
         let index = status / 100 * HTTPFormat.allCases.count + format.rawValue
         if responses.indices.contains(index) { responses[index] &+= times }
-        guard format == .own else { return }
+        guard case .own = format else { return }
         if status == 403 { httpForbidden += 1 }
         if status == 421 { httpMisdirected += 1 }
     }

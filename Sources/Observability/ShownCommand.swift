@@ -40,26 +40,34 @@ package struct ShownCommand: Sendable, Hashable {
     /// Reads the beginning of a request; nil if it has no name.
     package init?(_ request: Span<UInt8>) {
         var reader = ReplyReader()
-        guard case .array(let count)? = reader.next(in: request) else { return nil }
-        var words: [String] = []
-        while words.count < min(count, 4), case .bulkString(let range)? = reader.next(in: request) {
-            words.append(String(decoding: [UInt8](request.extracting(range.prefix(Self.keyBytesMax))), as: UTF8.self))
+        guard case .array(var left)? = reader.next(in: request) else { return nil }
+        func nextWord() -> Range<Int>? {
+            left -= 1
+            return left >= 0 ? reader.nextBulkString(in: request) : nil
         }
-        self.init(words: words)
+        guard let name = nextWord() else { return nil }
+        let second = nextWord()
+        let third = nextWord()
+        let fourth = nextWord()
+        let traits = CommandTable.standard.traits(of: request.extracting(name), second: request.extracting(second ?? 0..<0))
+        cost = Self.cost(of: request.extracting(name), traits)
+        var place = traits.firstKey
+        if cost == .script {
+            let keyCount = third.flatMap { Decimal.parse(request.extracting($0)) } ?? 0
+            place = keyCount > 0 ? 3 : 0
+        }
+        let keyRange = place == 1 ? second : place == 2 ? third : place == 3 ? fourth : nil
+        self.name = Self.text(request.extracting(name).extracting(first: Self.nameCharactersMax)).uppercased()
+        key = keyRange.map { Self.text(request.extracting($0).extracting(first: Self.keyBytesMax)) }
+        readsOneKey = traits.isReadOnly && traits.firstKey == 1 && traits.lastKey == 1
+        isInTable = traits.isKnown
     }
 
     /// - Parameter words: a command's name and its first arguments.
     package init?(words: [String]) {
-        guard let name = words.first?.uppercased() else { return nil }
-        let first = Array(name.utf8)
-        let second = Array((words.dropFirst().first ?? "").utf8)
-        let traits = CommandTable.standard.traits(of: first.span, second: second.span)
-        let cost = Self.cost(of: first.span, traits)
-        let place = cost == .script ? (words.count > 2 && (Int(words[2]) ?? 0) > 0 ? 3 : 0) : traits.firstKey
-        self.init(
-            name, key: place > 0 && place < words.count ? String(words[place].prefix(Self.keyBytesMax)) : nil,
-            cost: cost,
-            readsOneKey: traits.isReadOnly && traits.firstKey == 1 && traits.lastKey == 1)
-        isInTable = traits.isKnown
+        let request = CommandWriter.encode(words.map { Array($0.utf8) })
+        self.init(request.span)
     }
+
+    private static func text(_ bytes: Span<UInt8>) -> String { bytes.withUnsafeBytes { String(decoding: $0, as: UTF8.self) } }
 }

@@ -128,25 +128,11 @@ public struct ReplyFramer: Sendable {
     /// Returns the end of the reply at `start` if it is a complete line or string, as most are; otherwise nil.
     @inline(__always)
     public static func wholeReply(_ bytes: Span<UInt8>, from start: Int) -> Int? {
-        var index = start &+ 1
+        var end = start
         switch bytes[start] {
-        case UInt8(ascii: "$"):
-            var length = 0
-            let first = index
-            while index < bytes.count {
-                let digit = Int(bytes[index] &- ASCII.zero)
-                guard digit <= 9 else { break }
-                length = length &* 10 &+ digit
-                index &+= 1
-                if index &- first > 9 { return nil }
-            }
-            if index == first { return wholeNull(bytes, from: start) }
-            guard index &+ 1 < bytes.count, bytes[index] == ASCII.carriageReturn, bytes[index &+ 1] == ASCII.lineFeed
-            else { return nil }
-            let end = index &+ 2 &+ length
-            guard end &+ 1 < bytes.count, bytes[end] == ASCII.carriageReturn, bytes[end &+ 1] == ASCII.lineFeed else { return nil }
-            return end &+ 2
+        case UInt8(ascii: "$"): return RequestScanner.bulk(bytes, &end, bytesMax: .max) != nil ? end : wholeNull(bytes, from: start)
         case UInt8(ascii: "+"), UInt8(ascii: "-"), UInt8(ascii: ":"):
+            var index = start &+ 1
             while index < bytes.count {
                 if bytes[index] == ASCII.lineFeed { return index &+ 1 }
                 index &+= 1

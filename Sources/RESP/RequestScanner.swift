@@ -13,7 +13,7 @@ public struct RequestFrame: Sendable, Equatable {
     /// Whether the request is a line of words (`PING\r\n`) instead of an array.
     public var isInline: Bool
 
-    public init(byteCount: Int, argumentCount: Int, name: Range<Int>, second: Range<Int>, isInline: Bool) {
+    @inlinable public init(byteCount: Int, argumentCount: Int, name: Range<Int>, second: Range<Int>, isInline: Bool) {
         (self.byteCount, self.argumentCount, self.name, self.second, self.isInline) = (byteCount, argumentCount, name, second, isInline)
     }
 }
@@ -73,57 +73,66 @@ public struct RequestScanner: Sendable {
 
     /// Returns the request at the start of `bytes` if it is a complete and valid array of bulk strings. Otherwise returns nil,
     /// and ``scan(_:limits:isAuthenticated:)`` finds out why. Keeps no state.
-    @inline(__always) public static func wholeRequest(_ bytes: Span<UInt8>, limits: RESPLimits) -> RequestFrame? {
-        guard bytes.count >= 4, bytes[0] == UInt8(ascii: "*") else { return nil }
-        var position = 1
-        guard let count = shortLength(bytes, &position), count > 0, count <= limits.argumentCountMax else { return nil }
-        var name = 0..<0
-        var second = 0..<0
-        for argument in 0..<count {
-            guard position < bytes.count, bytes[position] == UInt8(ascii: "$") else { return nil }
-            position &+= 1
-            guard let length = shortLength(bytes, &position), length <= limits.bulkBytesMax else { return nil }
-            let end = position &+ length
-            guard end &+ 1 < bytes.count, bytes[end] == ASCII.carriageReturn, bytes[end &+ 1] == ASCII.lineFeed else { return nil }
-            if argument == 0 { name = position..<end } else if argument == 1 { second = position..<end }
-            position = end &+ 2
+    @inlinable @inline(__always) public static func wholeRequest(_ bytes: Span<UInt8>, limits: RESPLimits) -> RequestFrame? {
+        var position = 0
+        guard let count = header(UInt8(ascii: "*"), bytes, &position), count > 0, count <= limits.argumentCountMax,
+            let name = bulk(bytes, &position, bytesMax: limits.bulkBytesMax)
+        else { return nil }
+        guard let second = count > 1 ? bulk(bytes, &position, bytesMax: limits.bulkBytesMax) : 0..<0 else { return nil }
+        var left = count &- 2
+        while left > 0 {
+            guard bulk(bytes, &position, bytesMax: limits.bulkBytesMax) != nil else { return nil }
+            left &-= 1
         }
         return RequestFrame(byteCount: position, argumentCount: count, name: name, second: second, isInline: false)
     }
 
-    /// Reads a length of up to six digits with its line end, and moves `position` past both.
-    @inline(__always)
-    private static func shortLength(_ bytes: Span<UInt8>, _ position: inout Int) -> Int? {
-        // Nearly all lengths have one digit or two.
-        if position >= 0, bytes.count &- position >= 4 {
-            let word = UInt32(littleEndian: bytes.bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: UInt32.self))
-            let only = (word & 0xFF_FFFF) &- 0x0A_0D30
-            if only <= 9 {
-                position &+= 3
-                return Int(only)
-            }
-            let (tens, ones) = ((word & 0xFF) &- 0x30, (word &>> 8) &- 0x0A_0D30)
-            if tens &- 1 <= 8, ones <= 9 {
-                position &+= 4
-                return Int(tens &* 10 &+ ones)
-            }
+    /// Returns the content of the whole bulk string at `position`, which is not negative, and moves `position` past it. Returns nil for
+    /// anything else, and for a length of more than six digits.
+    @inlinable @inline(__always) public static func bulk(_ bytes: Span<UInt8>, _ position: inout Int, bytesMax: Int) -> Range<Int>? {
+        guard let length = header(UInt8(ascii: "$"), bytes, &position), length <= bytesMax else { return nil }
+        let content = Range(uncheckedBounds: (position, position &+ length))
+        position = content.upperBound &+ 2
+        guard position <= bytes.count else { return nil }
+        let lineEnd = bytes.bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: content.upperBound, as: UInt16.self)
+        return UInt16(littleEndian: lineEnd) == 0x0A0D ? content : nil
+    }
+
+    /// Reads `marker`, a length of up to six digits and a line end, and moves `position`, which is not negative, past them.
+    @inlinable @inline(__always) static func header(_ marker: UInt8, _ bytes: Span<UInt8>, _ position: inout Int) -> Int? {
+        guard position &+ 4 <= bytes.count else { return nil }
+        let word = UInt32(littleEndian: bytes.bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: UInt32.self))
+        // Most lengths have one digit. It is all that the difference to a length of 0 leaves.
+        let difference = word &- (0x0A0D_3000 | UInt32(marker))
+        let digit = difference &>> 8 | difference &<< 24
+        if digit <= 9 {
+            position &+= 4
+            return Int(digit)
         }
-        guard position < bytes.count else { return nil }
-        var value = Int(bytes[position] &- ASCII.zero)
-        guard value <= 9 else { return nil }
-        let first = position
-        var index = position &+ 1
-        while index < bytes.count {
-            let digit = Int(bytes[index] &- ASCII.zero)
-            guard digit <= 9 else { break }
-            value = value &* 10 &+ digit
+        guard UInt8(truncatingIfNeeded: word) == marker, position &+ 5 <= bytes.count else { return nil }
+        let rest = UInt32(littleEndian: bytes.bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position &+ 1, as: UInt32.self))
+        let tens = (rest & 0xFF) &- 0x30
+        let ones = (rest &>> 8) &- 0x0A_0D30
+        guard tens &- 1 <= 8 else { return nil }
+        if ones <= 9 {
+            position &+= 5
+            return Int(tens &* 10 &+ ones)
+        }
+        guard let (length, end) = longLength(bytes, from: position &+ 1) else { return nil }
+        position = end
+        return length
+    }
+
+    /// Reads a length of up to six digits, with a digit at `start`. Returns it with the offset after its line end.
+    @usableFromInline static func longLength(_ bytes: Span<UInt8>, from start: Int) -> (length: Int, end: Int)? {
+        var length = 0
+        var index = start
+        while index < bytes.count, index &- start < 6, ASCII.isDigit(bytes[index]) {
+            length = length &* 10 &+ Int(bytes[index] &- ASCII.zero)
             index &+= 1
-            if index &- first > 6 { return nil }
         }
         guard index &+ 1 < bytes.count, bytes[index] == ASCII.carriageReturn, bytes[index &+ 1] == ASCII.lineFeed else { return nil }
-        if bytes[first] == ASCII.zero, index &- first > 1 { return nil }
-        position = index &+ 2
-        return value
+        return (length, index &+ 2)
     }
 
     /// Records that the first `count` bytes of an incomplete request were forwarded, so the bytes of the next call begin after

@@ -383,7 +383,7 @@ final class OwnLink: UpstreamLinkOwner {
         let waited = now - max(exchange(&receivedAt, with: now), client.session.oldestOwnSentAt ?? now)
         guard waited >= Incident.slowMilliseconds, !client.session.isBlocking, replies.partialBytes == 0 else { return }
         context.traffic.repliesWereLate(waited, at: pool) { examine in
-            client.session.withOwnRequests { KeptRequest.forEach(in: $0, countMax: TrafficMeter.examinedMax) { examine(owner, $0) } }
+            client.session.withOwnRequests { KeptRequest.forEachFrame(in: $0, countMax: TrafficMeter.examinedMax) { examine(owner, $0, $1) } }
         }
     }
 

@@ -128,16 +128,19 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
-        noteActivity()
-        context.countBytes(bytes.count, from: owner)
+        // Each use of a variable reference would count it, so the pool is read once and passed on.
+        let pool = pool
+        noteActivity(in: pool.context)
+        pool.context.countBytes(bytes.count, from: owner)
         defer { if dispatcher.wait == .link { refuseIfMasterIsGivenUp() } }
         guard !hasPendingRequests, !session.needsRestoration else {
             begunSlowPath.input.append(bytes)
             return processPending()
         }
-        let used = process(bytes)
+        let used = process(bytes, at: pool)
         if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
-        balanceReading()
+        // Without waiting input and output, reading goes on.
+        if slowPath != nil || socket.unsentBytes > 0 || !socket.isReadingWanted { balanceReading() }
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
@@ -158,7 +161,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         context.remove(self, owner)
     }
 
-    func noteActivity() { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
+    func noteActivity() { noteActivity(in: context) }
+    private func noteActivity(in context: LoopContext) { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
 
     /// Gives the proxy's own reply to the next request.
     func answer(_ reply: [UInt8]) {
@@ -207,7 +211,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
-        let used = process(slowPath.input.readable)
+        let used = process(slowPath.input.readable, at: pool)
         slowPath.input.consume(min(used, slowPath.input.count))
     }
 
@@ -229,8 +233,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
-    private func process(_ bytes: UnsafeRawBufferPointer) -> Int {
+    private func process(_ bytes: UnsafeRawBufferPointer, at pool: UpstreamPool) -> Int {
         let span = bytes.bindMemory(to: UInt8.self).span
+        let context = pool.context
         var offset = 0
         (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, slowPath?.refusal != nil)
         session.isMessageBegun = own?.isBetweenReplies == false
@@ -241,7 +246,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             slowPath?.own?.balanceMessages()
             if session.ownAwaitedCount > ownBefore { countOwn(session.ownAwaitedCount - ownBefore, in: isWhole ? bytes : nil) }
         }
-        while socket != nil, slowPath?.isKilled != true, offset < bytes.count {
+        while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
             if !access.isKnown, !checkAccess() { return offset }
             // The session may already rely on a link that is not settled, but nothing can be sent there yet.
             if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false {
@@ -252,7 +257,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let refusedBefore = isRefusing ? pool.counters.refusedNoMaster : .max
             let (next, result): (Int, StepResult) =
                 switch context.rates == nil ? session.next(span, from: offset, binding) : nextLimited(span, from: offset, binding) {
-                case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads)
+                case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads, at: pool, binding)
                 case let step: carryOut(step, bytes, from: offset)
                 }
             if refusedBefore != .max, pool.counters.refusedNoMaster > refusedBefore, router == nil || session.inFlight == 0 {
@@ -274,7 +279,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Returns where the next request begins if the step is done.
-    private func carryOut(_ step: ClientSession.Step, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
+    @inline(never) private func carryOut(_ step: ClientSession.Step, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
         func upTo(_ end: Int) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[start..<end]) }
         func answerGreeting(_ end: Int) -> StepResult? {
             session.needsLinkForUnknownCommand && !session.isPinned ? commands.answerGreeting(upTo(end).bindMemory(to: UInt8.self).span) : nil
@@ -282,7 +287,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         switch step {
         case .needInput, .wait: return (start, .waits)
         case .skip(let end): return (end, .done)
-        case .share(let end, let count, let reads): return sender.share(bytes, start..<end, count: count, reads: reads)
+        case .share(let end, let count, let reads):
+            return sender.share(bytes, start..<end, count: count, reads: reads, at: pool, pool.binding(of: owner))
         case .shareTransaction(let end, let count, let reads): return (end, sender.share(upTo(end), .transaction(count), reads: reads))
         case .callScript(let name, let kind, let end): return (end, sender.call(name, kind, upTo(end)))
         case .shareRewritten(let request, let end, let reads): return (end, request.withUnsafeBytes { sender.share($0, .commands(1), reads: reads) })
@@ -379,26 +385,25 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
         if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return leave(lingering: true) }
-        dispatcher.repliesArrived(at: pool, for: owner)
-        pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty)
+        dispatcher.repliesArrived(in: link.context, for: owner)
+        pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
     }
 
     func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
         session.routedRepliesArrived(count)
-        pass(bytes, completing: count, atOnce: false)
+        pass(bytes, completing: count, atOnce: false, context)
     }
 
-    func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes { pass($0, completing: 1, atOnce: false) } }
+    func requestFailed(_ failure: RequestFailure) { failure.reply.withUnsafeBytes { pass($0, completing: 1, atOnce: false, context) } }
 
-    @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool) {
+    @inline(__always) private func pass(_ bytes: UnsafeRawBufferPointer, completing count: Int, atOnce: Bool, _ context: LoopContext) {
         guard let socket else { return }
-        let pool = pool
-        pool.context.countBytes(bytes.count, to: owner)
-        noteActivity()
+        context.countBytes(bytes.count, to: owner)
+        noteActivity(in: context)
         session.repliesArrived(count, bytes: bytes.count)
         pool.timeScripts(bytes, completing: count, for: owner)
         if atOnce { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
-        if socket.unsentBytes > pool.context.comfortableOutputBytes {
+        if socket.unsentBytes > context.comfortableOutputBytes {
             session.sawLargeReply()
             balanceReading()
             dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)
@@ -484,7 +489,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func sendAgain(_ requests: [UInt8], isRerun: Bool) -> Int {
         session.isRerunning = isRerun
         defer { session.isRerunning = false }
-        return requests.withUnsafeBytes(process)
+        return requests.withUnsafeBytes { process($0, at: pool) }
     }
 
     func forgetsBegunReply() -> Bool { false }

@@ -22,21 +22,29 @@ struct RequestSender {
     }
 
     /// Sends the `count` requests in `range` of the input, unless the first ones are answered from memory. Returns where the next one begins.
-    @inline(__always) func share(_ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int) -> (next: Int, StepResult) {
+    @inline(always) func share(
+        _ input: UnsafeRawBufferPointer, _ range: Range<Int>, count: Int, reads: Int, at pool: UpstreamPool, _ binding: Binding
+    ) -> (next: Int, StepResult) {
         let requests = UnsafeRawBufferPointer(rebasing: input[range])
         if reads > 0, client.session.inFlight == 0, let hotKeys = pool.hotKeys(of: client.service),
             let (answered, result) = answerFromMemory(requests.bindMemory(to: UInt8.self).span, hotKeys)
         {
             return (range.lowerBound + answered, result)
         }
-        return (range.upperBound, share(requests, .commands(count), reads: reads, hasMore: range.upperBound < input.count))
+        return (range.upperBound, share(requests, .commands(count), reads: reads, hasMore: range.upperBound < input.count, at: pool, binding))
     }
 
     /// Sends whole requests that leave no state behind.
-    func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
-        let (count, pool) = (unit.count, pool)
+    func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int) -> StepResult {
+        share(requests, unit, reads: reads, hasMore: false, at: pool, pool.binding(of: client.owner))
+    }
+
+    @inline(always) private func share(
+        _ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool, at pool: UpstreamPool, _ binding: Binding
+    ) -> StepResult {
+        let count = unit.count
         if client.isAccessOverdue { return refuseIfOverdue(count) }
-        if client.group != nil, client.session.expectsLargeReplies || pool.cluster == nil {
+        if binding.isPlanned, client.session.expectsLargeReplies || pool.cluster == nil {
             return route(requests, by: router(), count: count, hasMore: hasMore)
         }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
@@ -106,7 +114,7 @@ struct RequestSender {
     }
 
     /// Answers the first requests from memory. Returns how many bytes they have; nil if the first one must be sent.
-    private func answerFromMemory(_ requests: Span<UInt8>, _ hotKeys: HotKeys) -> (byteCount: Int, StepResult)? {
+    @inline(never) private func answerFromMemory(_ requests: Span<UInt8>, _ hotKeys: HotKeys) -> (byteCount: Int, StepResult)? {
         let seen = seen(with: client.session.state)
         guard !client.isRefusing, !client.session.isRerunning, client.dispatcher.mayRead(at: pool, for: seen) else { return nil }
         var offset = 0

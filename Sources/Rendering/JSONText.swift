@@ -51,7 +51,10 @@ public enum JSONText {
 
     /// Returns whether `text` needs no escaping.
     public static func isClean(_ text: Span<UInt8>) -> Bool {
-        guard text.count >= 8 else { return cleanEnd(text, from: 0) == text.count }
+        guard text.count >= 8 else {
+            for index in text.indices where !isClean(text[index]) { return false }
+            return true
+        }
         return text.withUnsafeBytes { source in
             // Without an early exit the loop takes several words at a time. The last word may overlap the one before.
             var found = suspects(source.loadUnaligned(fromByteOffset: source.count &- 8, as: UInt64.self))

@@ -30,6 +30,16 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     var answers = ""
     /// Nodes whose links take nothing.
     var closed: Set<Int> = []
+    /// What each mirror has got, by its pool and the sender's database, and the number of requests in all of it.
+    var mirrored: [[Int]: String] = [:]
+    var mirroredCount = 0
+
+    func mirror(
+        _ requests: UnsafeRawBufferPointer, count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?
+    ) {
+        mirrored[[pool, sender.database], default: ""] += String(decoding: requests, as: UTF8.self)
+        mirroredCount += count
+    }
 
     func canSend(to node: Int) -> Bool { !closed.contains(node) }
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: 1000) }
@@ -67,7 +77,9 @@ extension ClusterLinks {
     func hasWritten(to node: ClusterMap.Node) -> Bool { false }
     func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { true }
     func sendWait(_ request: [UInt8], to node: ClusterMap.Node) { request.withUnsafeBytes { send($0, count: 1, to: node) } }
-    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {}
+    func mirror(
+        _ requests: UnsafeRawBufferPointer, count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?
+    ) {}
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison? { nil }
     var mayAskReplicas: Bool { false }
     func readCheck(at replica: ClusterMap.Node, of master: ClusterMap.Node) -> ReadCheck? { nil }

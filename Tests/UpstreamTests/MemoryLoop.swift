@@ -109,7 +109,7 @@ final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
-        dispatcher.repliesArrived(at: pool, for: owner)
+        dispatcher.repliesArrived(in: pool.context, for: owner)
         receivedRouted(bytes, completing: count)
     }
 

@@ -62,9 +62,7 @@ public final class MirrorCopy {
         }
     }
 
-    private func isChosen(_ mirror: KeyRoutes.Mirror) -> Bool {
-        draw < mirror.frequency && mirror.gets(isRead: onlyReads)
-    }
+    private func isChosen(_ mirror: KeyRoutes.Mirror) -> Bool { mirror.gets(isRead: onlyReads, draw: draw) }
 
     /// Whether a ``ReplyOutline`` does not tell enough.
     var needsWholeReply: Bool { comparedName != nil || commands.contains(where: \.dependsOnReply) }

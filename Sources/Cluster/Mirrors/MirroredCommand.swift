@@ -41,7 +41,12 @@ struct MirroredCommand {
     /// Whether the server says that it may block, and no command is known that does the same at once. In a transaction nothing blocks.
     var needsTransaction: Bool { knownEffect == nil && traits.flags.contains(.blocking) }
     /// Whether the mirrors get this very command if it has succeeded.
-    var isItsOwnEffect: Bool { onlyKey != nil && knownEffect == nil && !needsTransaction }
+    var isItsOwnEffect: Bool { onlyKey != nil && Self.isItsOwnEffect(knownEffect, traits) }
+
+    /// Returns the same for a command whose first argument is its only key.
+    static func isItsOwnEffect(_ knownEffect: CommandEffect?, _ traits: CommandTraits) -> Bool {
+        knownEffect == nil && !traits.flags.contains(.blocking)
+    }
 
     var dependsOnReply: Bool { knownEffect?.dependsOnReply == true }
 

@@ -56,10 +56,12 @@ public enum StreamAddition {
     }
 
     /// Returns whether one of these whole requests calls the script.
-    public static func isAmong(_ requests: [UInt8]) -> Bool {
+    public static func isAmong(_ requests: [UInt8]) -> Bool { isAmong(requests.span) }
+
+    public static func isAmong(_ requests: Span<UInt8>) -> Bool {
         guard requests.count > script.count else { return false }
         var isFound = false
-        KeptRequest.forEach(in: requests.span, countMax: .max) { request in
+        KeptRequest.forEach(in: requests, countMax: .max) { request in
             guard let frame = KeptRequest.frame(in: request), frame.second.count == script.count else { return }
             if ASCII.equalsIgnoringCase(request.extracting(frame.name), "EVAL"), [UInt8](request.extracting(frame.second)) == script {
                 isFound = true

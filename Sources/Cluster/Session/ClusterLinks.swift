@@ -37,7 +37,8 @@ public protocol ClusterLinks: AnyObject {
     /// Sends `count` whole requests to another pool as well, whose replies nobody gets.
     ///
     /// - Parameter comparison: gets the reply to the only request; nil if nobody does.
-    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
+    func mirror(
+        _ requests: UnsafeRawBufferPointer, count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?)
     /// Returns what compares the replies to the command `name` with those of the mirror `pool`; nil if they say nothing.
     func comparison(of name: Span<UInt8>, at pool: ClusterMap.Node) -> ReplyComparison?
     /// Counts what has become of a request, or of a part of one, that its node has not answered.

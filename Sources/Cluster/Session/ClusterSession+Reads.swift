@@ -12,7 +12,8 @@ extension ClusterSession {
     private static let diversionMilliseconds = 10
 
     /// Returns the node for a request: the owner of `slot`, or a replica of it. Nil if there is none now.
-    @inline(__always) func server(of slot: Int, for request: Span<UInt8>, as sent: ServerRequest?, isRead: Bool) -> ClusterMap.Node? {
+    @inline(__always) func server(of slot: Int, for request: Span<UInt8>, as sent: ServerRequest?, isRead: Bool, _ map: ShardMap) -> ClusterMap.Node?
+    {
         guard let owner = map.owner(of: slot) else { return nil }
         // A replica does not know which keys have left already.
         guard isRead, !map.isMoving(slot) else { return owner }

@@ -27,17 +27,23 @@ extension ClusterSession {
     private func passOnRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
         guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
         var count = 0
-        while index + count < ends.count, let next = lane.awaited.first, next.place == head {
+        while index + count < ends.count, count < lane.awaited.count, lane.awaited[count].place == head {
+            let replyStart = count == 0 ? start : ends[index + count - 1]
             if let record = pending[head] {
                 guard record.answer == nil, record.outline == nil else { break }
-                let reply = UnsafeRawBufferPointer(rebasing: bytes[(count == 0 ? start : ends[index + count - 1])..<ends[index + count]])
+                let reply = UnsafeRawBufferPointer(rebasing: bytes[replyStart..<ends[index + count]])
+                sendPlainCopies()
                 if !record.copies.isEmpty { sendCopies(of: record, after: reply) { Array(reply) } }
+            } else if !plainCopies.isEmpty, bytes[replyStart] == UInt8(ascii: "-") {
+                sendPlainCopies()
+                plainCopies.take(upTo: head) { _, _ in }
             }
-            lane.awaited.dropFirst()
             pending.removeFirst()
             count += 1
         }
         guard count > 0 else { return 0 }
+        lane.awaited.dropFirst(count)
+        sendPlainCopies()
         isReplyBegun = false
         answers.answer(bytes, from: start, ends: ends[index..<(index + count)])
         if !pending.isEmpty { passOnReady() }
@@ -59,6 +65,7 @@ extension ClusterSession {
     /// Handles the next reply of a node, or a part of it.
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
+        recordPlainCopies(upTo: next.place)
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
         // The mirrors need a reply that comes early or in pieces.
         if let record = pending[next.place], !record.copies.isEmpty, record.outline == nil { record.gather() }
@@ -159,9 +166,15 @@ extension ClusterSession {
                 let comparison = name.flatMap { links.comparison(of: $0.span, at: delivery.mirror.pool) }
                 comparison?.isAcrossProtocols = protocolVersion == 3
                 comparison?.answered(serverReply())
-                links.mirror(delivery.bytes, count: delivery.count, of: copy.sender, to: delivery.mirror.pool, comparison)
+                delivery.bytes.withUnsafeBytes { links.mirror($0, count: delivery.count, of: copy.sender, to: delivery.mirror.pool, comparison) }
             }
         }
+    }
+
+    /// Sends the plain copies of all answered requests.
+    private func sendPlainCopies() {
+        guard !plainCopies.isEmpty else { return }
+        plainCopies.takeRuns(upTo: head - 1) { mirror, requests, count in links.mirror(requests, count: count, of: sender, to: mirror, nil) }
     }
 
     private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
@@ -208,6 +221,7 @@ extension ClusterSession {
     /// Handles an error by which `node` says that it did not run its next request.
     public func refused(_ request: [UInt8], by error: Span<UInt8>, from node: ClusterMap.Node, now: Int) {
         self.now = now
+        recordPlainCopies()
         let lane = lane(of: node)
         guard let next = lane.awaited.first else { return }
         lane.awaited.dropFirst()
@@ -289,6 +303,7 @@ extension ClusterSession {
     /// - Parameter replyHasBegun: whether a part of the first one's reply was received.
     public func returned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from node: ClusterMap.Node, now: Int) {
         self.now = now
+        recordPlainCopies()
         let lane = lane(of: node)
         unsettledUntil = pending.nextPlace
         avoid(lane)

@@ -92,7 +92,7 @@ extension ClusterSession {
             groups.add(start..<reader.offset, slot: slot, node: node)
         }
         for place in groups.serverPlaces where !links.canSend(to: groups.server(at: place).node) { return false }
-        guard groups.partCount > 1 else { return sendAtOnce(request, slot: groups.part(0).slot, isVerbatim: true, options) }
+        guard groups.partCount > 1 else { return sendAtOnce(request, slot: groups.part(0).slot, isVerbatim: true, options, map) }
         var keyPlaces: [[Int]] = []
         if groups.partCount < groups.keyCount, merge == .by(.values) {
             for index in 0..<groups.partCount { keyPlaces.append(Array(groups.part(index).keys)) }

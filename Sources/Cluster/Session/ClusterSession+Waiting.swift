@@ -24,6 +24,7 @@ extension ClusterSession {
 
     /// Takes over a new map.
     public func mapChanged(_ map: ShardMap, now: Int) {
+        recordPlainCopies()
         if map.commands !== self.map.commands { learned = learned.map { map.commands.extended(to: $0.table) } }
         if !exchange(&self.map, with: map).hasRoutes(of: map) {
             hasFormerPlans = true

@@ -23,13 +23,15 @@ public final class ClusterSession {
     /// The most that nodes may send for one ``CrossSlotRead``, in bytes.
     let crossSlotBytesMax: Int
     /// 2 or 3.
-    public var protocolVersion = 2
+    public var protocolVersion = 2 { willSet { recordPlainCopies() } }
 
     /// Monotonic milliseconds, as of the last call that knew them.
     var now = 0
     /// One for each node that the client has used.
     private(set) var lanes: [ReplyLane] = []
     var pending = PendingRequests()
+    /// They are made under the present ``map``, ``sender`` and ``protocolVersion``.
+    var plainCopies = PlainCopies()
     /// Requests that cannot be sent now, in the order of their places.
     var waiting: [WaitingRequest] = [] {
         didSet { if waiting.isEmpty { waitingBytes = 0 } }
@@ -59,7 +61,7 @@ public final class ClusterSession {
     /// The nodes that have had no link for a request of the current command, or of the current ``pump(now:)``. They are not asked for each one.
     var unreadyNodes: [ClusterMap.Node] = []
     /// Who sends the next request.
-    public var sender = MirrorCopy.Sender()
+    public var sender = MirrorCopy.Sender() { willSet { recordPlainCopies() } }
     /// The scripts of standalone routes.
     public var scripts: WrappedScripts?
 
@@ -103,7 +105,7 @@ public final class ClusterSession {
     /// Whether waiting requests must be tried again soon, even if nothing happens.
     public var isWaiting: Bool { !waiting.isEmpty || pending.timedCount > 0 || holdsUpRequests }
     /// Whether the mirrors may get more once the answers are in.
-    public var hasCopies: Bool { pending.records.contains { !$0.copies.isEmpty } }
+    public var hasCopies: Bool { !plainCopies.isEmpty || pending.records.contains { !$0.copies.isEmpty } }
     /// Whether the next answer is complete, and held back for a millisecond only.
     public var holdsWokenAnswer: Bool { pending[pending.head].map { $0.options.delayMilliseconds == 1 && $0.answer?.isComplete == true } ?? false }
 
@@ -113,24 +115,42 @@ public final class ClusterSession {
     public func submit(_ request: Span<UInt8>, _ known: Request, _ given: SubmitOptions = SubmitOptions(), now: Int) {
         self.now = now
         if !unreadyNodes.isEmpty { unreadyNodes = [] }
-        let first = pending.nextPlace
-        defer { if given.delayMilliseconds > 0 { delayAnswers(from: first, by: given.delayMilliseconds) } }
-        if !given.isPlain { acceptingLanes = 0 }
-        guard given.isPlain || !transactions.take(request, known, given) else { return }
         var options = given
+        let first = pending.nextPlace
+        let delay = options.delayMilliseconds
+        defer { if delay > 0 { delayAnswers(from: first, by: delay) } }
+        if !options.isPlain { acceptingLanes = 0 }
+        guard options.isPlain || !transactions.take(request, known, options) else { return }
         options.mayBlock = known.kind.blocks(request)
         guard let row = known.row else { return run(request, known, .oneMaster, for: expect(options)) }
+        // Each use of a variable reference would count it.
+        let map = map
         options.mayAskReplica = map.hasReplicas && commands.isForReplicas(at: row) && !isWatching && links.mayAskReplicas
         let isVerbatim = map.dividesPlainly || map.dividesReadsPlainly && commands.isForReplicas(at: row)
-        let hasOneKey = commands.hasOneKey(at: row, argumentCount: known.frame.argumentCount)
-        let plan = hasOneKey ? Plan(slot: map.slot(of: request.extracting(known.frame.second))) : Plan(request, known, map, commands)
+        guard hasOneKey(at: row, argumentCount: known.frame.argumentCount) else {
+            return submit(request, known, Plan(request, known, map, commands), isVerbatim: isVerbatim, options)
+        }
+        let slot = map.slot(of: request.extracting(known.frame.second))
+        if slot != ShardMap.noSlot {
+            noteCluster(ofSlot: slot)
+            if sendAtOnce(request, slot: slot, isVerbatim: isVerbatim, withOneKey: known, options, map) { return }
+        }
+        run(request, known, Plan(slot: slot), for: expect(options))
+    }
+
+    private func hasOneKey(at row: Int, argumentCount: Int) -> Bool {
+        learned?.hasOneKey(at: row, argumentCount: argumentCount) ?? map.commands.hasOneKey(at: row, argumentCount: argumentCount)
+    }
+
+    /// Handles a request of a listed command, unless its first argument is its only key.
+    @inline(never) private func submit(_ request: Span<UInt8>, _ known: Request, _ plan: Plan, isVerbatim: Bool, _ options: SubmitOptions) {
         switch plan {
         case .slot(let slot):
             noteCluster(ofSlot: slot)
-            if sendAtOnce(request, slot: slot, isVerbatim: isVerbatim && hasOneKey, onlyKeyOf: hasOneKey ? known.frame : nil, options) { return }
+            if sendAtOnce(request, slot: slot, isVerbatim: false, options, map) { return }
         case .split(_, let merge):
             if map.isRouted { noteCluster(ofSlot: map.slot(of: request.extracting(known.frame.second))) }
-            if isVerbatim, splitAtOnce(request, commands.table[row], .by(merge), options) { return }
+            if isVerbatim, splitAtOnce(request, commands.route(at: known.row).traits, .by(merge), options) { return }
         case .acrossSlots(let pool): noteCluster(ofSlot: ShardMap.slot(inPool: pool))
         case .refused: break
         case .oneMaster, .anyMaster, .channelMaster, .every, .scan, .sweep: noteCluster(ofSlot: -1)
@@ -139,7 +159,7 @@ public final class ClusterSession {
     }
 
     /// Carries out the plan of a request whose answer is gathered.
-    func run(_ request: Span<UInt8>, _ known: Request, _ plan: Plan, for record: PendingRequest) {
+    @inline(never) func run(_ request: Span<UInt8>, _ known: Request, _ plan: Plan, for record: PendingRequest) {
         let traits = commands.route(at: known.row).traits
         switch plan {
         case _ where known.kind == .waitsForReplicas:
@@ -237,26 +257,69 @@ public final class ClusterSession {
 
     /// Sends a request of one slot if nothing is in its way. Returns whether it has.
     ///
-    /// - Parameter frame: that of a request whose first argument is its only key; otherwise nil.
-    func sendAtOnce(_ request: Span<UInt8>, slot: Int, isVerbatim: Bool, onlyKeyOf frame: RequestFrame? = nil, _ options: SubmitOptions) -> Bool {
-        let isRead = options.mayAskReplica
+    /// - Parameter known: the request, if its first argument is its only key; otherwise nil.
+    @inline(always) func sendAtOnce(
+        _ request: Span<UInt8>, slot: Int, isVerbatim: Bool, withOneKey known: Request? = nil, _ options: SubmitOptions, _ map: ShardMap
+    ) -> Bool {
         guard options.areUsual else { return false }
-        let sent = isVerbatim ? nil : rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
-        guard let node = server(of: slot, for: request, as: sent, isRead: isRead), !mustWait(slot, for: node, isRead: isRead),
-            let index = acceptingLane(of: node, isPlain: options.isPlain)
-        else { return false }
-        let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
-        pending.append(lane: index)
-        if !isVerbatim {
-            if let preparation = sent?.preparation { prepare(node, by: preparation) }
-            noteSent(request, as: sent, awaited, isMirrored: true)
-            if let bytes = sent?.bytes {
-                lanes[index].append(bytes.span, awaited)
-                return true
-            }
-        }
-        lanes[index].append(request, awaited)
+        let mirrored = isVerbatim ? nil : known.flatMap { plainlyMirrored(request, $0, options) }
+        guard isVerbatim || mirrored != nil else { return rewriteAndSend(request, slot: slot, onlyKeyOf: known?.frame, options) }
+        guard let (lane, awaited) = takePlace(for: request, as: nil, slot: slot, options, map) else { return false }
+        if let (key, isRead) = mirrored { addPlainCopies(of: request, key: key, isRead: isRead, at: awaited.place, map) }
+        lanes[lane].append(request, awaited)
         return true
+    }
+
+    /// Does the same for a request that the routes may change, or whose copies need a record.
+    @inline(never) private func rewriteAndSend(_ request: Span<UInt8>, slot: Int, onlyKeyOf frame: RequestFrame?, _ options: SubmitOptions) -> Bool {
+        let sent = rewritten(request, pool: map.pool(ofSlot: slot), onlyKeyOf: frame)
+        guard let (lane, awaited) = takePlace(for: request, as: sent, slot: slot, options, map) else { return false }
+        if let preparation = sent?.preparation { prepare(nodes[lane], by: preparation) }
+        noteSent(request, as: sent, awaited, isMirrored: true)
+        if let bytes = sent?.bytes { lanes[lane].append(bytes.span, awaited) } else { lanes[lane].append(request, awaited) }
+        return true
+    }
+
+    /// Takes the next place for a request that can be sent now, and returns the index of its lane. Returns nil if the request must wait.
+    @inline(always) private func takePlace(for request: Span<UInt8>, as sent: ServerRequest?, slot: Int, _ options: SubmitOptions, _ map: ShardMap)
+        -> (lane: Int, ReplyLane.Awaited)?
+    {
+        let isRead = options.mayAskReplica
+        guard let node = server(of: slot, for: request, as: sent, isRead: isRead, map), !mustWait(slot, for: node, isRead: isRead),
+            let lane = acceptingLane(of: node, isPlain: options.isPlain)
+        else { return nil }
+        let awaited = ReplyLane.Awaited(place: pending.nextPlace, part: -1, slot: Int32(slot), isRead: isRead)
+        pending.append(lane: lane)
+        return (lane, awaited)
+    }
+
+    /// Returns nil unless ``PlainCopies`` are all that the mirrors need of a request whose first argument is its only key.
+    private func plainlyMirrored(_ request: Span<UInt8>, _ known: Request, _ options: SubmitOptions) -> (key: Range<Int>, isRead: Bool)? {
+        guard map.mirrorsPlainly, options.isPlain, options.delayMilliseconds == 0, databases.sendingPlace == nil, let row = known.row else {
+            return nil
+        }
+        let traits = commands.traits(at: row)
+        guard MirroredCommand.isItsOwnEffect(CommandEffect(name: request.extracting(known.frame.name)), traits) else { return nil }
+        return (known.frame.second, traits.isReadOnly)
+    }
+
+    private func addPlainCopies(of request: Span<UInt8>, key: Range<Int>, isRead: Bool, at place: Int, _ map: ShardMap) {
+        let draw = dice.draw()
+        for mirror in map.routes?.mirrors(of: request.extracting(key)) ?? [] where mirror.gets(isRead: isRead, draw: draw) {
+            plainCopies.add(request, place: place, mirror: mirror.pool, draw: draw)
+        }
+    }
+
+    /// Gives the requests up to `place` a ``MirrorCopy`` in place of their ``PlainCopies``, before anything but a reply in turn happens to them.
+    func recordPlainCopies(upTo place: Int = .max) {
+        guard !plainCopies.isEmpty, let routes = map.routes else { return }
+        plainCopies.take(upTo: place) { entry, bytes in
+            let record = pending.record(at: entry.place)
+            guard record.copies.isEmpty else { return }
+            let request = bytes.bindMemory(to: UInt8.self).span
+            let copy = MirrorCopy(request, isTransaction: false, routes, commands, sender, protocolVersion: protocolVersion, draw: entry.draw)
+            record.sent(part: -1, clientForm: nil, rewrite: nil, copy: copy)
+        }
     }
 
     /// Returns the index of the lane of `node`; nil if nothing can be sent there now.
@@ -313,7 +376,7 @@ public final class ClusterSession {
         return unsettledUntil > pending.head && isInFlight(slot, elsewhereThan: node)
     }
 
-    func isProbed(_ slot: Int) -> Bool {
+    @inline(always) func isProbed(_ slot: Int) -> Bool {
         guard !refusedSlots.isEmpty || !probedSlots.isEmpty else { return false }
         return (refusedSlots.contains(slot) || probedSlots.contains(slot)) && isInFlight(slot, elsewhereThan: -1)
     }

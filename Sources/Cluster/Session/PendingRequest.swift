@@ -100,37 +100,39 @@ final class PendingRequest {
 
 /// The unanswered requests of one client, oldest first. A request that is sent and answered as it is needs no record, only its lane.
 struct PendingRequests {
-    private var entries = FirstInFirstOut<(lane: Int, record: PendingRequest?)>()
-    private var recordCount = 0
+    private var lanes = FirstInFirstOut<Int>()
+    /// Up to the last request that has one.
+    private var entries = FirstInFirstOut<PendingRequest?>()
     /// How many records must be looked at as time passes.
     private(set) var timedCount = 0
     /// The place of the oldest one.
     private(set) var head = 0
 
-    var isEmpty: Bool { entries.isEmpty }
-    var count: Int { entries.count }
-    var nextPlace: Int { head + entries.count }
-    var records: [PendingRequest] { recordCount == 0 ? [] : entries.all.compactMap(\.record) }
+    var isEmpty: Bool { lanes.isEmpty }
+    var count: Int { lanes.count }
+    var nextPlace: Int { head + lanes.count }
+    var records: [PendingRequest] { entries.isEmpty ? [] : entries.all.compactMap { $0 } }
 
     /// The lane from which the oldest one gets its reply, unless that is gathered.
     var firstLane: Int {
-        get { entries[0].lane }
-        set { entries[0].lane = newValue }
+        get { lanes[0] }
+        set { lanes[0] = newValue }
     }
 
     /// Returns the record at `place`; nil if it has none, or is answered.
     @inline(__always) subscript(place: Int) -> PendingRequest? {
-        recordCount == 0 || place < head || place >= nextPlace ? nil : entries[place - head].record
+        entries.isEmpty || place < head || place - head >= entries.count ? nil : entries[place - head]
     }
 
-    mutating func append(lane: Int = -1) { entries.append((lane, nil)) }
+    mutating func append(lane: Int = -1) { lanes.append(lane) }
 
     /// Returns the record of the unanswered request at `place`, and makes one if there is none.
     mutating func record(at place: Int, _ options: SubmitOptions = SubmitOptions()) -> PendingRequest {
         if let known = self[place] { return known }
+        precondition(place >= head && place < nextPlace, "Cannot record a request that is not awaited")
         let record = PendingRequest(place: place, options)
-        entries[place - head].record = record
-        recordCount += 1
+        while entries.count <= place - head { entries.append(nil) }
+        entries[place - head] = record
         return record
     }
 
@@ -138,11 +140,11 @@ struct PendingRequests {
 
     /// Forgets all about the oldest request.
     @inline(__always) mutating func removeFirst() {
-        if recordCount > 0, let record = entries[0].record.take() {
-            recordCount -= 1
-            if record.isTimed { timedCount -= 1 }
+        if !entries.isEmpty {
+            if entries[0].take()?.isTimed == true { timedCount -= 1 }
+            entries.dropFirst()
         }
-        entries.dropFirst()
+        lanes.dropFirst()
         head &+= 1
     }
 }

@@ -108,7 +108,7 @@ final class ReplyLane {
         outgoing.noteWritten(writer.next - start)
     }
 
-    private func expect(_ awaited: Awaited) {
+    @inline(always) private func expect(_ awaited: Awaited) {
         outgoingCount += 1
         if !awaited.isRead, awaited.place >= 0 { noteWrite(awaited.place) }
         self.awaited.append(awaited)

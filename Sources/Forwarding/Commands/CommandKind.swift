@@ -140,7 +140,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     public var mayAwaitData: Bool { self == .blocking || self == .readBlocksWhenTold || self == .blocksWhenTold }
 
     /// Returns whether `request`, a whole request of this kind, may block.
-    public func blocks(_ request: Span<UInt8>) -> Bool {
+    @inlinable public func blocks(_ request: Span<UInt8>) -> Bool {
         switch self {
         case .blocking, .waitsForReplicas: true
         case .readBlocksWhenTold, .blocksWhenTold: Self.hasArgument(request, "BLOCK")
@@ -148,7 +148,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
         }
     }
 
-    private static func hasArgument(_ request: Span<UInt8>, _ word: StaticString) -> Bool {
+    @usableFromInline static func hasArgument(_ request: Span<UInt8>, _ word: StaticString) -> Bool {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request) else { return false }
         for _ in 0..<count {
@@ -188,6 +188,7 @@ public final class CommandKinds {
     private let table = CommandTable.standard
     private let kinds: [CommandKind]
     private let repeatable: [Bool]
+    private var recent = RecentCommands()
     private let catalog: CommandCatalog?
     private let unlisted: ((_ name: String) -> Void)?
 
@@ -203,6 +204,23 @@ public final class CommandKinds {
     /// Returns the kind of the command `name` with `second` as its second argument.
     @inline(__always) public func kind(of name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         kind(at: table.place(of: name, second: second), name, second: second)
+    }
+
+    /// Returns the row and the kind of the request that `bytes` begin with.
+    @usableFromInline @inline(__always) func lookUp(_ frame: RequestFrame, in bytes: Span<UInt8>) -> (row: Int?, kind: CommandKind) {
+        let spelling = RecentCommands.spelling(of: frame.name, in: bytes)
+        if let spelling, let known = recent[spelling] { return (Int(known.row), known.kind) }
+        return search(bytes.extracting(frame.name), second: bytes.extracting(frame.second), spelling: spelling)
+    }
+
+    @inline(never) private func search(_ name: Span<UInt8>, second: Span<UInt8>, spelling: UInt64?) -> (row: Int?, kind: CommandKind) {
+        let row = table.place(of: name, second: second)
+        let kind = kind(at: row, name, second: second)
+        // Only what follows from the name alone is remembered.
+        if let spelling, let row, kinds[row] != .unknown, kinds[row] != .sentinelHello, !table.isContainer(name) {
+            recent.note(RecentCommands.Entry(spelling: spelling, row: Int32(row), kind: kind))
+        }
+        return (row, kind)
     }
 
     /// Returns the place of that command in the built-in table; nil if it is not listed.

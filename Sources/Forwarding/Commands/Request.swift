@@ -16,10 +16,8 @@ public struct Request: Sendable {
 
     /// Looks up the request that `bytes` begin with.
     @inlinable @inline(__always) public init(_ frame: RequestFrame, in bytes: Span<UInt8>, _ kinds: borrowing CommandKinds) {
-        let (name, second) = (bytes.extracting(frame.name), bytes.extracting(frame.second))
         self.frame = frame
-        row = kinds.place(of: name, second: second)
-        kind = kinds.kind(at: row, name, second: second)
+        (row, kind) = kinds.lookUp(frame, in: bytes)
     }
 
     /// Reads the request that `bytes` begin with, which were checked before. Returns nil if it is incomplete.

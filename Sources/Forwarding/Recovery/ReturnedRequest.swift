@@ -80,10 +80,15 @@ public enum KeptRequest {
 
     /// Passes the first requests to `body`.
     public static func forEach(in bytes: Span<UInt8>, countMax: Int, _ body: (Span<UInt8>) -> Void) {
+        forEachFrame(in: bytes, countMax: countMax) { request, _ in body(request) }
+    }
+
+    /// Does the same, with the frame of each.
+    @inline(__always) public static func forEachFrame(in bytes: Span<UInt8>, countMax: Int, _ body: (Span<UInt8>, RequestFrame) -> Void) {
         var start = 0
         for _ in 0..<countMax {
             guard start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) else { return }
-            body(bytes.extracting(start..<(start + frame.byteCount)))
+            body(bytes.extracting(start..<(start + frame.byteCount)), frame)
             start += frame.byteCount
         }
     }

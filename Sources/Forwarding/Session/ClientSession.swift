@@ -219,30 +219,13 @@ public struct ClientSession: ~Copyable {
             if partial?.isPassing == true { return nextPiece(bytes, from: start) }
         }
         guard isAuthenticated, detour.isNone, largeCountdown == 0 || binding.isPlanned else { return nextUnusual(bytes, from: start, nil, binding) }
-        // Read outside the loop, because each access to the rules costs reference counting.
-        let (kinds, limits) = (rules.kinds, rules.limits)
-        let run = binding.isPlanned ? rules.run : nil
         let room = window(binding) &- inFlight
         let allowed = min(room, rules.allowance)
-        var (end, count, reads) = (start, 0, 0)
-        run?.removeAll()
-        while count < allowed {
-            let rest = bytes.extracting(end..<bytes.count)
-            guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
-            let request = Request(frame, in: rest, kinds)
-            if request.kind == .read {
-                reads &+= 1
-            } else if !request.kind.isShareable(serverIsPaused: serverIsPaused) {
-                if count > 0 { break }
-                return nextUnshareable(request, bytes, from: start, countMax: allowed, binding)
-            }
-            run?.append(request)
-            end &+= frame.byteCount
-            count &+= 1
-        }
+        let run = SharedRun(bytes, from: start, countMax: allowed, isPlanned: binding.isPlanned, serverIsPaused: serverIsPaused, rules)
+        if let request = run.unshareableFirst { return nextUnshareable(request, bytes, from: start, countMax: allowed, binding) }
         // In parts, a long pipeline would take a round trip for each.
-        if count >= room, end < bytes.count, replySizes.areKnown, leavesSharedLink() { return next(bytes, from: start, binding) }
-        return count > 0 ? .share(end: end, count: count, reads: reads) : nextUnusual(bytes, from: start, nil, binding)
+        if run.count >= room, run.end < bytes.count, replySizes.areKnown, leavesSharedLink() { return next(bytes, from: start, binding) }
+        return run.count > 0 ? .share(end: run.end, count: run.count, reads: run.reads) : nextUnusual(bytes, from: start, nil, binding)
     }
 
     /// Returns what to do with the request at `start`, after its ``Step/checkRights(_:end:)``.

@@ -11,7 +11,7 @@ struct KeptBytes: ~Copyable {
     var count: Int { copies.count &+ adopted.count &- adoptedStart }
 
     /// Appends a copy of `bytes`.
-    mutating func append(_ bytes: UnsafeRawBufferPointer) {
+    @inline(__always) mutating func append(_ bytes: UnsafeRawBufferPointer) {
         if !adopted.isEmpty { copyAdopted() }
         if !copies.appendIfRoom(bytes) { copies.append(bytes) }
     }
@@ -22,7 +22,7 @@ struct KeptBytes: ~Copyable {
         (adopted, adoptedStart) = (bytes, 0)
     }
 
-    private mutating func copyAdopted() {
+    @inline(never) private mutating func copyAdopted() {
         let (all, start) = (adopted, adoptedStart)
         (adopted, adoptedStart) = ([], 0)
         all.withUnsafeBytes { copies.append(UnsafeRawBufferPointer(rebasing: $0[start...])) }

@@ -201,18 +201,18 @@ public struct RequestLedger: ~Copyable {
     }
 
     /// Passes the first unanswered requests to `body`, as far as they are kept.
-    public func forEachRequest(countMax: Int, _ body: (Owner, Span<UInt8>) -> Void) {
+    public func forEachRequest(countMax: Int, _ body: (Owner, Span<UInt8>, RequestFrame) -> Void) {
         var (offset, left) = (0, countMax)
         requests.withSpan { span in
             for index in 0..<used where left > 0 {
                 let entry = ring[(head + index) & mask]
                 let end = min(offset + Int(entry.byteCount), span.count)
                 var answered = Int(entry.answered)
-                KeptRequest.forEach(in: span.extracting(min(offset, end)..<end), countMax: answered + left) { request in
+                KeptRequest.forEachFrame(in: span.extracting(min(offset, end)..<end), countMax: answered + left) { request, frame in
                     answered -= 1
                     guard answered < 0 else { return }
                     left -= 1
-                    body(entry.owner, request)
+                    body(entry.owner, request, frame)
                 }
                 offset = end
             }
@@ -358,7 +358,7 @@ public struct RequestLedger: ~Copyable {
         return all
     }
 
-    private mutating func grow() {
+    @inline(never) private mutating func grow() {
         let larger = UnsafeMutablePointer<Entry>.allocate(capacity: 2 * (mask + 1))
         for index in 0..<used { (larger + index).initialize(to: ring[(head + index) & mask]) }
         ring.deallocate()

@@ -207,7 +207,7 @@ public struct SharedLinkSession: ~Copyable {
     }
 
     @inline(never) private func reportLarge(_ byteCount: Int) {
-        ledger.forEachRequest(countMax: 1) { [observer] in observer?.sawLargeReply(byteCount, to: $1, for: $0) }
+        ledger.forEachRequest(countMax: 1) { [observer] owner, request, _ in observer?.sawLargeReply(byteCount, to: request, for: owner) }
     }
 
     /// How many of the next bytes are the content of a string whose beginning the next owner has got. They may go there unread.

@@ -98,6 +98,8 @@ public final class CommandRoutes: Sendable {
         place.map { (routes[$0], table[$0]) } ?? (.oneMaster, .unknown)
     }
 
+    public func traits(at place: Int) -> CommandTraits { table[place] }
+
     /// Returns whether the row at `place` is a command with its only key as first argument, and accepts `count` arguments. Most are.
     @inline(__always) public func hasOneKey(at place: Int, argumentCount count: Int) -> Bool {
         let arity = Int(arities[place])

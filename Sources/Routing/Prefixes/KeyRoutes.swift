@@ -96,6 +96,9 @@ public final class KeyRoutes: Sendable, Equatable {
 
         /// Returns whether it gets its share of such commands.
         public func gets(isRead: Bool) -> Bool { !(isRead && excludesReads) }
+
+        /// Returns whether it gets such a command after this throw of the dice.
+        public func gets(isRead: Bool, draw: Int) -> Bool { draw < frequency && gets(isRead: isRead) }
     }
 
     /// Those with a prefix, by its first byte, the longest of each first.
@@ -248,7 +251,7 @@ public final class KeyRoutes: Sendable, Equatable {
     func areAlike(_ one: Int, _ other: Int) -> Bool { (one < 0 ? one : ways[one]) == (other < 0 ? other : ways[other]) }
 
     private func index(of key: Span<UInt8>) -> Int? {
-        guard key.count > 0 else { return nil }
+        guard key.count > 0, !routes.isEmpty else { return nil }
         let first = Int(key[0])
         let candidates = Int(starts[first])..<Int(starts[first + 1])
         guard seconds[first] & Self.bit(key.count > 1 ? key[1] : 0) != 0 else { return nil }

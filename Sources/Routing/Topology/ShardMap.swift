@@ -37,6 +37,8 @@ public final class ShardMap: Sendable {
     /// Whether a command with one key needs nothing but the owner of that key, and whether that is so for a read.
     public let dividesPlainly: Bool
     public let dividesReadsPlainly: Bool
+    /// Whether there are mirrors, all of which get requests as they are, and whose replies nobody reads.
+    public let mirrorsPlainly: Bool
 
     /// - Parameter cluster: returns the map of a pool that is a Redis Cluster.
     public convenience init(_ rules: RoutingRules, cluster: (_ pool: Int) -> ClusterMap? = { _ in nil }) {
@@ -59,6 +61,7 @@ public final class ShardMap: Sendable {
         hasReplicas = rules?.hasReplicas == true || pools.contains { $0.cluster?.hasReplicas == true }
         dividesPlainly = routes.map { !$0.renamesKeys && !$0.hasMirrors } ?? true
         dividesReadsPlainly = routes.map { !$0.renamesKeys && !$0.mirrorsReads } ?? true
+        mirrorsPlainly = routes.map { $0.hasMirrors && !$0.renamesKeys && !$0.comparesReplies && $0.standaloneServers.isEmpty } ?? false
     }
 
     /// Whether every cluster has told its masters.

@@ -82,10 +82,16 @@ public struct Dispatcher {
     /// - Parameters:
     ///   - reads: how many of them only read.
     ///   - hasMore: whether the client has sent further requests.
-    @inline(__always) public mutating func link(
+    @inlinable @inline(__always) public mutating func link(
         for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
         guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
+        return link(for: requests, unit, reads: reads, hasMore: hasMore, at: pool, group, for: client)
+    }
+
+    @usableFromInline mutating func link(
+        for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool, at pool: UpstreamPool, _ group: ServerGroup, for client: Client
+    ) -> Answer {
         if let link = serverLink(for: requests, unit, reads: reads, hasMore: hasMore, pool, group, client) { return .ready(link) }
         if case .transaction = unit, !pool.binding(of: client.owner).fansOut { return .needsDedicatedLink }
         return router(of: group, for: client)
@@ -288,16 +294,16 @@ public struct Dispatcher {
 
     // MARK: Replies, and requests without one
 
-    /// Notes that replies have arrived. Call it before the client gets them.
-    public func repliesArrived(at pool: UpstreamPool, for owner: RequestLedger.Owner) {
+    /// Notes that replies have arrived. Call it before the client gets them. Without `mutating`, the call would copy the dispatcher.
+    public mutating func repliesArrived(in context: LoopContext, for owner: RequestLedger.Owner) {
         // The time of the turn may be from before the master ran what it has answered.
-        if flags[.awaitsWrite] { pool.context.reads[owner].wrote(at: MonotonicClock.nowMilliseconds()) }
+        if flags[.awaitsWrite] { context.reads[owner].wrote(at: MonotonicClock.nowMilliseconds()) }
     }
 
     /// Gives up the link from which all requests in flight have returned. Behind routes or a cluster, the router gets them next.
     public mutating func linkWasLost(at pool: UpstreamPool, for owner: RequestLedger.Owner) {
         // A write may have run although its reply is lost.
-        repliesArrived(at: pool, for: owner)
+        repliesArrived(in: pool.context, for: owner)
         change(to: nil, owner)
         if pool.cluster != nil { detourCount = .max }
     }

@@ -91,9 +91,11 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     /// Sends `bytes` if the link is settled. Otherwise the greeting must contain them.
-    public func send(_ bytes: [UInt8]) {
-        if let link, link.isReady { link.send(bytes) }
-        bytes.withUnsafeBytes { router?.submit($0) }
+    public func send(_ bytes: [UInt8]) { bytes.withUnsafeBytes { send($0) } }
+
+    func send(_ bytes: UnsafeRawBufferPointer) {
+        if link?.isReady == true { link?.send(bytes) }
+        router?.submit(bytes)
     }
 
     private func connect(to group: ServerGroup) {

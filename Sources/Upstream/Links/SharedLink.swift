@@ -80,7 +80,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// What to change in the reply to the one request that the link is for.
     public var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
-    let context: LoopContext
+    public let context: LoopContext
     /// The loop of ``context``.
     let loop: EventLoop
     private let newcomers: NewcomerWindow
@@ -172,7 +172,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Takes back what has not run, after a reload has replaced the `former` map.
     func recall(from former: ShardMap, to map: ShardMap) {
         var hasMoved = false
-        if isDedicated, mayBeBlocked { session.ledger.forEachRequest(countMax: 1) { hasMoved = !map.treats($1, like: former) } }
+        if isDedicated, mayBeBlocked { session.ledger.forEachRequest(countMax: 1) { _, request, _ in hasMoved = !map.treats(request, like: former) } }
         if let link { pool.recall.add(link, endsBlocking: hasMoved) }
     }
 
@@ -191,7 +191,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     }
 
     /// Whether more may be submitted before earlier requests have been sent.
-    public var hasRoom: Bool {
+    @inline(__always) public var hasRoom: Bool {
         let unsentBytes = (confirmsWrites ? link?.unsentBytes : link?.socketBytes) ?? 0
         return unsentBytes <= pool.settings.redis.linkBufferBytes && session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes
     }
@@ -219,7 +219,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             if context.accessLog != nil, count == 1 { timedWords = LoopContext.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
         }
         if context.sampleClock.isDue(among: commandCount) { takeSample(of: requests, count: commandCount, for: owner) }
-        if confirmsWrites, onlyReads, !isOwn, !isDedicated { link?.send(reads: requests, count: count) } else { link?.send(requests) }
+        if confirmsWrites, onlyReads, !isOwn, !isDedicated {
+            link?.send(reads: requests, count: count)
+        } else if link?.addToDueOutput(requests) == false {
+            link?.send(requests)
+        }
         if !onlyReads, !isSampleDue, pool.sampler?.isDue == true { noteForSample(requests) }
     }
 
@@ -360,59 +364,77 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
-        let span = bytes.bindMemory(to: UInt8.self).span
         if loop.nowMilliseconds &- waitingSince >= Incident.slowMilliseconds { noteLateReplies() }
         (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
         let isFull = session.ledger.keptBytes > pool.settings.failover.linkMemoryBytes
         defer { if isFull, session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes { pool.waiters.wake() } }
         var start = 0
         while start < bytes.count {
-            let user = session.ledger.next.flatMap { clients[$0] }
-            var taking = user?.replyTaking ?? .together
-            if translations != nil {
-                // A router takes its replies with their ends, and translates them itself.
-                if case .together = taking { taking = .singly }
-            } else if case .singly = taking, let user {
-                start &+= offerLeading(span, from: start, to: user)
-                if start == bytes.count { break }
-            } else if separatesRefusals, case .together = taking {
-                taking = .singly
-            }
-            switch session.read(span, from: start, taking, trust: trust(for: user)) {
-            case .replies(let count, let end, let next):
-                let replies = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
-                if translations != nil {
-                    passTranslated(replies, completing: count, to: user)
-                } else {
-                    if count > 0 { noteAnswered(count) }
-                    if end > start { user?.received(replies, completing: count, from: self) }
-                }
-                if end == next, session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
-                start = next
-            case .lacksReplicas(let owner, let request, let next):
-                noteAnswered(1)
-                let returned = request.isEmpty ? ReturnedRequest.notExecuted : .resend(request)
-                clients[owner]?.requestsReturned([returned], replyHasBegun: false, from: self)
-                start = next
-            case .push(let message, let next):
-                listener.flatMap { clients[$0] }?.receivedPush(message.span, from: self)
-                start = next
-            case .refused(let owner, let request, let error, let next):
-                noteAnswered(1)
-                clients[owner]?.requestRefused(context.kinds.resumed(request, after: loop.nowMilliseconds - busySince), by: error, from: self)
-                start = next
-            case .denied(let isReadOnly, let next):
-                disown(isReadOnly: isReadOnly)
-                start = next
-            case .disownedRead: start = bytes.count
-            case .failed(let reason): return link.abandon(reason)
-            }
+            guard let next = read(bytes, from: start, on: link, for: session.ledger.next.flatMap { clients[$0] }) else { return }
             // A client may have released the link meanwhile.
             if self.link == nil { return }
+            start = next
         }
         if session.isDisowned { return endIfAnswered() }
         newcomers.noteQueue(session.ledger.count)
         if isRetired { recycleWhenIdle() }
+    }
+
+    /// Reads the replies to the next requests, which are those of `user`. Returns where reading goes on; nil if the link is unusable.
+    @inline(__always) private func read(_ bytes: UnsafeRawBufferPointer, from offset: Int, on link: UpstreamLink, for user: (any FrontConnection)?)
+        -> Int?
+    {
+        let span = bytes.bindMemory(to: UInt8.self).span
+        var start = offset
+        var taking = user?.replyTaking ?? .together
+        if translations != nil {
+            // A router takes its replies with their ends, and translates them itself.
+            if case .together = taking { taking = .singly }
+        } else if case .singly = taking, let user {
+            start &+= offerLeading(span, from: start, to: user)
+            if start == bytes.count { return start }
+        } else if separatesRefusals, case .together = taking {
+            taking = .singly
+        }
+        switch session.read(span, from: start, taking, trust: trust(for: user)) {
+        case .replies(let count, let end, let next):
+            let replies = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
+            if translations != nil {
+                passTranslated(replies, completing: count, to: user)
+            } else {
+                if count > 0 { noteAnswered(count) }
+                if end > start { user?.received(replies, completing: count, from: self) }
+            }
+            if end == next, session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
+            return next
+        case let event: return handle(event, on: link, byteCount: bytes.count)
+        }
+    }
+
+    /// Handles what is no reply for the next client.
+    @inline(never) private func handle(_ event: SharedLinkSession.Event, on link: UpstreamLink, byteCount: Int) -> Int? {
+        switch event {
+        case .replies(_, _, let next): return next
+        case .lacksReplicas(let owner, let request, let next):
+            noteAnswered(1)
+            let returned = request.isEmpty ? ReturnedRequest.notExecuted : .resend(request)
+            clients[owner]?.requestsReturned([returned], replyHasBegun: false, from: self)
+            return next
+        case .push(let message, let next):
+            listener.flatMap { clients[$0] }?.receivedPush(message.span, from: self)
+            return next
+        case .refused(let owner, let request, let error, let next):
+            noteAnswered(1)
+            clients[owner]?.requestRefused(context.kinds.resumed(request, after: loop.nowMilliseconds - busySince), by: error, from: self)
+            return next
+        case .denied(let isReadOnly, let next):
+            disown(isReadOnly: isReadOnly)
+            return next
+        case .disownedRead: return byteCount
+        case .failed(let reason):
+            link.abandon(reason)
+            return nil
+        }
     }
 
     @inline(never) private func passTranslated(_ bytes: UnsafeRawBufferPointer, completing count: Int, to user: (any FrontConnection)?) {

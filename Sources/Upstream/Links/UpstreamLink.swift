@@ -413,6 +413,11 @@ public final class UpstreamLink: StreamSocketDelegate {
         transmit(bytes)
     }
 
+    /// Does the same and returns true if nothing has to look at `bytes`; see ``StreamSocket/addToDueOutput(_:)``.
+    @inline(always) func addToDueOutput(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        isReady && trail == nil && writes == nil && confirmed == nil && !pool.holdsWrites && socket?.addToDueOutput(bytes) == true
+    }
+
     @inline(__always) private func note(_ bytes: UnsafeRawBufferPointer) {
         if trail != nil { trail?.note(bytes) }
         if writes != nil { noteWrites(in: bytes) }

@@ -382,8 +382,9 @@ public final class UpstreamPool {
     }
 
     /// Notes bytes for `owner` in which `count` replies end.
-    @inline(__always) public func timeScripts(_ bytes: UnsafeRawBufferPointer, completing count: Int, for owner: RequestLedger.Owner) {
-        if shortScripts.isTiming { shortScripts.repliesArrived(count, isError: bytes.first == UInt8(ascii: "-"), for: owner, now: loop.turnStamp) }
+    @inlinable @inline(__always) public func timeScripts(_ bytes: UnsafeRawBufferPointer, completing count: Int, for owner: RequestLedger.Owner) {
+        guard shortScripts.isTiming else { return }
+        shortScripts.repliesArrived(count, isError: bytes.first == UInt8(ascii: "-"), for: owner, now: context.loop.turnStamp)
     }
 
     /// Uses own links for transactions and scripts again, because the server is another one, or may have changed its rules.

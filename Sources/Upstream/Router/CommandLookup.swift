@@ -24,7 +24,7 @@ struct CommandLookup {
         request.row == settledRow ? .known : lookUp(&request, bytes, router)
     }
 
-    private mutating func lookUp(_ request: inout Request, _ bytes: Span<UInt8>, _ router: Router) -> Verdict {
+    @inline(never) private mutating func lookUp(_ request: inout Request, _ bytes: Span<UInt8>, _ router: Router) -> Verdict {
         let (name, second) = (bytes.extracting(request.frame.name), bytes.extracting(request.frame.second))
         let (context, map) = (router.context, router.group.map)
         let table = context.commands.catalog.table

@@ -115,17 +115,17 @@ final class MirrorLink {
     /// Sends `count` whole requests about `database`, or drops them.
     ///
     /// - Parameter comparison: gets the reply to the only request.
-    func send(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?) {
+    func send(_ requests: UnsafeRawBufferPointer, count: Int, database: Int, _ comparison: ReplyComparison?) {
         guard link.unsentBytes + queue.count + (hasWaitingCopies ? databases.waitingBytes : 0) + requests.count <= context.settings.mirrorBufferBytes
         else {
             pool.counters.mirrorDropped += count
             return
         }
         let isAtTurn = database == self.database && !hasWaitingCopies && !link.isDrainingForLogin
-        if isAtTurn, !dropsScripts, scripting == .allowed || !StreamAddition.isAmong(requests) {
+        if isAtTurn, !dropsScripts, scripting == .allowed || !StreamAddition.isAmong(requests.bindMemory(to: UInt8.self).span) {
             return sendAll(requests, count: count, database: database, comparison)
         }
-        databases.add((requests, count, database, comparison), database: database, byteCount: requests.count)
+        databases.add((Array(requests), count, database, comparison), database: database, byteCount: requests.count)
         proceed()
     }
 
@@ -133,7 +133,7 @@ final class MirrorLink {
     private func asksAboutScripts() -> Bool {
         if scripting == .unknown, !databases.isAsking, let next = databases.first, StreamAddition.isAmong(next.requests) {
             scripting = .asked
-            sendAll(StreamAddition.question, count: 0, database: database ?? 0, nil, ownCount: 1)
+            StreamAddition.question.withUnsafeBytes { sendAll($0, count: 0, database: database ?? 0, nil, ownCount: 1) }
         }
         return scripting == .asked
     }
@@ -145,11 +145,12 @@ final class MirrorLink {
             case .send(var copy):
                 if scripting == .refused, StreamAddition.isAmong(copy.requests) { copy.requests = StreamAddition.asWritten(copy.requests) }
                 let (kept, droppedCount) = dropsScripts ? withoutScripts(copy.requests) : (copy.requests, 0)
-                if droppedCount < copy.count { sendAll(kept, count: copy.count - droppedCount, database: copy.database, copy.comparison) }
+                guard droppedCount < copy.count else { continue }
+                kept.withUnsafeBytes { sendAll($0, count: copy.count - droppedCount, database: copy.database, copy.comparison) }
             case .drop(let copy): pool.counters.mirrorDropped += copy.count
             case .ask(let asked):
                 database = nil
-                sendAll([], count: 0, database: asked, nil)
+                sendAll(UnsafeRawBufferPointer(start: nil, count: 0), count: 0, database: asked, nil)
                 database = nil
             }
         }
@@ -165,8 +166,8 @@ final class MirrorLink {
     }
 
     /// - Parameter ownCount: how many of the requests are no copies.
-    private func sendAll(_ requests: [UInt8], count: Int, database: Int, _ comparison: ReplyComparison?, ownCount: Int = 0) {
-        if count == 1 { noteScript(requests.span) }
+    private func sendAll(_ requests: UnsafeRawBufferPointer, count: Int, database: Int, _ comparison: ReplyComparison?, ownCount: Int = 0) {
+        if count == 1 { noteScript(requests.bindMemory(to: UInt8.self).span) }
         let select = database == self.database ? [] : CommandWriter.encode("SELECT", String(database))
         let replyCount = count + ownCount + (select.isEmpty ? 0 : 1)
         self.database = database
@@ -189,8 +190,7 @@ final class MirrorLink {
     func stop() { link.stop() }
 
     private func noteScript(_ request: Span<UInt8>) {
-        guard let frame = KeptRequest.frame(in: request) else { return }
-        switch ScriptEvent(context.kinds.kind(of: request.extracting(frame.name), second: request.extracting(frame.second)), request) {
+        switch ScriptEvent(KeptRequest.kind(of: request, context.kinds), request) {
         case .loaded(let script)?: _ = scripts.insert(script)
         case .flushed?: scripts.removeAll()
         case nil: break

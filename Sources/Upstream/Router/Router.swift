@@ -168,10 +168,11 @@ public final class Router: MasterWaiter {
         begin()
         var (manner, start) = (manner, 0)
         let hasMore = manner.hasMore
+        let tally = pool.tally
         for request in run.requests {
             let end = start &+ request.frame.byteCount
             manner.hasMore = hasMore || end < bytes.count
-            take(bytes.extracting(start..<end), request, manner)
+            take(bytes.extracting(start..<end), request, manner, tally)
             start = end
         }
         sent()
@@ -218,14 +219,14 @@ public final class Router: MasterWaiter {
         if group.map.hasReplicas, let client { session.reads = context.reads[client] }
     }
 
-    @inline(__always) private func take(_ bytes: Span<UInt8>, _ request: Request, _ manner: Manner) {
-        guard !postponed.isEmpty || isHeldUp || !run(bytes, request, manner) else { return }
+    @inline(__always) private func take(_ bytes: Span<UInt8>, _ request: Request, _ manner: Manner, _ tally: CommandTally) {
+        guard !postponed.isEmpty || isHeldUp || !run(bytes, request, manner, tally) else { return }
         postponed.append(([UInt8](bytes), request, manner))
         postponedBytes += bytes.count
     }
 
     /// Returns false if the request must wait: until the masters have described its command, or have the client's subscriptions again.
-    private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner) -> Bool {
+    private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner, _ tally: CommandTally) -> Bool {
         guard manner.isSilent || connection?.delays(bytes, classified) != true else { return false }
         // A cursor counts the masters.
         if classified.kind == .scan, !group.map.isKnown, !pool.isOverdue(since: busySince) { return false }
@@ -238,7 +239,7 @@ public final class Router: MasterWaiter {
         lastRow = request.row
         if isBlocking { blockingRequest = [UInt8](bytes) }
         if !manner.isRepeat {
-            pool.tally.count(kind)
+            tally.count(kind)
             if let row = request.row, group.map.isRouted { group.routeTally.count(bytes, request.frame, at: row, session.commands) }
         }
         var options = SubmitOptions()
@@ -250,12 +251,13 @@ public final class Router: MasterWaiter {
             if manner.needsOwnLinks { links.prefersOwn = true }
             let isPlain = (kind == .read || kind == .plain) && connection == nil && !session.isInTransaction && manner.translation == nil
             options.isPlain = isPlain && !manner.needsOwnLinks && bytes.count <= ReturnedRequest.largeBytes
-            if isPlain { send(bytes, request, options) } else { runUnusual(bytes, request, manner.translation, options) }
+            if isPlain { send(bytes, request, &options) } else { runUnusual(bytes, request, manner.translation, &options) }
         }
         return true
     }
 
-    private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: SubmitOptions) {
+    @inline(never) private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: inout SubmitOptions)
+    {
         let kind = request.kind
         if let refusal = UncountedRequest.refusal(bytes, request, isCluster: !group.map.isRouted) {
             return session.refuse(refusal, afterMilliseconds: 0)
@@ -265,7 +267,7 @@ public final class Router: MasterWaiter {
             if kind == .waitsForReplicas, group.map.isRouted, let standIn = ReplicaWait.standIn(for: bytes),
                 let other = Request(in: standIn.span, context.kinds)
             {
-                return send(standIn.span, other, options)
+                return send(standIn.span, other, &options)
             }
         } else {
             if links.state.identity == 0, kind != .read, kind != .plain, kind != .auth, group.spokesman?.access.isKnownToWantPassword() == true {
@@ -283,7 +285,7 @@ public final class Router: MasterWaiter {
         }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }
-        guard let translation, !session.isInTransaction else { return send(bytes, request, options) }
+        guard let translation, !session.isInTransaction else { return send(bytes, request, &options) }
         let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
         let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : group.map.routes?.soleStandaloneServer?.sampleKey
         let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
@@ -292,18 +294,18 @@ public final class Router: MasterWaiter {
             return session.answer(ScanCursor.staleReply)
         }
         output.translateLast(by: translator)
-        send(sent.span, other, options)
+        send(sent.span, other, &options)
     }
 
-    @inline(__always) private func send(_ bytes: Span<UInt8>, _ request: Request, _ given: SubmitOptions) {
+    @inline(always) private func send(_ bytes: Span<UInt8>, _ request: Request, _ options: inout SubmitOptions) {
         if request.kind != .read, group.scripts.mayNeedLoads { loadScripts(for: bytes, request) }
-        var options = given
-        let tracking = connection?.activeTracking
-        tracking?.noteKeys(of: bytes)
-        options.companion = tracking?.caching(for: request)
+        if let tracking = connection?.activeTracking {
+            tracking.noteKeys(of: bytes)
+            options.companion = tracking.caching(for: request)
+        }
         links.choose(for: bytes, request, isQueued: session.isInTransaction)
         session.submit(bytes, request, options, now: context.loop.nowMilliseconds)
-        if options.companion != nil, !session.isInTransaction { tracking?.caching = nil }
+        if options.companion != nil, !session.isInTransaction { forgetCaching() }
     }
 
     /// Gives all masters the scripts that the request names, if only one of them has seen these.
@@ -313,7 +315,7 @@ public final class Router: MasterWaiter {
     }
 
     /// Lets a fault hit the request, if one is due. Returns whether the request must not run.
-    private func injectFault(_ bytes: Span<UInt8>, _ request: Request, _ options: inout SubmitOptions) -> Bool {
+    @inline(never) private func injectFault(_ bytes: Span<UInt8>, _ request: Request, _ options: inout SubmitOptions) -> Bool {
         let facts = { [context, client] in client.flatMap { context.clients[$0] }?.facts(now: context.loop.nowMilliseconds) }
         let name = request.row.flatMap { session.commands.table.name(at: $0) } ?? ""
         let fault = group.map.faults?.fault(for: name, draw: session.dice.draw()) { scope in
@@ -394,7 +396,7 @@ public final class Router: MasterWaiter {
             if streamed.takesInput { output.reportRoom() }
             finishStreamed()
         }
-        while !isHeldUp, let next = postponed.first, run(next.bytes.span, next.request, next.manner) {
+        while !isHeldUp, let next = postponed.first, run(next.bytes.span, next.request, next.manner, pool.tally) {
             postponedBytes -= next.bytes.count
             postponed.dropFirst()
         }

@@ -340,7 +340,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     var isMonitored: Bool { router.group.servers.contains(where: \.census.isMonitored) }
 
-    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?) {
+    func mirror(
+        _ requests: UnsafeRawBufferPointer, count: Int, of sender: MirrorCopy.Sender, to pool: ClusterMap.Node, _ comparison: ReplyComparison?
+    ) {
         router.group.mirror(requests, count: count, of: sender, to: pool, comparison)
     }
 

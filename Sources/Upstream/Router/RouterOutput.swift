@@ -175,30 +175,39 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         return true
     }
 
-    private func endAnswer(at end: Int, _ failure: RequestFailure?) {
+    @inline(always) private func endAnswer(at end: Int, _ failure: RequestFailure?) {
         guard !awaited.isEmpty else { return }
         let (request, isError) = (awaited.removeFirst(), failure != nil || marker == UInt8(ascii: "-"))
         lastWasError = isError
-        let cluster = request.cluster < 0 ? nil : pool.context.pools[Int(request.cluster)]
-        if isError {
-            pool.tally.countError(request.kind)
-            cluster?.tally.countError(request.kind)
-            if let failure { cluster?.count(failure == .unknown ? .unknown : .notExecuted) }
-        }
-        if let failure { failure.reply.withUnsafeBytes(begins) }
+        if isError { countError(of: request, failure) }
         if request.blocks { blockingCount -= 1 }
         if request.isSilent { silentCount -= 1 }
-        if let effects = treatment?.effects {
-            treatments.dropFirst()
-            if !isError { for effect in effects { effect() } }
-        }
-        if let since = timed?.since, timed?.number == answeredCount {
-            pool.latencies.record(pool.loop.turnStamp &- since)
-            cluster?.latencies.record(pool.loop.turnStamp &- since)
-            timed = nil
-        }
+        if !treatments.isEmpty { endTreatment(isError: isError) }
+        if let timed, timed.number == answeredCount { recordTime(of: request, since: timed.since) }
         (answeredCount, marker) = (answeredCount &+ 1, nil)
         add(isError ? event(forErrorOf: request, failure) : .reply, at: end)
+    }
+
+    private func cluster(of request: Awaited) -> UpstreamPool? { request.cluster < 0 ? nil : pool.context.pools[Int(request.cluster)] }
+
+    @inline(never) private func countError(of request: Awaited, _ failure: RequestFailure?) {
+        pool.tally.countError(request.kind)
+        cluster(of: request)?.tally.countError(request.kind)
+        guard let failure else { return }
+        cluster(of: request)?.count(failure == .unknown ? .unknown : .notExecuted)
+        failure.reply.withUnsafeBytes(begins)
+    }
+
+    @inline(never) private func endTreatment(isError: Bool) {
+        guard let effects = treatment?.effects else { return }
+        treatments.dropFirst()
+        if !isError { for effect in effects { effect() } }
+    }
+
+    @inline(never) private func recordTime(of request: Awaited, since: Int) {
+        pool.latencies.record(pool.loop.turnStamp &- since)
+        cluster(of: request)?.latencies.record(pool.loop.turnStamp &- since)
+        timed = nil
     }
 
     @inline(never) private func event(forErrorOf request: Awaited, _ failure: RequestFailure?) -> Event {

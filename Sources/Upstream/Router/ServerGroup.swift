@@ -218,7 +218,9 @@ public final class ServerGroup: MasterWaiter {
     }
 
     /// Sends `count` requests to the mirror `node`.
-    func mirror(_ requests: [UInt8], count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?) {
+    func mirror(
+        _ requests: UnsafeRawBufferPointer, count: Int, of sender: MirrorCopy.Sender, to node: ClusterMap.Node, _ comparison: ReplyComparison?
+    ) {
         if sender.credentials == nil, let last = lastMirror, last.node == node {
             return last.link.send(requests, count: count, database: sender.database, comparison)
         }

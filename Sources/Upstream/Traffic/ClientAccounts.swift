@@ -2,7 +2,7 @@ import Forwarding
 import Observability
 
 /// Counts the commands, bytes and errors of a loop's clients, for the present period and the one before.
-package struct ClientAccounts {
+package struct ClientAccounts: ~Copyable {
     /// 16 bytes for each slot of the loop's connections.
     private struct Account {
         var commands: UInt32 = 0
@@ -22,7 +22,8 @@ package struct ClientAccounts {
     private static let gatewayUsersMax = 1024
     private static let departedMax = 256
 
-    private var accounts: [Account] = []
+    // Bare memory: an array would check for each request whether it is shared.
+    private var accounts = UnsafeMutableBufferPointer<Account>.allocate(capacity: 0)
     /// The users of HTTP clients, which show them with each request: by slot, an index into ``gatewayUsers`` plus one.
     private var userNumbers: [UInt16] = []
     private var gatewayUsers: [String] = []
@@ -33,6 +34,8 @@ package struct ClientAccounts {
     private var former = ClientRanking()
     private var periodBegan: Int?
 
+    deinit { accounts.deallocate() }
+
     @inline(__always) package mutating func count(commands: Int = 0, bytes: Int = 0, errors: Int = 0, of owner: RequestLedger.Owner) {
         let slot = Int(owner.slot)
         if slot >= accounts.count { grow(to: slot) }
@@ -41,8 +44,11 @@ package struct ClientAccounts {
 
     /// Grows by a quarter, because doubling would cost an idle client twice as much.
     @inline(never) private mutating func grow(to slot: Int) {
-        let count = slot + slot / 4 + 64
-        accounts = (0..<count).map { $0 < accounts.count ? accounts[$0] : Account() }
+        let larger = UnsafeMutableBufferPointer<Account>.allocate(capacity: slot + slot / 4 + 64)
+        larger.initialize(repeating: Account())
+        _ = larger.update(fromContentsOf: accounts)
+        accounts.deallocate()
+        accounts = larger
     }
 
     package func knowsUser(of owner: RequestLedger.Owner) -> Bool { Int(owner.slot) < userNumbers.count && userNumbers[Int(owner.slot)] != 0 }

@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Forwarding
 import Observability
+import RESP
 
 /// Collects what an operator asks about the clients of one loop. A usual request costs it a few additions; the rest has a bounded rate.
 package final class TrafficMeter: ReplyObserver {
@@ -80,13 +81,20 @@ package final class TrafficMeter: ReplyObserver {
     /// Notes that a link was silent for `milliseconds` while it owed replies.
     ///
     /// - Parameter forEach: passes each request in flight to its argument.
-    package func repliesWereLate(_ milliseconds: Int, at pool: UpstreamPool, _ forEach: ((RequestLedger.Owner, Span<UInt8>) -> Void) -> Void) {
+    package func repliesWereLate(
+        _ milliseconds: Int, at pool: UpstreamPool, _ forEach: ((RequestLedger.Owner, Span<UInt8>, RequestFrame) -> Void) -> Void
+    ) {
         guard latePace.takes(milliseconds) else { return }
         var suspects: [(owner: RequestLedger.Owner, command: ShownCommand)] = []
         // By cost. Naming a command takes ten times as long as finding that.
         var counts = [0, 0, 0, 0]
-        forEach { owner, request in
-            let cost = ShownCommand.cost(of: request) ?? .high
+        // Most requests repeat the command before them.
+        var last: (row: Int?, cost: ShownCommand.Cost) = (nil, .high)
+        let kinds = context.kinds
+        forEach { owner, request, frame in
+            let row = Request(frame, in: request, kinds).row
+            if row == nil || row != last.row { last = (row, ShownCommand.cost(of: request) ?? .high) }
+            let cost = last.cost
             guard counts[cost.rawValue] < Self.suspectsMax, let command = shown(request) else { return }
             // Reads such as HGETALL are many, and any of them may be the one.
             if cost != .high { counts[cost.rawValue] += 1 }
