@@ -12,8 +12,9 @@
 # make deb          a Debian package of it, .build/debian/mastergate_….deb (PROGRAM=/path/to/mastergate packs that one); make check-deb installs,
 #                   runs, upgrades and purges it in a Debian of its own (root)
 # make image        the container image, by docker or podman (IMAGE=name:tag)
-# make bench        time and allocations of the hot paths, allocations of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
+# make bench        time and allocations of the hot paths, allocations and instructions of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
+# make instructions instructions for each request, by valgrind; fails if a count is 5 % above the recorded one (INSTRUCTIONS=--record, PROGRAM)
 # make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
 # make failover-waits   how long a client waits when the master goes, with and without failover.leader, beside redis-py alone (PyPI)
 # make migration-rate   how fast and in how much memory a million keys move to a cluster, beside redis-cli --cluster import
@@ -43,10 +44,10 @@
 #                   to the gateway as the JavaScript SDK of Upstash does (needs chromium)
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
-# make release-check   the long checks that CI leaves out: the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
+# make release-check   the long checks that CI leaves out: instructions, the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
 #                   doctor-judge, browser and kubernetes
 
-.PHONY: release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
+.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -201,8 +202,13 @@ bench: dependencies benchmarks
 	@status=0; \
 	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)') || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
+	[ -n '$(FILTER)' ] || $(MAKE) instructions || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/end-to-end.py $(BENCH) || status=$$?; \
 	exit $$status
+
+instructions: dependencies $(BUILT)
+	@$(call provide,valgrind callgrind_control,valgrind)
+	@python3 -B Tests/Tools/instructions.py --program '$(BUILT)' $(INSTRUCTIONS)
 
 round-trips: dependencies $(BUILT)
 	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
@@ -283,6 +289,7 @@ conformance: dependencies build
 	python3 Tests/Tools/conformance.py $(CONFORMANCE)
 
 release-check:
+	$(MAKE) instructions
 	$(MAKE) test-matrix CELLS=all
 	$(MAKE) test-servers CELLS=all
 	$(MAKE) conformance

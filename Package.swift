@@ -132,7 +132,7 @@ let package = Package(
         .executableTarget(
             name: "benchmarks",
             dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Routing", "Cache", "Forwarding", "RESP", "Bytes"],
-            path: "Tests/Benchmarks", exclude: ["CMeasurement"], swiftSettings: hot),
+            path: "Tests/Benchmarks", exclude: ["CMeasurement", "instructions.json"], swiftSettings: hot),
 
         tests("BytesTests", ["Bytes", "TestSupport"]),
         tests("RESPTests", ["RESP", "Bytes", "TestSupport"]),

@@ -8,6 +8,7 @@ Tests/Tools/costs.py routes replicas  # against the same program without these s
 import argparse
 import contextlib
 import json
+import shutil
 import statistics
 import subprocess
 import tempfile
@@ -24,6 +25,7 @@ ROUTED = "get,get_p16,multi,script,hget,hpipe"
 MEASURES = {
     "floor": "get,set,get_p16,set_p16,ping1,c1000,churn,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
     "threads": "get,get_p16,c1000,hget",
+    "webdis": "hget,hput,hpipe,h1000,h1",
     "routes": ROUTED,
     "replicas": ROUTED,
     "mirror": "set,set_p16",
@@ -66,6 +68,14 @@ class Bench:
         subprocess.run(["redis-cli", "--cluster", "create", *nodes, "--cluster-yes"], stdout=subprocess.DEVNULL, check=True, timeout=60)
         return nodes
 
+    def webdis(self) -> str:
+        """Webdis takes its port from a file only."""
+        if not shutil.which("webdis"):
+            raise SystemExit("there is no webdis in PATH; its source is at https://github.com/nicolasff/webdis")
+        settings = {"redis_port": self.redis, "http_host": "127.0.0.1", "http_port": "PORT", "threads": 1, "logfile": f"{self.folder}/webdis.log"}
+        Path(self.folder, "webdis.in").write_text(json.dumps(settings).replace('"PORT"', "PORT"))
+        return f"sh -c 'cd {self.folder} && sed s/PORT/{{http}}/ webdis.in > webdis.json && exec webdis webdis.json'"
+
     def commands(self, table: str) -> list[str]:
         """The programs to compare, the yardstick first."""
         master = f"127.0.0.1:{self.redis}"
@@ -74,6 +84,8 @@ class Bench:
             tcp, http = (turns.build(name, self.folder, "-levent") for name in ("floor-tcp", "floor-http"))
             floors = [f"{tcp} lmux {{port}} {self.redis}", f"{http} gw {{http}} {self.redis}"]
             return [*floors, plain if table == "floor" else plain.replace("--threads 1", "--threads 2")]
+        if table == "webdis":
+            return [plain, self.webdis()]
         if table == "confirm":
             self.replica(), self.replica()
             return [plain, self.mastergate(table, {"upstream": master, "writes": {"confirm": "replicas"}})]
