@@ -12,7 +12,7 @@ import glob, os, re, shutil, subprocess, sys, tempfile, venv
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TOOLS = os.path.join(ROOT, '.build', 'check-deploy', 'bin')
-MASTERGATE = os.path.join(ROOT, '.build', 'release', 'mastergate')
+MASTERGATE = os.environ.get('MASTERGATE') or os.path.join(ROOT, '.build', 'release', 'mastergate')
 # The chart's program, from PATH or conda-forge.
 HELM = os.path.join(ROOT, '.build', 'check-deploy-helm', 'bin', 'helm')
 CHART = os.path.join(ROOT, 'k8s', 'helm', 'mastergate')
@@ -24,8 +24,8 @@ SECURITY_MAX = 1.5  # systemd's measure of exposure, 0 to 10
 OVERLAYS = ['k8s/overlays/demo', 'k8s/overlays/production', 'k8s/cluster', 'k8s/overlays/cluster-client', 'k8s/rules', 'k8s/gateway']
 # Built once more with all the components that they name in comments.
 EXTENSIBLE = ['k8s/overlays/demo', 'k8s/overlays/production']
-# Kinds of others (Prometheus Operator, cert-manager) have no schema in Kubernetes.
-FOREIGN = re.compile(r'^apiVersion: (monitoring\.coreos\.com|cert-manager\.io)/', re.M)
+# Kinds of others (Prometheus Operator, cert-manager, the Gateway API) have no schema in Kubernetes.
+FOREIGN = re.compile(r'^apiVersion: (monitoring\.coreos\.com|cert-manager\.io|gateway\.networking\.k8s\.io)/', re.M)
 # What the chart's sets of values in ci/ name, and users have.
 GIVEN = ['applications', 'mastergate-tls', 'redis']
 # Values that contradict each other, and a word of what the chart says.
@@ -37,6 +37,9 @@ REFUSED = [
     (['redis.enabled=true', 'passwords.redis.value=a b'], 'letters, digits'),
     (['upstream={a:1}', 'passwords.redis.value=a', 'passwords.redis.secret=b'], 'take one away'),
     (['upstream={a:1}', 'service.type=LoadBalancer'], 'needs a password'),
+    (['upstream={a:1}', 'httpRoute.enabled=true'], 'needs httpRoute.parentRefs'),
+    (['upstream={a:1}', 'httpRoute.enabled=true', 'httpRoute.parentRefs[0].name=a'], 'needs a password'),
+    (['redis.enabled=true', 'tls.secret=a', 'httpRoute.enabled=true', 'httpRoute.parentRefs[0].name=a'], 'httpRoute.caConfigMap'),
     (['upstream={a:1}', 'service.nodePorts.redis=30000'], 'needs the service.type'),
     (['upstream={a:1}', 'settings.drain_timeout=1m'], 'use drainSeconds'),
     (['upstream={a:1}', 'redis.enable=true'], 'enable'),
@@ -262,6 +265,10 @@ def broken_rules(texts, folder, given):
             policies = names.get('NetworkPolicy', {}).values()
             if not any(re.search(r'podSelector:[^{}]*[ -]%s\n' % re.escape(label), policy) for policy in policies) and policies:
                 yield '%s %s: no NetworkPolicy speaks of it' % (kind, name)
+    for kind in ('Ingress', 'HTTPRoute'):
+        if 'redisinsight' in names.get(kind, {}):
+            if not re.search(r'name: login\b|port: 8080', names[kind]['redisinsight']) or 'auth_basic' not in names['Deployment']['redisinsight']:
+                yield '%s redisinsight: does not lead through the login' % kind
     deployment = names.get('Deployment', {}).get('mastergate')
     if deployment:
         settings = next(text for name, text in names['ConfigMap'].items() if name.startswith('mastergate-config'))

@@ -4,8 +4,6 @@ metadata:
   name: redisinsight
   labels: {app.kubernetes.io/name: redisinsight}
   annotations:
-    nginx.ingress.kubernetes.io/auth-type: basic
-    nginx.ingress.kubernetes.io/auth-secret: redisinsight-login
     nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
 spec:
   ingressClassName: nginx
@@ -19,7 +17,7 @@ spec:
           - path: /
             pathType: Prefix
             backend:
-              service: {name: redisinsight, port: {name: http}}
+              service: {name: redisinsight, port: {name: login}}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -34,4 +32,4 @@ spec:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: ingress-nginx}
       ports:
-        - {port: 5540}
+        - {port: 8080}

@@ -114,6 +114,14 @@ ingress:
   hosts: []
   # The Secret with the certificate for these hosts.
   tlsSecret: ""
+httpRoute:
+  # The HTTP gateway by the Gateway API, beside the Ingress or in its place.
+  enabled: false
+  # Your Gateway, and its listener with TLS: [{name: gateway, namespace: gateway, sectionName: https}]
+  parentRefs: []
+  hosts: []
+  # With tls: the ConfigMap whose ca.crt has signed Mastergate's certificate. Needs Gateway API 1.4.
+  caConfigMap: ""
 # TLS for clients, and with redis.enabled on every leg. The ports stay, and none speaks without TLS.
 tls:
   # Whether the Redis and the sentinels that you have already speak TLS too. ca.crt must have signed their certificates; else set
@@ -128,8 +136,9 @@ tls:
 
 networkPolicy:
   enabled: true
-  # Namespaces of the ingress controller and of Prometheus.
+  # Namespaces of the ingress controller, of the Gateway's pods and of Prometheus.
   ingressNamespace: ingress-nginx
+  gatewayNamespace: gateway
   monitoringNamespace: monitoring
   # Further rules for Mastergate's pods.
   extraIngress: []

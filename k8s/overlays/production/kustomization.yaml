@@ -17,6 +17,9 @@ components:
   # - ../../components/sentinel-port
   # - ../../components/replicas
   # - ../../components/backup
+  # - ../../components/http-route
+  # - ../../components/http-route-tls
+  # - ../../components/redisinsight-route
   # - ../../components/redisinsight-ingress
   # - ../../components/redis-exporter
   # - ../../components/certificate
@@ -52,6 +55,8 @@ replacements:
     targets:
       - select: {kind: Ingress, name: mastergate}
         fieldPaths: [spec.rules.0.host, spec.tls.0.hosts.0]
+      - select: {kind: HTTPRoute, name: mastergate}
+        fieldPaths: [spec.hostnames.0]
   - source: {kind: ConfigMap, name: settings, fieldPath: data.storageClass}
     targets:
       - select: {kind: StatefulSet}

@@ -14,11 +14,12 @@ http:
   address: ":7379"
   # The pods of the ingress controller. Their word counts for who a client is.
   trusted_proxies: [10.0.0.0/8]
-  # The header that ingress-nginx writes. A client could send the other one itself.
+  # The header that the controller writes. A client could send the other one itself.
   forwarded_header: x-forwarded-for
   # Later rules win. Everybody with the password may read and write; what harms all, only your own network.
   acl:
-    - "+* -flushall -flushdb -config -shutdown -debug -replicaof -acl -client|kill"
+    - "+* -@admin -flushall -flushdb -config -acl"
+    # Remove this rule unless the controller sees the clients' own addresses (k8s/README.md). A node's address is in this range too.
     - "ip=10.0.0.0/8 +*"
 admin:
   address: ":9379"

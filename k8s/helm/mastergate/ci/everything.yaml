@@ -20,13 +20,18 @@ settings:
   http:
     trusted_proxies: [10.0.0.0/8]
     forwarded_header: x-forwarded-for
-    acl: ["+* -flushall -config", "ip=10.0.0.0/8 +*"]
+    acl: ["+* -@admin -flushall", "ip=10.0.0.0/8 +*"]
 autoscaling: {enabled: true}
 service:
   type: LoadBalancer
   loadBalancerSourceRanges: [192.0.2.0/24]
   annotations: {example.com/internal: "true"}
 ingress: {enabled: true, className: nginx, hosts: [redis.example.com], tlsSecret: redis-example-com}
+httpRoute:
+  enabled: true
+  parentRefs: [{name: gateway, namespace: gateway, sectionName: https}]
+  hosts: [redis.example.com]
+  caConfigMap: my-ca
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 prometheusRule: {enabled: true}
 dashboard: {enabled: true}

@@ -196,7 +196,11 @@ capabilities: {drop: [ALL]}
 {{- if and (eq $v.service.type "ClusterIP") (or $v.service.nodePorts.redis $v.service.nodePorts.http) }}{{ fail "service.nodePorts needs the service.type NodePort or LoadBalancer" }}{{ end }}
 {{- if and (ne $v.service.type "LoadBalancer") $v.service.loadBalancerSourceRanges }}{{ fail "service.loadBalancerSourceRanges needs the service.type LoadBalancer" }}{{ end }}
 {{- if and $v.ingress.enabled (not $v.ingress.hosts) }}{{ fail "ingress.enabled needs ingress.hosts" }}{{ end }}
-{{- if and (or $v.ingress.enabled (ne $v.service.type "ClusterIP")) (not (include "mastergate.passwords" . | fromYaml).clients) }}
+{{- if ($v.httpRoute).enabled }}
+{{- if not $v.httpRoute.parentRefs }}{{ fail "httpRoute.enabled needs httpRoute.parentRefs" }}{{ end }}
+{{- if and (include "mastergate.tlsSecret" .) (not $v.httpRoute.caConfigMap) }}{{ fail "with tls, the Gateway needs the CA: set httpRoute.caConfigMap" }}{{ end }}
+{{- end }}
+{{- if and (or $v.ingress.enabled ($v.httpRoute).enabled (ne $v.service.type "ClusterIP")) (not (include "mastergate.passwords" . | fromYaml).clients) }}
 {{- fail "what can be reached from outside needs a password: passwords.clients" }}
 {{- end }}
 {{- if and $v.autoscaling.enabled (gt (int $v.autoscaling.minReplicas) (int $v.autoscaling.maxReplicas)) }}{{ fail "autoscaling.minReplicas is more than autoscaling.maxReplicas" }}{{ end }}

@@ -242,3 +242,38 @@ spec:
               service: {name: {{ $name }}, port: {name: http}}
     {{- end }}
 {{- end }}
+{{- if (.Values.httpRoute).enabled }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: {{ $name }}
+  {{- include "mastergate.metadata" $main | nindent 2 }}
+spec:
+  parentRefs:
+    {{- toYaml .Values.httpRoute.parentRefs | nindent 4 }}
+  {{- with .Values.httpRoute.hosts }}
+  hostnames:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  rules:
+    - backendRefs:
+        - {name: {{ $name }}, port: {{ .Values.service.ports.http }}}
+      # Streams of events and commands that block last long.
+      timeouts: {request: 0s}
+{{- if include "mastergate.tlsSecret" . }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: BackendTLSPolicy
+metadata:
+  name: {{ $name }}
+  {{- include "mastergate.metadata" $main | nindent 2 }}
+spec:
+  targetRefs:
+    - {group: "", kind: Service, name: {{ $name }}, sectionName: http}
+  validation:
+    hostname: {{ $name }}
+    caCertificateRefs:
+      - {group: "", kind: ConfigMap, name: {{ .Values.httpRoute.caConfigMap | quote }}}
+{{- end }}
+{{- end }}

@@ -36,6 +36,13 @@ spec:
             matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace }}}
       ports:
         - {port: 9379}
+    {{- if ($v.httpRoute).enabled }}
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.gatewayNamespace | default "gateway" }}}
+      ports:
+        - {port: 7379}
+    {{- end }}
     {{- if $v.ingress.enabled }}
     - from:
         - namespaceSelector:
