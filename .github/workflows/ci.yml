@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -23,10 +24,10 @@ jobs:
     steps:
       - name: Install make and Python
         run: apt-get update -q && apt-get install -q -y --no-install-recommends make python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Let git read the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

@@ -8,7 +8,11 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+
   files:
+    needs: tests
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -18,7 +22,7 @@ jobs:
     steps:
       - name: Install make and Python
         run: apt-get update -q && apt-get install -q -y --no-install-recommends make python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Compare the tag with the version
         run: Tests/Tools/set-version.py --check "${GITHUB_REF_NAME#v}"
       - name: Build the archive and the package
@@ -27,7 +31,7 @@ jobs:
           make deb PROGRAM="$PWD/.build/release/mastergate"
           mkdir files
           cp .build/dist/* .build/debian/mastergate_*.deb files/
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: files-${{ matrix.runner }}
           path: files
@@ -42,7 +46,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Build the image
         env:
           ARCHITECTURE: ${{ matrix.architecture }}
@@ -53,7 +57,7 @@ jobs:
           mkdir files
           docker save --output "files/mastergate-$version-image-$ARCHITECTURE.tar" "mastergate:$version"
           gzip files/*.tar
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.architecture }}
           path: files
@@ -64,8 +68,8 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           path: files
           merge-multiple: true
