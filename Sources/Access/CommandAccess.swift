@@ -11,6 +11,8 @@ public struct CommandAccess: Sendable, Equatable {
     public let hasRestrictions: Bool
     /// Whether any rule runs commands as another Redis user.
     public let mapsUsers: Bool
+    /// Whether any rule is about `@admin`.
+    public let namesAdministrative: Bool
 
     public init(rules: [CommandRule] = [], allowsByDefault: Bool = true) {
         self.rules = rules
@@ -18,6 +20,7 @@ public struct CommandAccess: Sendable, Equatable {
         asksForLogins = rules.contains { $0.login != nil }
         hasRestrictions = rules.contains { $0.keyPatterns != nil || $0.channelPatterns != nil || $0.databases != nil }
         mapsUsers = rules.contains { $0.redisUser != nil }
+        namesAdministrative = rules.contains { ($0.allowed + $0.denied).contains(.administrative) }
     }
 
     /// Whether everyone may run everything, so that no check is needed.
@@ -28,11 +31,13 @@ public struct CommandAccess: Sendable, Equatable {
     /// - Parameters:
     ///   - address: nil for a peer without one, over a Unix socket. Rules with an address range don't apply to it.
     ///   - login: `user:password` as shown by the client; empty if it has shown none.
-    public func allows(_ name: Span<UInt8>, _ second: Span<UInt8>, to address: IPAddress?, login: Span<UInt8>) -> Bool {
+    ///   - isAdministrative: whether the command is one of `@admin`.
+    public func allows(_ name: Span<UInt8>, _ second: Span<UInt8>, isAdministrative: Bool = false, to address: IPAddress?, login: Span<UInt8>) -> Bool
+    {
         var isAllowed = allowsByDefault
         for rule in rules where rule.holds(for: address, login) {
-            for command in rule.allowed where command.stands(for: name, second) { isAllowed = true }
-            for command in rule.denied where command.stands(for: name, second) { isAllowed = false }
+            for command in rule.allowed where command.stands(for: name, second, isAdministrative: isAdministrative) { isAllowed = true }
+            for command in rule.deniedWithAliases where command.stands(for: name, second, isAdministrative: isAdministrative) { isAllowed = false }
         }
         return isAllowed
     }
@@ -75,7 +80,7 @@ public struct CommandAccess: Sendable, Equatable {
                 if command == .every { allowsOthers = true }
                 denied.removeAll { command.covers($0) }
             }
-            for command in rule.denied {
+            for command in rule.deniedWithAliases {
                 if command == .every { allowsOthers = false }
                 denied.append(command)
             }

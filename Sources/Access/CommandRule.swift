@@ -7,7 +7,8 @@ import Bytes
 /// A rule applies to a client that matches both its `ip=` and its `auth=`. Rules are applied in order, each to the result of
 /// those before it. Within a rule, `+` allows commands first and `-` denies them afterwards, so a denial wins. `*` means every
 /// command, `config` means CONFIG with all its subcommands, and `config|set` just one of them. Names are compared in full,
-/// ignoring case.
+/// ignoring case. `@admin` means the administrative commands, as in Redis. A denial covers the command's other names, such as SLAVEOF
+/// for REPLICAOF, unless the same rule allows them by name.
 ///
 /// `~pattern` restricts commands to keys that match one of the rule's patterns (globs as in Redis's KEYS), `&pattern` does the
 /// same for channels, and `db=` restricts the databases. `user=alice` runs commands as the Redis user alice, with the password of
@@ -19,6 +20,8 @@ public struct CommandRule: Sendable, Equatable {
     public let login: Secret?
     public let allowed: [CommandName]
     public let denied: [CommandName]
+    /// ``denied``, and the other names of these commands.
+    let deniedWithAliases: [CommandName]
     /// Nil if the rule does not restrict keys.
     public let keyPatterns: [[UInt8]]?
     /// Nil if the rule does not restrict channels.
@@ -37,6 +40,7 @@ public struct CommandRule: Sendable, Equatable {
         self.login = login
         self.allowed = allowed
         self.denied = denied
+        deniedWithAliases = denied + CommandAliases.of(denied).filter { !allowed.contains($0) }
         self.keyPatterns = keyPatterns
         self.channelPatterns = channelPatterns
         self.databases = databases
@@ -45,13 +49,19 @@ public struct CommandRule: Sendable, Equatable {
     /// The commands that a word of a rule stands for.
     public enum CommandName: Sendable, Equatable {
         case every
+        /// Redis's ACL category `@admin`.
+        case administrative
         /// A command in lower case, optionally limited to one subcommand.
         case named([UInt8], subcommand: [UInt8]?)
 
-        /// Parses `*`, `config`, `config|set` or `config set`; nil for anything else.
+        /// Parses `*`, `@admin`, `config`, `config|set` or `config set`; nil for anything else.
         public init?(_ text: String) {
             if text == "*" {
                 self = .every
+                return
+            }
+            if text.lowercased() == "@admin" {
+                self = .administrative
                 return
             }
             let parts = text.utf8.split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
@@ -61,9 +71,10 @@ public struct CommandRule: Sendable, Equatable {
         }
 
         /// Returns whether it stands for the command `name` with `second` as its first argument.
-        func stands(for name: Span<UInt8>, _ second: Span<UInt8>) -> Bool {
+        func stands(for name: Span<UInt8>, _ second: Span<UInt8>, isAdministrative: Bool) -> Bool {
             switch self {
             case .every: true
+            case .administrative: isAdministrative
             case .named(let own, nil): ASCII.equalsIgnoringCase(own.span, name)
             case .named(let own, let subcommand?): ASCII.equalsIgnoringCase(own.span, name) && ASCII.equalsIgnoringCase(subcommand.span, second)
             }
@@ -82,6 +93,7 @@ public struct CommandRule: Sendable, Equatable {
         public var text: String {
             switch self {
             case .every: "*"
+            case .administrative: "@admin"
             case .named(let name, let subcommand):
                 String(decoding: name, as: UTF8.self) + (subcommand.map { "|" + String(decoding: $0, as: UTF8.self) } ?? "")
             }

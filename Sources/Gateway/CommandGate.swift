@@ -30,6 +30,7 @@ public struct CommandGate {
         }
         let (word, second) = (request.extracting(name), request.extracting(firstArgument ?? 0..<0))
         if let answer = client.writeRefusal, !ReadingCommand.isNamed(word, second) { return answer }
+        if client.hasReadOnlyToken, ListingCommand.isNamed(word), !isAllowedByName(word) { return ListingCommand.refusal }
         guard !rules.access.isOpen else { return nil }
         if let answer = refusal(of: client.address, request, name, second, database) { return answer }
         guard case .some(let other) = client.otherAddress else { return nil }
@@ -62,13 +63,23 @@ public struct CommandGate {
         let word = request.extracting(name)
         let access = rules.access
         let login = client.login.span
-        guard access.allows(word, second, to: address, login: login) else { return isKnown(address) ? .forbidden : .unauthorized }
+        let isAdministrative: Bool = access.namesAdministrative && AdministrativeCommand.isNamed(word, second)
+        guard access.allows(word, second, isAdministrative: isAdministrative, to: address, login: login) else {
+            return isKnown(address) ? .forbidden : .unauthorized
+        }
         // Webdis's dialect answers 403 to a missing login too.
         if isScriptBeyondRules(word, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : .unauthorized }
         guard access.hasRestrictions else { return nil }
         let restriction = access.restriction(of: address, login: login)
         if restriction.isNone || ConfinedCommand.isWithin(restriction, request, name: name, database: database) { return nil }
         return isKnown(address) ? .forbidden : .unauthorized
+    }
+
+    /// Returns whether a rule allows the command by its name, from each address that the client may have.
+    private func isAllowedByName(_ word: Span<UInt8>) -> Bool {
+        guard rules.access.allowsByName(word, to: client.address, login: client.login.span) else { return false }
+        guard case .some(let other) = client.otherAddress else { return true }
+        return rules.access.allowsByName(word, to: other, login: client.login.span)
     }
 
     /// Returns whether the client is identified. If so, a refusal is final; otherwise the client may still log in. If a password

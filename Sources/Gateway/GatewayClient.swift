@@ -18,6 +18,7 @@ public struct GatewayClient: Sendable {
     var user: [UInt8]? { AccessToken.isToken(login) ? nil : login.firstIndex(of: UInt8(ascii: ":")).map { Array(login[..<$0]) } }
     /// The refusal of commands that may change something; nil if they are allowed.
     private(set) var writeRefusal: GatewayAnswer?
+    let hasReadOnlyToken: Bool
 
     /// - Parameters:
     ///   - peer: the address that connected; nil over a Unix socket, or if no rule needs it.
@@ -28,6 +29,7 @@ public struct GatewayClient: Sendable {
     ) {
         (address, otherAddress) = (peer, nil)
         isAddressKnown = rules.asksForPeer
+        hasReadOnlyToken = rights == .readOnly
         if !rules.trustedProxies.isEmpty { (address, otherAddress) = ClientAddress.of(head, in: bytes, peer: peer, rules) }
         login =
             if !keepsLogin, !rules.access.asksForLogins, rules.tokens.isEmpty {

@@ -5,10 +5,10 @@ import RESP
 ///
 /// | Upstash | Redis |
 /// |---|---|
-/// | a script with the flag `allow-key-locking` in its first line, as in @upstash/ratelimit | the script without that flag |
+/// | a script or function with the flag `allow-key-locking`, as in @upstash/ratelimit | the same without it (``UpstashLua``) |
+/// | the hash of such a script | that of the script without it (``TranslatedScripts``) |
 /// | `SCAN … WITHTYPE` | a script that scans and adds the type of each key |
 public enum UpstashCommand {
-    private static let lockingFlag = Array("allow-key-locking".utf8)
     /// Most arguments of a SCAN that is translated; more are never valid.
     private static let scanArgumentsMax = 16
 
@@ -23,30 +23,48 @@ public enum UpstashCommand {
         return {found[1], all}
         """
 
-    /// Returns the replacement for `request`, a complete array of bulk strings with its name at `name`; nil if none is needed.
-    static func translated(_ request: Span<UInt8>, name: Range<Int>) -> [[UInt8]]? {
-        let word = request.extracting(name)
+    /// Returns the replacement for `command`; nil if none is needed.
+    static func translated(_ command: borrowing GatewayCommand, sha1: GatewayRules.SHA1) -> [[UInt8]]? {
+        let request: Span<UInt8> = command.arguments.span
+        guard let firstArgument: Range<Int> = command.firstArgument else { return nil }
+        let word: Span<UInt8> = request.extracting(command.name)
+        let second: Span<UInt8> = request.extracting(firstArgument)
         switch word.count {
-        case 4 where ASCII.equalsIgnoringCase(word, "SCAN") || ASCII.equalsIgnoringCase(word, "EVAL"): break
-        case 6 where ASCII.equalsIgnoringCase(word, "SCRIPT"): break
-        case 7 where ASCII.equalsIgnoringCase(word, "EVAL_RO"): break
+        case 4 where ASCII.equalsIgnoringCase(word, "SCAN"):
+            return scan(RequestArguments.all(of: request))
+        case 4 where ASCII.equalsIgnoringCase(word, "EVAL"), 7 where ASCII.equalsIgnoringCase(word, "EVAL_RO"):
+            return second.begins(with: "#!lua") ? script(at: 1, of: RequestArguments.all(of: request), sha1: sha1) : nil
+        case 7 where ASCII.equalsIgnoringCase(word, "EVALSHA"), 10 where ASCII.equalsIgnoringCase(word, "EVALSHA_RO"):
+            guard let sent: [UInt8] = sentHash(of: second) else { return nil }
+            var arguments: [[UInt8]] = RequestArguments.all(of: request)
+            arguments[1] = sent
+            return arguments
+        case 6 where ASCII.equalsIgnoringCase(word, "SCRIPT") && ASCII.equalsIgnoringCase(second, "LOAD"):
+            // The reply stays the hash of the text that Redis got, because that works through every instance.
+            return script(at: 2, of: RequestArguments.all(of: request), sha1: sha1)
+        case 6 where ASCII.equalsIgnoringCase(word, "SCRIPT") && ASCII.equalsIgnoringCase(second, "EXISTS"):
+            return RequestArguments.all(of: request).map { sentHash(of: $0.span) ?? $0 }
+        case 8 where ASCII.equalsIgnoringCase(word, "FUNCTION") && ASCII.equalsIgnoringCase(second, "LOAD"):
+            let arguments: [[UInt8]] = RequestArguments.all(of: request)
+            return arguments.last.flatMap(UpstashLua.library).map { arguments.dropLast() + [$0] }
         default: return nil
         }
-        return translated(RequestArguments.all(of: request))
     }
 
-    /// Does the same for the arguments of a command, including its name.
-    static func translated(_ arguments: [[UInt8]]) -> [[UInt8]]? {
-        guard arguments.count > 1 else { return nil }
-        if ASCII.equalsIgnoringCase(arguments[0], "SCAN") { return scan(arguments) }
-        let isLoad = arguments.count > 2 && ASCII.equalsIgnoringCase(arguments[0], "SCRIPT") && ASCII.equalsIgnoringCase(arguments[1], "LOAD")
-        let place = isLoad ? 2 : 1
-        guard isLoad || ASCII.equalsIgnoringCase(arguments[0], "EVAL") || ASCII.equalsIgnoringCase(arguments[0], "EVAL_RO"),
-            let script = withoutLocking(arguments[place])
-        else { return nil }
-        var translated = arguments
-        translated[place] = script
+    /// Translates the script at `place`, and remembers its two hashes.
+    private static func script(at place: Int, of arguments: [[UInt8]], sha1: GatewayRules.SHA1) -> [[UInt8]]? {
+        guard place < arguments.count else { return nil }
+        let written: [UInt8] = arguments[place]
+        guard let sent: [UInt8] = UpstashLua.script(written) else { return nil }
+        TranslatedScripts.shared.note(ScriptHash(digest: sha1(written.span)), sentAs: ScriptHash(digest: sha1(sent.span)))
+        var translated: [[UInt8]] = arguments
+        translated[place] = sent
         return translated
+    }
+
+    private static func sentHash(of digits: Span<UInt8>) -> [UInt8]? {
+        guard let written: ScriptHash = ScriptHash(digits: digits) else { return nil }
+        return TranslatedScripts.shared.sentHash(of: written)?.digits
     }
 
     /// Returns whether `request`, an EVAL, is the replacement for SCAN, so that its cursor is a scan cursor.
@@ -72,28 +90,5 @@ public enum UpstashCommand {
         var rest = arguments.dropFirst()
         rest.remove(at: index)
         return ["EVAL", scanScript, "0"].map { Array($0.utf8) } + rest
-    }
-
-    /// Returns the script without the flag; nil if it does not have it. If nothing else is left of the first line, the line
-    /// becomes empty but stays, so that errors refer to the right line.
-    private static func withoutLocking(_ script: [UInt8]) -> [UInt8]? {
-        guard script.starts(with: "#!lua".utf8) else { return nil }
-        let end = script.firstIndex(of: ASCII.lineFeed) ?? script.count
-        let words = script[..<end].split(separator: ASCII.space)
-        var kept: [[UInt8]] = []
-        var isFound = false
-        for word in words {
-            guard word.starts(with: "flags=".utf8) else {
-                kept.append(Array(word))
-                continue
-            }
-            let flags = word.dropFirst(6).split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false).map(Array.init)
-            let others = flags.filter { $0 != lockingFlag }
-            isFound = isFound || others.count < flags.count
-            if !others.isEmpty { kept.append(Array("flags=".utf8) + Array(others.joined(separator: [UInt8(ascii: ",")]))) }
-        }
-        guard isFound else { return nil }
-        let line = kept.count > 1 ? Array(kept.joined(separator: [ASCII.space])) : []
-        return line + script[end...]
     }
 }

@@ -156,7 +156,7 @@ struct UpstashDialect {
         if let answer = refusal(command) { return refuse(answer) }
         if command.mayLast { command.sender = CommandSender(client) }
         if command.argumentCount == 4, let plan = restToken(command.arguments.span) { return plan }
-        if let arguments = UpstashCommand.translated(command.arguments.span, name: command.name) {
+        if let arguments = UpstashCommand.translated(command, sha1: rules.sha1) {
             var written: [UInt8] = []
             CommandWriter.append(arguments, to: &written)
             command = GatewayCommand(again: written, database: command.database, command.presentation, sender: command.sender)
@@ -270,7 +270,7 @@ struct UpstashDialect {
             if isTransaction, WithheldCommand.leavesTransaction(written.span.extracting(one.name)) { return refuse(WithheldCommand.notInTransaction) }
             let command = GatewayCommand(again: Array(written[one.bytes]), database: database, shown)
             guard let refusal = refusal(command) else {
-                if let arguments = UpstashCommand.translated(command.arguments.span, name: command.name) { translations[index] = arguments }
+                if let arguments = UpstashCommand.translated(command, sha1: rules.sha1) { translations[index] = arguments }
                 continue
             }
             // A transaction runs completely or not at all.

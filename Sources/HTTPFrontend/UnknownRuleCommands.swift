@@ -25,6 +25,8 @@ package enum UnknownRuleCommands {
     /// Returns the warning about them; nil if there are none.
     package static func warning(_ settings: Settings) -> String? {
         let names = names(in: settings)
-        return names.isEmpty ? nil : "http.acl: Redis has no command \(names.joined(separator: ", ")); a rule about it holds for a module's alone"
+        guard !names.isEmpty else { return nil }
+        let categories: String = names.contains { $0.hasPrefix("@") } ? "; the only category that rules know is @admin" : ""
+        return "http.acl: Redis has no command \(names.joined(separator: ", ")); a rule about it holds for a module's alone\(categories)"
     }
 }

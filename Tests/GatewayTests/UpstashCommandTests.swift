@@ -23,6 +23,7 @@ import Testing
             ("#!lua flags=no-writes,allow-key-locking\nreturn 1", "#!lua flags=no-writes\nreturn 1"),
             ("#!lua name=x flags=allow-key-locking\nreturn 1", "#!lua name=x\nreturn 1"),
             ("#!lua flags=allow-key-locking,no-writes", "#!lua flags=no-writes"), ("#!lua flags=allow-key-locking", ""),
+            ("#!lua script_name=limit flags=allow-key-locking\nreturn 1", "\nreturn 1"), ("#!lua script_name=limit\nreturn 1", "\nreturn 1"),
             ("#!lua flags=nonsense\nreturn 1", "#!lua flags=nonsense\nreturn 1"),
             ("return 'flags=allow-key-locking'", "return 'flags=allow-key-locking'"),
             ("#!lua\nreturn 'flags=allow-key-locking'", "#!lua\nreturn 'flags=allow-key-locking'"),
@@ -40,6 +41,42 @@ import Testing
             return #expect(Bool(false))
         }
         #expect(String(decoding: transaction.transaction.requests, as: UTF8.self).hasSuffix("$4\r\nEXEC\r\n") && transaction.transaction.count == 5)
+    }
+
+    @Test("such a script is found by the hash of its own text, also under other rules")
+    func ownHash() throws {
+        // In place of SHA-1: the length, twenty times.
+        let hashing: GatewayRules = GatewayRules(token: Secret(utf8: "tok"), sha1: { Array(repeating: UInt8($0.count), count: 20) })
+        let (written, sent, other): (String, String, String) = (
+            String(repeating: "2a", count: 20), String(repeating: "0d", count: 20), String(repeating: "f", count: 40)
+        )
+        _ = try send("POST", "/", body: ##"["EVAL","#!lua flags=allow-key-locking\nreturn 12345",0]"##, hashing, fields: Self.bearer)
+        #expect(try single("[\"EVALSHA\",\"\(written)\",0]") == ["EVALSHA", sent, "0"])
+        #expect(try single("[\"evalsha_ro\",\"\(written.uppercased())\",0]") == ["evalsha_ro", sent, "0"])
+        #expect(try single("[\"SCRIPT\",\"EXISTS\",\"\(other)\",\"\(written)\"]") == ["SCRIPT", "EXISTS", other, sent])
+    }
+
+    @Test("hashes in use stay, and the others are forgotten")
+    func forgetting() {
+        let scripts: TranslatedScripts = TranslatedScripts(countMax: 4)
+        let hashes: [ScriptHash] = (0..<9).map { ScriptHash(digest: [$0]) }
+        for hash in hashes {
+            scripts.note(hash, sentAs: hashes[8])
+            #expect(scripts.sentHash(of: hashes[0]) == hashes[8])
+        }
+        #expect(scripts.sentHash(of: hashes[1]) == nil)
+    }
+
+    @Test(
+        "the flag is removed from a library's lists of flags, and nowhere else",
+        arguments: [
+            ("flags={'allow-key-locking'}", "flags={}"), ("flags = { 'no-writes', 'allow-key-locking' }", "flags={'no-writes',}"),
+            ("f={\\\"allow-key-locking\\\",'no-writes'}", "f={'no-writes'}"), ("g(1,'allow-key-locking')", "g(1,'allow-key-locking')"),
+            ("{'allow-key-locking'", "{'allow-key-locking'"), ("{'allow-key-locking", "{'allow-key-locking"),
+        ])
+    func library(lua: String, sent: String) throws {
+        #expect(
+            try single("[\"FUNCTION\",\"LOAD\",\"REPLACE\",\"\(lua)\"]").map { $0.replacing(" ", with: "") } == ["FUNCTION", "LOAD", "REPLACE", sent])
     }
 
     @Test("SCAN with WITHTYPE becomes a script that scans with the other options")
@@ -161,6 +198,27 @@ import Testing
         ])
         #expect(self.status(target, token, rules) == status)
         if let token, !token.isEmpty { #expect(self.status("\(target)?_token=\(token)", nil, rules) == status) }
+    }
+
+    @Test(
+        "a read-only token lists no keys, unless a rule allows the command by name",
+        arguments: ["keys/*", "scan/0", "randomkey", "eval_ro/return/0", "evalsha_ro/a/0", "fcall_ro/f/0"])
+    func listing(command: String) throws {
+        let rules: GatewayRules = try rules([("page", "readonly"), ("named", "readonly +* +\(command.prefix { $0 != "/" })"), ("all", "")])
+        #expect(["page", "named", "all"].map { status("/" + command, $0, rules) } == [400, nil, nil])
+        #expect(status("/" + command, "page", GatewayRules(readOnlyToken: Secret(utf8: "page"))) == 400)
+    }
+
+    @Test(
+        "a denial covers the command's other names, and @admin the administrative commands",
+        arguments: [
+            ("-replicaof", "/slaveof/no/one", 403), ("-slaveof", "/replicaof/no/one", 403), ("-cluster|replicas", "/cluster/slaves/a", 403),
+            ("+* +hmset -hset", "/hmset/h/f/v", nil), ("-@admin", "/failover", 403), ("-@admin", "/client/pause/1", 403),
+            ("-@admin", "/cluster/flushslot/1", 403), ("-@admin", "/commandlog/reset/slow", 403), ("-@admin", "/eval/return/0", 403),
+            ("-@admin", "/client/id", nil), ("-@admin", "/set/k/v", nil), ("+@admin", "/config/get/x", nil), ("+@admin", "/get/k", 403),
+        ] as [(String, String, Int?)])
+    func denials(rights: String, target: String, status: Int?) throws {
+        #expect(self.status(target, "tok", try rules([("tok", rights)])) == status)
     }
 
     @Test("rules for everyone also apply to a token, unless its rights say otherwise")

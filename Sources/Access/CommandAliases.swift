@@ -1,0 +1,14 @@
+/// Names under which a server runs one and the same command.
+enum CommandAliases {
+    private static let pairs: [(String, String)] = [
+        ("replicaof", "slaveof"), ("cluster|replicas", "cluster|slaves"), ("psync", "sync"), ("getrange", "substr"), ("hset", "hmset"),
+        ("restore", "restore-asking"), ("json.del", "json.forget"),
+    ]
+
+    /// Returns the other names of `commands`.
+    static func of(_ commands: [CommandRule.CommandName]) -> [CommandRule.CommandName] {
+        let names: Set<String> = Set(commands.map(\.text))
+        let others: [String] = pairs.flatMap { (names.contains($0) ? [$1] : []) + (names.contains($1) ? [$0] : []) }
+        return others.compactMap { CommandRule.CommandName($0) }
+    }
+}
