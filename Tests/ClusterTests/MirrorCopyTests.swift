@@ -1,4 +1,5 @@
 import Forwarding
+import RESP
 import Routing
 import Testing
 
@@ -33,6 +34,15 @@ import Testing
             ("MIGRATE h 1 u:a 0 5 AUTH COPY", "+OK\r\n", ["DEL a"]), ("MIGRATE h 1 u:a 0 5 COPY", "+OK\r\n", []),
         ] as [(String, String, [String])])
     func effects(line: String, reply: String, expected: [String]) { #expect(copied(line, reply: reply) == expected.map(encoded)) }
+
+    @Test("An entry that XNACK SILENT has released is claimed, and not read as a new one")
+    func released() {
+        typealias Words = CommandEffect.Words
+        let entry: ReplyValue = .array([.bulkString(Array("1-1".utf8)), .array([]), .integer(1_700_000_000_000), .integer(0)])
+        let reply: ReplyValue = .array([.array([.bulkString(Array("s".utf8)), .array([entry])])])
+        let read: Words = Words(texts: "XREADGROUP", "GROUP", "g", "c", "CLAIM", "0", "STREAMS", "s", ">")
+        #expect(CommandEffect.groupRead.commands(for: read, after: reply).last == Words(texts: "XCLAIM", "s", "g", "c", "0", "1-1"))
+    }
 
     @Test("A sample gets the time that the pool has given it")
     func samples() {

@@ -69,10 +69,9 @@ struct StreamRead {
         return commands
     }
 
-    /// With the option CLAIM, an entry ends with the number of its earlier deliveries.
+    /// With the option CLAIM, an entry ends with its idle time and the number of its earlier deliveries. XNACK SILENT resets only the latter.
     private static func wasPending(_ entry: ReplyValue) -> Bool {
-        guard let count = entry.elements?.dropFirst(3).first else { return false }
-        return count != .integer(0) && count.text != "0"
+        entry.elements?.dropFirst(2).contains { $0 != .integer(0) && $0.text != "0" } == true
     }
 
     private func read(_ count: Int, from key: [UInt8], after id: [UInt8]) -> Words {
