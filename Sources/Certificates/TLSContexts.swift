@@ -117,7 +117,8 @@ package struct TLSContexts: Sendable {
         guard let settings else { return nil }
         return try TLSClientContext(
             authorityFile: settings.authorityPath, identity: settings.identity.map(TLSIdentity.init),
-            serverName: settings.serverName, verifiesPeer: settings.verifiesPeer, strength: TLSStrength(settings.strength))
+            serverName: settings.serverName, verifiesPeer: settings.verifiesPeer, verifiesName: settings.verifiesName,
+            strength: TLSStrength(settings.strength))
     }
 
     private static func front(_ tls: Settings.FrontTLS?, _ settings: Settings, offersHTTP2: Bool = false) throws(IOError) -> TLSServerContext? {

@@ -5,6 +5,8 @@ public struct IOError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Why TLS has failed.
     public enum TLSFault: Sendable {
         case untrustedCertificate, expiredCertificate
+        /// The certificate is for another name or address.
+        case misnamedCertificate
         /// The peer wants a certificate of this side, or does not accept the one that it has got.
         case certificateRequired, certificateRejected
         /// The peer does not speak TLS.

@@ -4,21 +4,22 @@ import COpenSSL
 public struct TLSClientContext: Sendable {
     private let context: TLSContext
     private let serverName: String?
-    private let verifiesPeer: Bool
+    private let verifiesName: Bool
 
     /// - Parameters:
     ///   - authorityFile: PEM file of the certificate authorities that sign the servers' certificates; nil for the system's.
     ///   - identity: the client certificate for servers that ask for one.
     ///   - serverName: name that the servers' certificates must carry, instead of the host connected to.
     ///   - verifiesPeer: false accepts every certificate, which protects only against passive eavesdropping.
+    ///   - verifiesName: false accepts every certificate that the authorities have signed.
     /// - Throws: ``IOError`` with the file's name and OpenSSL's message if a file cannot be used.
     public init(
         authorityFile: String?, identity: TLSIdentity? = nil, serverName: String? = nil, verifiesPeer: Bool = true,
-        strength: TLSStrength = TLSStrength()
+        verifiesName: Bool = true, strength: TLSStrength = TLSStrength()
     ) throws(IOError) {
         context = try TLSContext(TLS_client_method(), strength)
         self.serverName = serverName
-        self.verifiesPeer = verifiesPeer
+        self.verifiesName = verifiesPeer && verifiesName
         if let authorityFile {
             try context.trust(authorityFile: authorityFile)
         } else if verifiesPeer, SSL_CTX_set_default_verify_paths(context.pointer) != 1 {
@@ -40,10 +41,14 @@ public struct TLSClientContext: Sendable {
         if X509_VERIFY_PARAM_set1_ip_asc(parameters, name) != 1 {
             ERR_clear_error()
             // An empty name would disable the check.
-            guard !name.isEmpty || !verifiesPeer else { throw IOError("TLS server name", detail: "none is known") }
+            guard !name.isEmpty || !verifiesName else { throw IOError("TLS server name", detail: "none is known") }
             guard name.isEmpty || SSL_set1_host(ssl, name) == 1 && mg_ssl_set_server_name(ssl, name) == 1 else {
                 throw TLSConnection.error("TLS server name \(name)")
             }
+        }
+        if !verifiesName {
+            X509_VERIFY_PARAM_set1_host(parameters, nil, 0)
+            X509_VERIFY_PARAM_set1_ip(parameters, nil, 0)
         }
         SSL_set_connect_state(ssl)
         return connection

@@ -80,12 +80,15 @@ final class TLSConnection {
             }
         }
         ERR_clear_error()
-        let isExpired = ERR_GET_REASON(code) == SSL_R_CERTIFICATE_VERIFY_FAILED && ssl.map(SSL_get_verify_result) == Int(X509_V_ERR_CERT_HAS_EXPIRED)
-        return IOError(operation, detail: detail, tlsFault: isExpired ? .expiredCertificate : fault(ERR_GET_REASON(code)))
+        return IOError(
+            operation, detail: detail, tlsFault: fault(ERR_GET_REASON(code), verdict: Int32(clamping: ssl.map(SSL_get_verify_result) ?? 0)))
     }
 
-    private static func fault(_ reason: Int32) -> IOError.TLSFault? {
+    private static func fault(_ reason: Int32, verdict: Int32) -> IOError.TLSFault? {
         switch reason {
+        case SSL_R_CERTIFICATE_VERIFY_FAILED where verdict == X509_V_ERR_CERT_HAS_EXPIRED: .expiredCertificate
+        case SSL_R_CERTIFICATE_VERIFY_FAILED where verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH:
+            .misnamedCertificate
         case SSL_R_CERTIFICATE_VERIFY_FAILED: .untrustedCertificate
         case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: .certificateRequired
         case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE...SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN, SSL_R_TLSV1_ALERT_UNKNOWN_CA: .certificateRejected

@@ -8,7 +8,7 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
         /// The address is one at which this process listens.
         case ownPort
         // TLS.
-        case untrustedCertificate, expiredCertificate, certificateRequired, certificateRejected, plainText
+        case untrustedCertificate, misnamedCertificate, expiredCertificate, certificateRequired, certificateRejected, plainText
         // The login.
         case wrongPassword, passwordRequired, needlessPassword
         // Other error replies.
@@ -51,7 +51,9 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
     /// Whether no server was reached at all.
     package var isAboutReach: Bool { [.unresolved, .refused, .timedOut].contains(kind) }
 
-    package var isAboutCertificate: Bool { [.untrustedCertificate, .expiredCertificate, .certificateRequired, .certificateRejected].contains(kind) }
+    package var isAboutCertificate: Bool {
+        [.untrustedCertificate, .misnamedCertificate, .expiredCertificate, .certificateRequired, .certificateRejected].contains(kind)
+    }
 
     package var isAboutPassword: Bool { kind == .wrongPassword || kind == .passwordRequired }
 

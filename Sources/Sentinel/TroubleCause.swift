@@ -17,6 +17,8 @@ package enum TroubleCause {
         package var credentials: String?
         /// Whether its address is no mistake in a setting: the sentinels named it, or it has answered there.
         package var isAddressTrusted: Bool
+        /// The steps for which no setting is given.
+        package var unset: [ContactStep] = []
         private(set) var isUnproven = false
         private(set) var isAnnounced = false
 
@@ -39,6 +41,14 @@ package enum TroubleCause {
 
     /// Returns the likely cause of `failure`; nil if there are many.
     package static func words(_ failure: ServerFailure, of peer: Peer, _ manner: Manner) -> String? {
+        guard let cause: String = cause(of: failure, at: peer, manner) else { return nil }
+        guard manner.isUnproven, let step: ContactStep = ContactStep(stoppedBy: failure.kind, of: peer, speaksTLS: manner.speaksTLS) else {
+            return cause
+        }
+        return cause + step.outlook(towards: peer, unset: manner.unset)
+    }
+
+    private static func cause(of failure: ServerFailure, at peer: Peer, _ manner: Manner) -> String? {
         let group = peer.rawValue
         let who = peer == .sentinel ? "the sentinel" : "Redis"
         let addresses = peer == .sentinel ? "sentinel.addresses" : "the setting \(manner.addresses)"
@@ -58,7 +68,10 @@ package enum TroubleCause {
                 + (manner.isAddressTrusted
                     ? "correct the address that is announced for Redis, or set redis.address_map" : "see \(addresses) and listen.address")
         case .unreadable where !manner.speaksTLS: "\(who) may require TLS: see \(group).tls"
-        case .untrustedCertificate: "the certificate of \(who) is not trusted: see \(group).tls_ca and \(group).tls_server_name"
+        case .untrustedCertificate: "the certificate of \(who) is not trusted: see \(group).tls_ca"
+        case .misnamedCertificate:
+            "the certificate of \(who) is not trusted for this name or address: set \(group).tls_server_name to a name that it has, "
+                + "or tls_verify: ca to check only who signed it"
         case .expiredCertificate:
             "the certificate of \(who), or of its authority, has expired: renew it, and "
                 + (peer == .sentinel ? "restart the sentinel" : "load it with CONFIG SET tls-cert-file; a restart can lose data")

@@ -3,7 +3,7 @@ extension LoadedSettings {
     /// Returns an error for each certificate or key file that cannot be read.
     package func unreadableFiles(_ readFile: (String) throws -> [UInt8]) -> [SettingsError] {
         resolved.allKeys.compactMap { key in
-            guard key.type == .path, key.path.contains("tls_"), let path = resolved.text(key) else { return nil }
+            guard key.type == .path, key.path.contains("tls_"), resolved.path(of: key) == key.path, let path = resolved.text(key) else { return nil }
             do {
                 _ = try readFile(path)
                 return nil

@@ -7,7 +7,7 @@ package struct ResolvedSettings: Sendable {
         var value: SettingValue
         var source: SettingSource
         var secrets: [Secret] = []
-        /// Where the value of a pool or service is written, if that is not the setting's own path.
+        /// Where the value is written, if that is not the setting's own path.
         var path: String?
     }
 
@@ -36,6 +36,7 @@ package struct ResolvedSettings: Sendable {
             if scoped[entry.key.path] == nil { note(entry.key) }
             self[entryOf: entry.key] = Entry(value: value, source: entry.source)
         }
+        inheritSharedTLS()
         documentedServices = input.documents.serviceNames
         for key in allKeys where key.type.isSecret {
             let references = key.type == .secret ? [self[key].secret] : self[key].secrets
@@ -55,6 +56,20 @@ package struct ResolvedSettings: Sendable {
         get { key.scope == nil ? common[key.path] : scoped[key.path] }
         _modify { if key.scope == nil { yield &common[key.path] } else { yield &scoped[key.path] } }
     }
+
+    /// Gives the TLS settings of Redis and of the sentinels the shared values, where they have none of their own.
+    private mutating func inheritSharedTLS() {
+        for group in SettingKey.sharedTLSGroups {
+            let hasOwnValue: Bool = group.contains { isSet($0.own) && (self[$0.own].text != "auto" || $0.shared.path != SettingKey.tls.path) }
+            guard !hasOwnValue, group.contains(where: { isSet($0.shared) }) else { continue }
+            for (own, shared) in group {
+                common[own.path] = Entry(value: self[shared], source: source(of: shared), path: shared.path)
+            }
+        }
+    }
+
+    /// Returns whether the value of `key` is that of another setting.
+    private func isInherited(_ key: SettingKey) -> Bool { path(of: key) != key.path }
 
     /// Adds a setting of a pool or service to the indexes.
     private mutating func note(_ key: SettingKey) {
@@ -141,12 +156,17 @@ package struct ResolvedSettings: Sendable {
     ///
     /// Passwords are masked, and the mask is rejected as a password. References to files and variables are shown, as they are not
     /// secret.
-    package var yaml: String { yaml(showsSecrets: false, keys: SettingKey.all) }
+    package var yaml: String { yaml(grownHolds: [:]) }
+
+    /// The same for a running proxy.
+    ///
+    /// - Parameter grownHolds: for each pool that needs more than the default of `failover.hold`, the milliseconds that apply.
+    package func yaml(grownHolds: [String: Int]) -> String { yaml(showsSecrets: false, keys: SettingKey.all, grownHolds: grownHolds) }
 
     /// The explicitly given settings including passwords: a configuration file equivalent to all sources.
-    package var writtenYAML: String { yaml(showsSecrets: true, keys: SettingKey.all.filter { source(of: $0) != .standard }) }
+    package var writtenYAML: String { yaml(showsSecrets: true, keys: SettingKey.all.filter { isSet($0) && !isInherited($0) }) }
 
-    private func yaml(showsSecrets: Bool, keys: [SettingKey]) -> String {
+    private func yaml(showsSecrets: Bool, keys: [SettingKey], grownHolds: [String: Int] = [:]) -> String {
         var text = ""
         var section: String?
         for key in keys {
@@ -157,7 +177,11 @@ package struct ResolvedSettings: Sendable {
             let name = key.path.split(separator: ".").last.map(String.init) ?? key.path
             let source = source(of: key)
             let origin = source == .standard ? "" : "  # " + QuotedText.singleLine(source.description)
-            let prefix = (key.section == nil ? "" : "  ") + (hasImplicitDefault(key) ? "# " : "")
+            let prefix = (key.section == nil ? "" : "  ") + (hasImplicitDefault(key) || isInherited(key) ? "# " : "")
+            if key.path == SettingKey.failoverHold.path, !isSet(key) {
+                text += "\(prefix)\(name): \(Self.defaultHold(grown: grownHolds))\n"
+                continue
+            }
             text += "\(prefix)\(name): \(self[key].yaml(as: key.type, showsSecrets: showsSecrets))\(origin)\n"
         }
         for key in SettingKey.fileKeys where source(of: key) != .standard {
@@ -165,6 +189,15 @@ package struct ResolvedSettings: Sendable {
         }
         for kind in SettingScope.Kind.allCases { text += yaml(kind, showsSecrets: showsSecrets) }
         return text
+    }
+
+    /// Returns the longest hold in force, with a comment on where it comes from.
+    private static func defaultHold(grown: [String: Int]) -> String {
+        guard let longest: Int = grown.values.max() else {
+            return SettingKey.failoverHold.defaultText + "  # at least: unless set, it grows to what the servers need for a failover"
+        }
+        let pools: [String] = grown.sorted(by: <).map { "\($0.key) \(Quantity.duration.text($0.value))" }
+        return Quantity.duration.text(longest) + "  # grown to what a failover needs: " + QuotedText.singleLine(pools.joined(separator: ", "))
     }
 
     private func yaml(_ kind: SettingScope.Kind, showsSecrets: Bool) -> String {

@@ -59,7 +59,8 @@ package struct SettingKey: Sendable {
 
     /// All settings, in the order in which they are printed.
     package static let all: [SettingKey] =
-        upstreamKeys + kubernetesKeys + sentinelKeys + redisKeys + [scriptsSharedBelow] + cacheKeyList + listenKeys + httpKeys + adminKeys
+        upstreamKeys + sharedTLSKeys + kubernetesKeys + sentinelKeys + redisKeys + [scriptsSharedBelow] + cacheKeyList + listenKeys + httpKeys
+        + adminKeys
         + clientKeys + processKeys
 
     /// Returns the setting at `path`.

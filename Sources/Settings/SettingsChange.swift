@@ -64,6 +64,7 @@ extension SettingKey {
     private static let live = Set(
         ([
             .upstream, .cluster, .sentinelAddresses, .sentinelMasterNames,
+            .tls, .tlsCA, .tlsCert, .tlsKey, .tlsServerName, .tlsVerify,
             .redisTLS, .redisTLSServerName, .redisTLSVerify, .sentinelTLS, .sentinelTLSServerName, .sentinelTLSVerify,
             .sentinelUser, .sentinelPassword, .sentinelRedisUser, .sentinelRedisPassword, .sentinelOnQuorumLoss, .sentinelLease, .redisUser,
             .redisPassword, .redisWatchUser, .redisWatchPassword, .redisInfo, .redisTLSCA, .redisTLSCert, .redisTLSKey,

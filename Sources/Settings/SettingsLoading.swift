@@ -41,7 +41,7 @@ extension Settings {
         var noting = input
         noting.readFile = { path in
             files.append(path)
-            return try input.readFile(path)
+            return try ServiceCredentials(environment: input.environment, readFile: input.readFile).read(path)
         }
         let resolved = ResolvedSettings(noting, errors: &errors)
         var settings = Settings(resolved)

@@ -14,7 +14,7 @@ package enum SettingsReference {
         ("All clients", ["client.", "memory."]),
         ("The Redis port", ["listen."]),
         ("The HTTP port", ["http."]),
-        ("TLS", ["listen.tls", "http.tls", "redis.tls", "sentinel.tls"]),
+        ("TLS", ["tls", "listen.tls", "http.tls", "redis.tls", "sentinel.tls"]),
         ("The admin port and the log", ["admin.", "log.", "readiness"]),
         ("Kubernetes documents", ["rules", "resolve", "kubernetes."]),
         ("The process", [""]),

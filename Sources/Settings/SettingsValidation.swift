@@ -172,7 +172,7 @@ struct SettingsValidation {
     private mutating func checkCertificates(_ resolved: ResolvedSettings) {
         let pairs: [(certificate: SettingKey, key: SettingKey)] = [
             (.sentinelTLSCert, .sentinelTLSKey), (.redisTLSCert, .redisTLSKey), (.listenTLSCert, .listenTLSKey),
-            (.httpTLSCert, .httpTLSKey),
+            (.httpTLSCert, .httpTLSKey), (.tlsCert, .tlsKey),
         ]
         for pair in pairs {
             switch (resolved.text(pair.certificate), resolved.text(pair.key)) {
@@ -183,7 +183,20 @@ struct SettingsValidation {
         }
     }
 
+    /// Anybody can get a certificate from the authorities that the system trusts, so only its name proves anything.
+    private mutating func checkAuthorities(of pool: Settings.Pool) {
+        let legs: [(tls: Settings.UpstreamTLS?, verify: SettingKey)] = [
+            (pool.redis.tls, .redisTLSVerify), (pool.source == .sentinels ? pool.sentinel.tls : nil, .sentinelTLSVerify),
+        ]
+        for leg in legs where leg.tls?.verifiesName == false && leg.tls?.authorityPath == nil {
+            let values: ResolvedSettings = pool.isDescribed ? resolved.ofPool(pool.name) : resolved
+            let authority: String = values.path(of: leg.verify).dropLast("verify".count) + "ca"
+            add(leg.verify, "ca needs your own authority, because anybody gets a certificate from the system's; set \(authority) too", in: values)
+        }
+    }
+
     private mutating func checkTLS() {
+        for pool in settings.pools { checkAuthorities(of: pool) }
         let fronts: [(address: SettingKey, certificate: SettingKey)] = [
             (.listenTLSAddress, .listenTLSCert), (.httpTLSAddress, .httpTLSCert),
         ]

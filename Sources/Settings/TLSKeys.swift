@@ -2,7 +2,7 @@ extension SettingKey {
     package static let sentinelTLS = upstreamTLS("sentinel.tls", "the sentinels")
     package static let sentinelTLSCA = upstreamTLSCA("sentinel.tls_ca", "the sentinels'")
     package static let sentinelTLSCert = upstreamTLSCert("sentinel.tls_cert", "the sentinels")
-    package static let sentinelTLSKey = tlsKey("sentinel.tls_key")
+    package static let sentinelTLSKey = privateKey("sentinel.tls_key")
     package static let sentinelTLSServerName = upstreamTLSServerName("sentinel.tls_server_name", "the sentinels'")
     package static let sentinelTLSVerify = upstreamTLSVerify("sentinel.tls_verify", "the sentinels'")
 
@@ -14,7 +14,7 @@ extension SettingKey {
     package static let redisTLS = upstreamTLS("redis.tls", "Redis")
     package static let redisTLSCA = upstreamTLSCA("redis.tls_ca", "Redis's")
     package static let redisTLSCert = upstreamTLSCert("redis.tls_cert", "Redis")
-    package static let redisTLSKey = tlsKey("redis.tls_key")
+    package static let redisTLSKey = privateKey("redis.tls_key")
     package static let redisTLSServerName = upstreamTLSServerName("redis.tls_server_name", "Redis's")
     package static let redisTLSVerify = upstreamTLSVerify("redis.tls_verify", "Redis's")
 
@@ -27,7 +27,7 @@ extension SettingKey {
         "listen.tls_address", flag: "listen-tls", .listeners, default: "off",
         "Where Redis clients connect with TLS: [NAME=]address:port,... or off")
     package static let listenTLSCert = frontTLSCert("listen.tls_cert", "Redis clients")
-    package static let listenTLSKey = tlsKey("listen.tls_key")
+    package static let listenTLSKey = privateKey("listen.tls_key")
     package static let listenTLSClientCA = frontTLSClientCA("listen.tls_client_ca", "Redis clients")
     package static let listenTLSClientAuth = frontTLSClientAuth("listen.tls_client_auth")
 
@@ -40,7 +40,7 @@ extension SettingKey {
         "http.tls_address", flag: "http-tls", .listeners, default: "off",
         "Where HTTPS clients connect: [NAME=]address:port,... or off")
     package static let httpTLSCert = frontTLSCert("http.tls_cert", "HTTPS clients")
-    package static let httpTLSKey = tlsKey("http.tls_key")
+    package static let httpTLSKey = privateKey("http.tls_key")
     package static let httpTLSClientCA = frontTLSClientCA("http.tls_client_ca", "HTTPS clients")
     package static let httpTLSClientAuth = frontTLSClientAuth("http.tls_client_auth")
 
@@ -67,26 +67,27 @@ extension SettingKey {
             "Whether connections to \(peer) use TLS; auto means yes if a CA or a certificate is given")
     }
 
-    private static func upstreamTLSCA(_ path: String, _ peers: String) -> SettingKey {
+    static func upstreamTLSCA(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
             path, .path, default: "", "PEM file or folder with the CA that signs \(peers) certificates; empty for the CAs that the system trusts")
     }
 
-    private static func upstreamTLSCert(_ path: String, _ peer: String) -> SettingKey {
+    static func upstreamTLSCert(_ path: String, _ peer: String) -> SettingKey {
         SettingKey(path, .path, default: "", "PEM file with Mastergate's own certificate for \(peer), followed by its intermediate certificates")
     }
 
-    private static func upstreamTLSServerName(_ path: String, _ peers: String) -> SettingKey {
+    static func upstreamTLSServerName(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(path, .text, default: "", "The name that \(peers) certificates must have; empty for the host name that is connected to")
     }
 
-    private static func upstreamTLSVerify(_ path: String, _ peers: String) -> SettingKey {
+    static func upstreamTLSVerify(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
-            path, .boolean, default: "true",
-            "Whether \(peers) certificates are checked; without that, anybody in between can read and change the data")
+            path, .choice(["true", "ca", "false"]), default: "true",
+            "Whether \(peers) certificates are checked; ca checks who signed them, but not their names; with false, anybody in between can read and change the data"
+        )
     }
 
-    private static func tlsKey(_ path: String) -> SettingKey {
+    static func privateKey(_ path: String) -> SettingKey {
         SettingKey(path, .path, default: "", "PEM file with the private key of that certificate")
     }
 }

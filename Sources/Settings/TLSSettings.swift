@@ -23,6 +23,8 @@ extension Settings {
         /// The name that certificates must carry; nil for the host connected to.
         package var serverName: String?
         package var verifiesPeer: Bool
+        /// Whether a certificate that is checked must also carry the server's name.
+        package var verifiesName: Bool = true
         package var strength = TLSStrength()
     }
 
@@ -115,6 +117,7 @@ extension Settings.UpstreamTLS {
         self.init(
             authorityPath: values.text(authority),
             identity: Settings.TLSIdentity(values, certificate: certificate, key: key),
-            serverName: values.text(serverName), verifiesPeer: values[verify].boolean, strength: strength)
+            serverName: values.text(serverName), verifiesPeer: values[verify].text != "false", verifiesName: values[verify].text != "ca",
+            strength: strength)
     }
 }

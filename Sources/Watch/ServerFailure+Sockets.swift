@@ -6,6 +6,7 @@ extension ServerFailure {
         let kind: Kind =
             switch error.tlsFault {
             case .untrustedCertificate: .untrustedCertificate
+            case .misnamedCertificate: .misnamedCertificate
             case .expiredCertificate: .expiredCertificate
             case .certificateRequired: .certificateRequired
             case .certificateRejected: .certificateRejected

@@ -193,7 +193,11 @@ package final class WatchContext {
     }
 
     /// How sentinels are contacted, to explain failures.
-    var mannerTowardsSentinels: TroubleCause.Manner { .init(showsPassword: sentinelLogin.shown.password != nil, speaksTLS: tls.sentinel != nil) }
+    var mannerTowardsSentinels: TroubleCause.Manner {
+        var manner: TroubleCause.Manner = TroubleCause.Manner(showsPassword: sentinelLogin.shown.password != nil, speaksTLS: tls.sentinel != nil)
+        manner.unset = unsetSteps(settings.sentinel.tls) + (manner.showsPassword ? [] : [.sentinelPassword])
+        return manner
+    }
     /// How Redis servers are contacted, to explain failures.
     var mannerTowardsServers: TroubleCause.Manner {
         var manner = TroubleCause.Manner(
@@ -201,7 +205,17 @@ package final class WatchContext {
             credentials: watchCredentials,
             isAddressTrusted: hasSentinels)
         if case .cluster = settings.source { manner.addresses = "cluster" }
+        manner.unset = unsetSteps(settings.redis.tls)
         return manner
+    }
+
+    private func unsetSteps(_ tls: Settings.UpstreamTLS?) -> [ContactStep] {
+        var steps: [ContactStep] = []
+        if tls?.authorityPath == nil { steps.append(.authority) }
+        if tls.map({ $0.verifiesPeer && $0.verifiesName && $0.serverName == nil }) ?? true { steps.append(.name) }
+        if tls?.identity == nil { steps.append(.certificate) }
+        if redisPassword == nil { steps.append(.redisPassword) }
+        return steps
     }
 
     /// Returns how to connect to a sentinel whose certificate must carry `serverName`.

@@ -23,6 +23,7 @@ struct CheckConfigCommand: ParsableCommand, SettingsOptions {
         }
         let loaded = try source.loadOrExit()
         loaded.printWarnings()
+        loaded.printConfinements()
         let problems = loaded.documentProblems + loaded.unreadableFiles { try BoundedFile.read($0) }
         guard problems.isEmpty else {
             StandardStreams.writeError(problems.map { "\($0)\n" }.joined())

@@ -67,6 +67,7 @@ struct DoctorCommand: ParsableCommand, SettingsOptions {
             return
         }
         loaded.printWarnings()
+        loaded.printConfinements()
         try Examination().run(loaded.settings) { evidence in
             let report = DoctorReport(evidence, loaded.settings)
             StandardStreams.writeOutput(json ? report.json : report.text)

@@ -10,10 +10,19 @@ enum FlagCheck {
         "generate-completion-script": true, "experimental-dump-help": false,
     ]
 
-    /// Returns `arguments` with the value `true` for `--kubernetes`, which needs none.
+    private static let tlsSwitches: Set<String> = ["--tls", "--redis-tls", "--sentinel-tls"]
+
+    /// What redis-cli calls our flags. They are suggested but not accepted.
+    private static let synonyms: [String: String] = [
+        "cacert": "tls-ca", "cacertdir": "tls-ca", "cert": "tls-cert", "key": "tls-key", "sni": "tls-server-name",
+    ]
+
+    /// Returns `arguments` with the value `true` for `--kubernetes`, `--tls` and the like, which need none.
     static func completed(_ arguments: [String]) -> [String] {
         arguments.enumerated().map { index, argument in
             let next = arguments.indices.contains(index + 1) ? arguments[index + 1] : "-"
+            // What follows may be the configuration file, whose name has a dot or a slash.
+            if tlsSwitches.contains(argument), next.hasPrefix("-") || next.contains(where: { $0 == "." || $0 == "/" }) { return argument + "=true" }
             return argument == "--kubernetes" && next.hasPrefix("-") ? "--kubernetes=true" : argument
         }
     }
@@ -46,7 +55,7 @@ enum FlagCheck {
     }
 
     private static func unknown(_ name: String, among known: [String]) -> String {
-        let nearest = NearestName.find(name, among: known.sorted()).map { "; did you mean --\($0)?" } ?? "."
+        let nearest = (synonyms[name] ?? NearestName.find(name, among: known.sorted())).map { "; did you mean --\($0)?" } ?? "."
         return "mastergate: unknown flag --\(name)\(nearest) `mastergate --help-all` lists them all.\n"
     }
 }

@@ -40,6 +40,10 @@ struct Mastergate: ParsableCommand {
               --master-name NAME           the master, by the sentinels' name: mymaster
               --redis-password SECRET      password for Redis
               --sentinel-password SECRET   password for the sentinels
+              --tls                        TLS to Redis and the sentinels, with
+              --tls-ca FILE                the CA that signs their certificates, and
+              --tls-cert FILE              a certificate, if they ask for one, and
+              --tls-key FILE               its private key
               --listen ADDR:PORT           where Redis clients connect: :6379, or off
               --http ADDR:PORT             where HTTP clients connect: :7379, or off
               --client-password SECRET     password for clients
@@ -60,6 +64,11 @@ struct Mastergate: ParsableCommand {
             EXIT STATUS:
               0 success, 1 failure, 64 wrong command line, 78 invalid configuration.
               For doctor, see `mastergate doctor --help`.
+
+            MANUAL:
+              The manual begins at share/doc/mastergate/manual/Documentation.md below
+              /usr (the package), /usr/local (make install), or the unpacked archive.
+              In the sources, it is in Sources/mastergate/Documentation.docc.
             """,
         version: versionLine,
         subcommands: [

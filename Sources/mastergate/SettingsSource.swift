@@ -75,6 +75,9 @@ struct SettingsSource {
 
 extension LoadedSettings {
     func printWarnings() { StandardStreams.writeError(allWarnings.map { "warning: \($0)\n" }.joined()) }
+
+    /// Says which ports other machines will not reach.
+    func printConfinements() { StandardStreams.writeError(confinements.map { "note: \($0.reason)\n" }.joined()) }
 }
 
 extension ExitCode {

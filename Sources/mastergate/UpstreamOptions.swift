@@ -9,6 +9,12 @@ struct UpstreamOptions: ParsableArguments {
     @Option(.cluster) var cluster: [GivenFlag]
     @Option(.rules) var rules: GivenFlag?
     @Option(.resolve) var resolve: [GivenFlag]
+    @Option(.tls) var tls: GivenFlag?
+    @Option(.tlsCA) var tlsCA: GivenFlag?
+    @Option(.tlsCert) var tlsCert: GivenFlag?
+    @Option(.tlsKey) var tlsKey: GivenFlag?
+    @Option(.tlsServerName) var tlsServerName: GivenFlag?
+    @Option(.tlsVerify) var tlsVerify: GivenFlag?
     @Option(.kubernetes) var kubernetes: GivenFlag?
     @Option(.kubernetesAPI) var kubernetesAPI: GivenFlag?
     @Option(.kubernetesFolder) var kubernetesFolder: GivenFlag?

@@ -91,6 +91,9 @@ extension RealServers {
             try redis.expectRefusal(trust + ["--redis-tls-server-name", "other.test"], saying: "hostname mismatch")
             try redis.expectService(trust + ["--redis-tls-server-name", "redis.test"])
             try redis.expectService(trust + ["--redis-tls-verify", "false"])
+            try redis.expectService(trust + ["--tls-verify", "ca"])
+            try redis.expectRefusal(
+                ["--tls-ca", redis.certificates.certificate("client"), "--tls-verify", "ca"], saying: "certificate verify failed")
         }
 
         @Test("the server name is sent, so that a server with several certificates can choose")

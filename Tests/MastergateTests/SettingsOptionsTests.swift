@@ -49,13 +49,21 @@ import Testing
         if let named { #expect(problem?.contains("unknown flag " + named) == true) }
     }
 
-    @Test("the short help shows thirteen settings, all of which exist")
+    @Test(
+        "--tls needs no value, and takes no file for one",
+        arguments: [
+            (["--tls"], ["--tls=true"]), (["--tls", "--tls-ca", "a"], ["--tls=true", "--tls-ca", "a"]),
+            (["--tls", "m.yaml"], ["--tls=true", "m.yaml"]), (["--redis-tls", "no"], ["--redis-tls", "no"]),
+        ])
+    func tlsSwitch(arguments: [String], completed: [String]) { #expect(FlagCheck.completed(arguments) == completed) }
+
+    @Test("the short help shows seventeen settings, all of which exist")
     func shortHelp() {
         let shown = Mastergate.helpMessage(columns: 120).split(separator: "\n").compactMap { line in
             line.hasPrefix("  --") ? line.dropFirst(4).prefix { $0 != " " } : nil
         }.map(String.init)
         let known = SettingKey.all.flatMap(\.flags) + ["config"]
-        #expect(shown.filter { $0 != "version" }.count == 13 && shown.filter { $0 != "version" }.allSatisfy { known.contains($0) }, "\(shown)")
+        #expect(shown.filter { $0 != "version" }.count == 17 && shown.filter { $0 != "version" }.allSatisfy { known.contains($0) }, "\(shown)")
     }
 
     @Test("the help lists every setting") func helpNamesEverySetting() {

@@ -11,6 +11,11 @@ import Testing
         #expect(SettingsChange(from: unset, to: set).keys.map(\.path) == ["failover.hold"])
     }
 
+    @Test("a running proxy prints the hold that is in force") func grownHold() throws {
+        let yaml: String = try SettingsFixture("upstream: h").load().resolved.yaml(grownHolds: ["b": 40_000, "a": 20_000])
+        #expect(yaml.contains("  # hold: 40s  # grown to what a failover needs: a 20s, b 40s\n"))
+    }
+
     @Test("links get a TCP user timeout only where the user has set one") func userTimeout() throws {
         let pools = "pools: {a: {servers: [h]}, b: {servers: [i], tcp_user_timeout: 1500ms}}"
         #expect(try SettingsFixture(pools).load().settings.pools.map(\.redis.linkUserTimeoutMilliseconds) == [0, 1500])

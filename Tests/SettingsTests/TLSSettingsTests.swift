@@ -42,6 +42,42 @@ import Testing
             ])
     }
 
+    @Test("the shared settings hold for Redis, the sentinels and each pool, unless these have their own")
+    func shared() throws {
+        let yaml: String = """
+            sentinel: {addresses: [s], tls_cert: c2, tls_key: k2}
+            tls_ca: a
+            tls_cert: c
+            tls_key: k
+            redis.tls_verify: yes
+            pools: {p: {servers: [p], tls: false}, q: {servers: [q], tls_ca: b}}
+            """
+        let loaded: LoadedSettings = try SettingsFixture(yaml, flags: [("tls-verify", "ca")]).load()
+        let redis: Settings.UpstreamTLS = .init(authorityPath: "a", identity: .init(certificatePath: "c", keyPath: "k"), verifiesPeer: true)
+        #expect(loaded.settings.redis.tls == redis)
+        #expect(
+            loaded.settings.sentinel.tls
+                == .init(authorityPath: "a", identity: .init(certificatePath: "c2", keyPath: "k2"), verifiesPeer: true, verifiesName: false))
+        #expect(loaded.settings.pools.map(\.redis.tls?.authorityPath) == ["a", nil, "b"])
+        #expect(try SettingsFixture(loaded.yaml).load().settings == loaded.settings)
+        #expect(try settings("tls: true\nredis.tls: auto").redis.tls == .init(verifiesPeer: true))
+    }
+
+    @Test(
+        "a mistake in a shared setting is reported once, where it is written",
+        arguments: [
+            ("tls_cert: c", "m.yaml:2:11: tls_cert: a certificate needs its private key; set tls_key too"),
+            (
+                "tls_cert: c\ntls_key: k\nredis.tls_cert: d",
+                "m.yaml:4:17: redis.tls_cert: a certificate needs its private key; set redis.tls_key too"
+            ),
+            (
+                "tls_verify: ca\ntls: true",
+                "m.yaml:2:13: tls_verify: ca needs your own authority, because anybody gets a certificate from the system's; set tls_ca too"
+            ),
+        ])
+    func sharedMistake(yaml: String, expected: String) { #expect(errors(yaml) == [expected]) }
+
     @Test("a value other than true, false or auto is refused") func aValueOtherThanTrue() {
         #expect(errors("redis.tls: maybe") == ["m.yaml:2:12: redis.tls: expected one of auto, true, false, found \"maybe\""])
     }

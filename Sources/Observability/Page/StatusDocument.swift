@@ -38,6 +38,8 @@ package enum StatusDocument {
             html +=
                 " <button hidden data-command=\"faults?state=on\">Start injecting faults</button> <button hidden data-command=\"faults?state=off\">Stop injecting faults</button>"
         }
+        html += " <span id=\"manual\">Manual: <code>share/doc/mastergate/manual/Documentation.md</code> below /usr or /usr/local,"
+        html += " or <code>Sources/mastergate/Documentation.docc</code> in the sources</span>"
         html += "</footer>"
         return html
     }

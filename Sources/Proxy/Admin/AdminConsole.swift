@@ -127,7 +127,7 @@ final class AdminConsole {
                 let tables = facts.report.tables.filter { Self.questions[name]?.contains($0.id) == true }
                 say(Self.text(tables.map { StatusText.lines($0).joined(separator: "\n") + "\n" }.joined(separator: "\n")))
             }
-        case "CONFIG": say(Self.text(control.configuration.current.yaml))
+        case "CONFIG": say(Self.text(control.effectiveYAML))
         case "SENTINELS": say(Self.sentinels(control))
         case "LINKS", "CLIENTS":
             control.collectCounters(includingBuffers: true) { counters in

@@ -70,7 +70,7 @@ extension StatusFacts {
         hasFaults = settings.pools.contains { if case .routes(_, let faults) = $0.source { !faults.isEmpty } else { false } }
         history = control.history
         problems = control.configuration.problems.all
-        configuration = control.configuration.current.yaml
+        configuration = control.effectiveYAML
     }
 }
 

@@ -110,7 +110,7 @@ package struct PoolInspector {
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
         let masterProblem = pool.watch.masterProblem.map { "the master \($0)" }
         if [.loading, .unreachable].contains(pool.watch.topology.masterState), pool.watch.cluster == nil { return masterProblem }
-        if !routes.isOpen, routes.holds != [.pause] { return "the master is being changed" }
+        if !routes.isOpen, routes.holds != [.pause] { return reasonForHold(of: pool) }
         if let cluster = pool.watch.cluster {
             // At the start, slots have no master only until it is heard.
             guard cluster.isComplete || cluster.unownedSlots.isEmpty else { return "not all nodes have answered yet" }
@@ -120,6 +120,17 @@ package struct PoolInspector {
         }
         if !pool.watch.isAnswering { return masterProblem }
         return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
+    }
+
+    /// Speaks of a change only while one is under way: a doubt lasts for ever where no failover can come.
+    private func reasonForHold(of pool: WatchedPool) -> String {
+        let holds: Set<Hold> = pool.context.routes.holds
+        let isChanging: Bool = !holds.isDisjoint(with: [.promotion, .handover, .succession])
+        guard !isChanging, let doubt: Hold = [.restart, .unconfirmed, .reload].first(where: holds.contains) else {
+            return "the master is being changed"
+        }
+        guard doubt == .unconfirmed, pool.watch.topology.masterState.isServing, !pool.watch.isAnswering else { return doubt.reason }
+        return "the master does not confirm that it is one, and no other has been named; see `mastergate doctor`"
     }
 
     private func moveProblem(of pool: WatchedPool) -> String? {

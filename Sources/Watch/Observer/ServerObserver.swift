@@ -157,7 +157,7 @@ final class ServerObserver {
             let action = health.connectionTimedOut(gapMilliseconds: context.gapMilliseconds, now: now)
             deliver(action == .retry ? .interrupted : .lost(failure))
         case .lost(let failure):
-            if failure.kind == .untrustedCertificate, takeNextServerName() { return schedule() }
+            if [.misnamedCertificate, .untrustedCertificate].contains(failure.kind), takeNextServerName() { return schedule() }
             let action = health.connectionClosed()
             if action == .retry { pausedUntil = exchange(&interruptedAt, with: now) + Self.retryMilliseconds }
             if failure.isAboutCertificate || failure.isAboutPassword { pausedUntil = now + refusalBackoff.next(random: context.random()) }

@@ -8,7 +8,7 @@ import Sentinel
 struct SentinelTroubles {
     /// How often a persistent problem is logged, in milliseconds.
     private static let reminderMilliseconds = 10_000
-    private static let textMax = 300
+    private static let textMax = 400
 
     private struct Trouble {
         var words: String
