@@ -19,8 +19,7 @@ for library in $(ldd "$1" | awk '$1 ~ /^lib(event|yaml|nghttp2|ssl|crypto)/ { pr
     install -D -m 0644 "/usr/share/doc/$package/copyright" "$tree/share/doc/mastergate/copyright.$package"
 done
 patchelf --force-rpath --set-rpath "/usr/lib/$(uname -m)-linux-gnu:\$ORIGIN/../lib/mastergate" "$tree/bin/mastergate"
-install -m 0644 -t "$tree/share/doc/mastergate"  "$docker/../.github/CHANGELOG.md" "$docker/debian/mastergate.yaml" \
-    "$docker"/systemd/*
+install -m 0644 -t "$tree/share/doc/mastergate" "$docker/debian/mastergate.yaml" "$docker"/systemd/*
 [ ! -f "$docker/../LICENSE" ] || install -m 0644 -t "$tree/share/doc/mastergate" "$docker/../LICENSE"
 
 cd "$2"

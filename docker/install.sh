@@ -10,13 +10,14 @@ debian=$(dirname "$0")/debian
 binary=$2/bin/mastergate
 manual=$2/share/man/man1/mastergate.1
 guides=$2/share/doc/mastergate/manual
+changelog=$2/share/doc/mastergate/CHANGELOG.md
 bash=$2/share/bash-completion/completions/mastergate
 zsh=$2/share/zsh/${ZSH_FOLDER:-site-functions}/_mastergate
 fish=$2/share/fish/vendor_completions.d/mastergate.fish
 
 if [ "$program" = --remove ]; then
     rm -rf "$guides"
-    exec rm -f "$binary" "$manual" "$bash" "$zsh" "$fish"
+    exec rm -f "$binary" "$manual" "$changelog" "$bash" "$zsh" "$fish"
 fi
 [ -x "$program" ] || { echo "there is no program at $program: run make build" >&2; exit 1; }
 
@@ -39,8 +40,5 @@ install -D -m 0644 "$made/bash" "$bash"
 install -D -m 0644 "$made/zsh" "$zsh"
 install -D -m 0644 "$made/fish" "$fish"
 
-# In the folders of the source tree, so that the links between the pages work.
-root=$(dirname "$0")/..
-(cd "$root" && find README.md docker/README.md k8s/README.md .github/C*.md .github/SECURITY.md Sources/*/*.docc -type f) | while read -r page; do
-    install -D -m 0644 "$root/$page" "$guides/$page"
-done
+"$(dirname "$0")/manual.sh" "$guides"
+ln -sf manual/CHANGELOG.md "$changelog"

@@ -8,7 +8,7 @@ brings, upgraded and removed while clients are served, installed again and purge
 process 1 of a Debian of its own. Redis and a sentinel are this machine's. Everything runs in namespaces: the usual ports are
 free there, and no process outlives this program.
 """
-import ctypes, glob, os, shutil, socket, subprocess, sys, tempfile, threading, time, urllib.request
+import ctypes, glob, os, re, shutil, socket, subprocess, sys, tempfile, threading, time, urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -138,10 +138,12 @@ def archive_alone(folder):
 
 
 def check_manual(prefix):
-    """Every page of the manual is there, and none is compressed, which would break the links to it."""
-    pages = glob.glob('Sources/mastergate/Documentation.docc/**/*.md', root_dir=ROOT, recursive=True)
+    """Every page of the manual is there, and so is every file that a link leads to."""
+    pages = glob.glob('*.md', root_dir=os.path.join(ROOT, 'Sources/mastergate/Documentation.docc'))
     assert pages, 'the source tree has no manual'
-    missing = [page for page in ['README.md'] + pages if not os.path.isfile(path(prefix + '/share/doc/mastergate/manual/' + page))]
+    folder = prefix + '/share/doc/mastergate/manual/'
+    links = [link for page in os.listdir(path(folder)) if page.endswith('.md') for link in re.findall(r'\]\(([\w./-]+)[#)]', read(folder + page))]
+    missing = [page for page in ['README.md', '../CHANGELOG.md'] + pages + links if not os.path.isfile(path(folder + page))]
     assert not missing, 'the manual below %s lacks %s' % (prefix, missing)
 
 
@@ -281,6 +283,7 @@ def systemd_scenarios(system, folder):
     assert example in text
     write(CONFIGURATION, text.replace(example, example.replace('# ', '')))
     write('/etc/mastergate/secrets/redis', 'a-password\n')
+    assert system('mastergate check-config ' + CONFIGURATION) == 'ok'
     system('systemctl enable --now mastergate.socket')
     check_served()
     old = main_process()
@@ -291,6 +294,15 @@ def systemd_scenarios(system, folder):
     print('systemd: the socket starts it, with a password; upgraded while %d clients came, all served' % clients.finish(), flush=True)
 
     new = main_process()
+    write(CONFIGURATION, read(CONFIGURATION) + 'client: {password: "file:/run/credentials/mastergate.service/clients"}\n')
+    for password in ('first', 'second'):
+        write('/etc/mastergate/secrets/clients', password + '\n')
+        os.chmod(path('/etc/mastergate/secrets/clients'), 0o600)
+        system('systemctl reload mastergate')
+        wait('the password ' + password, lambda: run('redis-cli', 'AUTH', password).strip() == 'OK')
+    assert main_process() == new
+    print('systemd: a new and a changed password are applied by a reload', flush=True)
+
     system('dpkg --remove mastergate')
     assert not is_alive(new) and not listening()[1] & {6379, 7379, 9379}
     system('dpkg --purge mastergate')

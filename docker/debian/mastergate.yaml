@@ -3,7 +3,10 @@
 #   mastergate check-config /etc/mastergate/mastergate.yaml    # ok, or every mistake with its line
 #   systemctl enable --now mastergate                          # start it, now and with the system
 #
-# Most later changes take effect by themselves. `mastergate reload` names those that need a restart.
+# Most later changes take effect by themselves. `mastergate reload` names those that need a restart. A changed file in
+# /etc/mastergate/secrets takes `systemctl reload mastergate`.
+#
+# The manual: /usr/share/doc/mastergate/manual/Documentation.md
 
 # The sentinels, and the name by which they know the master. To follow one server without sentinels, put
 # `upstream: redis.example:6379` in the place of this section.
@@ -14,6 +17,12 @@ sentinel:
 
 # redis:
 #   password: file:/run/credentials/mastergate.service/redis
+
+# TLS to Redis and the sentinels. The service's user must be able to read these files.
+# tls: true
+# tls_ca: /etc/mastergate/ca.crt
+# tls_cert: /etc/mastergate/mastergate.crt
+# tls_key: /etc/mastergate/mastergate.key
 
 # Where clients connect. Only this machine can reach these addresses. For others, write ":6379" and ":7379", and say
 # below who may come. A Redis server on this machine that has port 6379 needs another one, or Mastergate does.
