@@ -123,7 +123,8 @@ extension SettingKey {
 
     package static let redisInfo = SettingKey(
         "redis.info", .choice(["clients", "server"]), default: "clients",
-        "What INFO reports as connected_clients: clients for those of this Mastergate, server for all connections of the Redis server")
+        "What INFO reports as connected_clients: clients counts the clients of this Mastergate in place of its connections, beside the server's other clients; server leaves the number as Redis gives it"
+    )
 
     package static let scriptsSharedBelow = SettingKey(
         "scripts.shared_below", .shortDuration(0...1_000_000), default: "1ms",
