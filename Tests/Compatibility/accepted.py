@@ -1,4 +1,4 @@
-"""The changes since a release that are meant. Each names the heading in Upgrading.md that tells users how to upgrade."""
+"""The changes since a release that are meant. Each names the heading in CHANGELOG.md that tells users how to upgrade."""
 
 import json
 from dataclasses import dataclass

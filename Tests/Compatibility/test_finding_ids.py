@@ -14,4 +14,4 @@ def ids() -> set[str]:
 
 
 def test_every_finding_is_in_the_manual():
-    assert matches(r"^\| `([a-z-]+)` \| (?:critical|warning|notice|unchecked) \|", "Sources/mastergate/Documentation.docc/Doctor.md") == ids()
+    assert matches(r"^\| `([a-z-]+)` \| (?:critical|warning|notice|unchecked) \|", "Sources/mastergate/Documentation.docc/Troubleshooting.md") == ids()

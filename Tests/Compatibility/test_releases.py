@@ -11,7 +11,7 @@ import records
 import stored_keys
 import surface
 
-ADVICE = "Bring it back, or give the upgrade step in Upgrading.md and list the change in Tests/Compatibility/accepted.py."
+ADVICE = "Bring it back, or give the upgrade step in .github/CHANGELOG.md and list the change in Tests/Compatibility/accepted.py."
 VARIANTS = [(release, variant) for release in records.RELEASES for variant in records.load(release, "manifests")]
 
 
@@ -61,7 +61,7 @@ def test_the_manifests_can_be_applied_over_the_release(release, variant):
 @pytest.mark.parametrize("entry", accepted.IN_THE_PROGRAM + accepted.IN_THE_CONFIGURATIONS + accepted.IN_THE_MANIFESTS, ids=lambda entry: entry.step)
 def test_an_accepted_change_has_its_upgrade_step(entry):
     assert entry.release in records.RELEASES
-    assert f"#### {entry.step}" in (records.ROOT / "Sources/mastergate/Documentation.docc/Upgrading.md").read_text().splitlines()
+    assert f"#### {entry.step}" in (records.ROOT / ".github/CHANGELOG.md").read_text().splitlines()
 
 
 def test_no_record_is_missing():

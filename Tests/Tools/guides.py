@@ -2,10 +2,10 @@
 """Does what the guides say, as they say it, and checks the links between them.
 
     make guides
-    python3 Tests/Tools/guides.py HTTP Failover    # these alone
+    python3 Tests/Tools/guides.py HTTP Security    # these alone
 
 Each guide is run from top to bottom in a network and a set of mounts of its own: its ports are free there, its files are gone afterwards, and
-the names that the guides use (s1 to s3 for sentinels, redis-1 to redis-3 for servers, redis.example) lead to loopback. Needs root, or user
+the names that the guides use (s1 to s4 for sentinels, redis-1 to redis-4 for servers, redis.example) lead to loopback. Needs root, or user
 namespaces. What becomes of a block is told by its language:
 
     sh                    is run and has to succeed. A server in the foreground (mastergate, redis-server, redis-sentinel) goes on beside the rest
@@ -19,7 +19,13 @@ namespaces. What becomes of a block is told by its language:
 
 Comments of HTML say what readers need not see, before the block that they are about:
 
-    <!-- run: COMMANDS -->      runs them; "cluster" starts redis-1 to redis-3 with the sentinels s1 to s3, "demo" is mastergate demo
+    <!-- run: COMMANDS -->      runs them. These lines stand for more:
+                                  cluster         starts redis-1 to redis-3 and s1 to s3, with the guide's redis.conf and sentinel.conf if it has them
+                                  demo            mastergate demo
+                                  certificates    writes ca.pem, and redis.pem and mastergate.pem with their keys, to /run/secrets
+                                  start NAME…     starts servers or sentinels from their folders; a new one follows the current master
+                                  stop NAME…      sends them SIGTERM, and waits for their end; "crash NAME…" sends SIGKILL
+                                NAME may be a variable that the guide has exported.
     <!-- not run: REASON -->    the next block is for reading
     <!-- shows: TEXT -->        what the page of the next block has to show
     <!-- file: NAME -->         where the next block is written, if it cannot say so itself
@@ -35,7 +41,12 @@ SECONDS = 30
 # Of <linux/sockios.h> and <linux/if.h>.
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
 HOSTS = {'s1': '127.0.0.11', 's2': '127.0.0.12', 's3': '127.0.0.13', 'redis-1': '127.0.0.21', 'redis-2': '127.0.0.22', 'redis-3': '127.0.0.23',
-         'redis.example': '127.0.0.1'}
+         's4': '127.0.0.14', 'redis-4': '127.0.0.24', 'redis.example': '127.0.0.1'}
+# What a server and a sentinel are configured with, unless the guide has these files.
+DEFAULTS = {'redis.conf': 'port 6379\nprotected-mode no\n',
+            'sentinel.conf': 'port 26379\nsentinel monitor mymaster 10.0.0.1 6379 2\nsentinel down-after-milliseconds mymaster 5000\n'}
+# These spend most of their time waiting for the sentinels' timers, so they run beside the others.
+SLOW = ('Maintenance', 'DeadMaster')
 # Who serves in the foreground, and what it says once it does.
 SERVERS = [(re.compile(r'\S*mastergate demo(?: --cluster)?$'), 'Ctrl-C ends'),
            (re.compile(r'\S*mastergate(?: run)?(?: +-(?!-print-config|-version|-help)| +\S+\.json$|$)(?!.*--(?:print-config|daemonize))'), 'master adopted|commands go to the master'),
@@ -120,6 +131,7 @@ class Surroundings:
         self.environment = dict(os.environ, PYTHONPATH=PACKAGES + '/python', PATH=folder + '/bin:' + os.environ['PATH'], HOME=folder, LC_ALL='C.UTF-8', TERM='dumb')
         self.proxy = None
         self.logs = 0
+        self.members = {}
         with socket.socket() as any_socket:
             flags = struct.unpack('16sH14x', fcntl.ioctl(any_socket, SIOCGIFFLAGS, struct.pack('16sH14x', b'lo', 0)))[1]
             fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack('16sH14x', b'lo', flags | IFF_UP))
@@ -134,7 +146,7 @@ class Surroundings:
         os.symlink(PACKAGES + '/node_modules', folder + '/node_modules')
 
     def serve(self, command, ready, is_proxy=False):
-        """Starts a server that goes on, and waits until it says `ready`."""
+        """Starts a server that goes on, and waits until it says `ready`: its process, and the path of its log."""
         if is_proxy and self.proxy:
             os.killpg(self.proxy.pid, signal.SIGTERM)
             self.proxy.wait()
@@ -144,37 +156,79 @@ class Surroundings:
                                    stdout=open(path, 'wb'), stderr=subprocess.STDOUT, start_new_session=True)
         if is_proxy:
             self.proxy = process
+        self.await_words(process, path, ready)
+        return process, path
+
+    @staticmethod
+    def await_words(process, path, words, count=1):
+        """Waits until the log at `path` has `words` that often."""
         for _ in range(SECONDS * 20):
             text = open(path, errors='replace').read()
-            if re.search(ready, text):
+            if len(re.findall(words, text)) >= count:
                 return
             if process.poll() is not None:
-                raise Failure('%s ended:\n%s' % (command.split()[0], text))
+                raise Failure('a server ended:\n' + text)
             time.sleep(.05)
-        raise Failure('%s never said %r:\n%s' % (command.split()[0], ready, text))
+        raise Failure('a server never said %r:\n%s' % (words, text))
+
+    def configure(self, name, master):
+        """Writes the configuration of a server or sentinel into a folder of its own."""
+        address, kind = HOSTS[name], 'redis.conf' if name.startswith('redis') else 'sentinel.conf'
+        given = os.path.join(self.folder, kind)
+        text = open(given).read() if os.path.exists(given) else DEFAULTS[kind]
+        text += 'bind %s\nbind-source-addr %s\ndir %s/%s\n' % (address, address, self.folder, name)
+        if kind == 'sentinel.conf':
+            text = re.sub(r'(?m)^(sentinel monitor \S+) \S+', r'\1 ' + master, text) + 'sentinel announce-ip %s\n' % address
+        else:
+            text += 'replica-announce-ip %s\nrepl-diskless-sync-delay 0\n' % address + ('' if address == master else 'replicaof %s 6379\n' % master)
+        os.mkdir(os.path.join(self.folder, name))
+        with open(os.path.join(self.folder, name, kind), 'w') as file:
+            file.write(text)
+
+    def start(self, name, master=None):
+        if not os.path.exists(os.path.join(self.folder, name)):
+            self.configure(name, master or self.run('redis-cli -h s1 -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME mymaster')[1].split()[0])
+        if name.startswith('redis'):
+            self.members[name] = self.serve('redis-server %s/redis.conf' % name, 'Ready to accept')
+        else:
+            self.members[name] = self.serve('redis-sentinel %s/sentinel.conf' % name, r'\+monitor master')
+
+    def end(self, name, by):
+        process, _ = self.members.pop(name)
+        with limited(process):
+            os.kill(process.pid, by)
+            process.wait()
+
+    def certificates(self):
+        names = ','.join('DNS:%s,IP:%s' % host for host in HOSTS.items())
+        request = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN={0} -keyout {0}.key -out {0}.pem'
+        signed = ' -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=' + names
+        self.shell_block('(cd /run/secrets; %s)' % '; '.join([request.format('ca'), request.format('redis') + signed, request.format('mastergate') + signed]))
+
+    def hidden_block(self, text):
+        """Runs the commands of a comment."""
+        if text in ('cluster', 'certificates'):
+            return getattr(self, text)()
+        verb, _, names = text.partition(' ')
+        if verb not in ('start', 'stop', 'crash'):
+            return self.shell_block('mastergate demo' if text == 'demo' else text)
+        by_address = {address: name for name, address in HOSTS.items()}
+        for word in self.run('echo ' + names)[1].split():
+            name = by_address.get(word, word)
+            if verb == 'start':
+                self.start(name)
+            else:
+                self.end(name, signal.SIGTERM if verb == 'stop' else signal.SIGKILL)
 
     def cluster(self):
-        servers, sentinels = ['redis-1', 'redis-2', 'redis-3'], ['s1', 's2', 's3']
-        for name in servers:
-            address = HOSTS[name]
-            replica = '' if name == 'redis-1' else ' --replicaof %s 6379' % HOSTS['redis-1']
-            self.serve('redis-server --port 6379 --bind %s --bind-source-addr %s --replica-announce-ip %s --protected-mode no --save "" '
-                       '--repl-diskless-sync-delay 0%s' % (address, address, address, replica), 'Ready to accept')
-        for _ in range(200):
-            if self.run('redis-cli -h redis-1 INFO replication')[1].count('state=online') == 2:
-                break
-            time.sleep(.05)
+        sentinels = ['s1', 's2', 's3']
+        for name in 'redis-1', 'redis-2', 'redis-3':
+            self.start(name, HOSTS['redis-1'])
+        self.await_words(*self.members['redis-1'], r'Synchronization with replica \S+ succeeded', 2)
         for name in sentinels:
-            path = os.path.join(self.folder, name + '.conf')
-            with open(path, 'w') as file:
-                file.write('port 26379\nbind %s\nsentinel announce-ip %s\nsentinel monitor mymaster %s 6379 2\n'
-                           'sentinel down-after-milliseconds mymaster 1200\nsentinel failover-timeout mymaster 5000\n'
-                           % (HOSTS[name], HOSTS[name], HOSTS['redis-1']))
-            self.serve('redis-sentinel ' + path, r'\+monitor master')
-        for _ in range(200):
-            if all('num-other-sentinels\n2\n' in self.run('redis-cli -h %s -p 26379 SENTINEL MASTER mymaster' % name)[1] for name in sentinels):
-                break
-            time.sleep(.05)
+            self.start(name, HOSTS['redis-1'])
+        for name in sentinels:
+            self.await_words(*self.members[name], r'\+s(?:entinel sentinel|lave slave) ', 4)
         # The servers have the usual port on addresses of their own.
         self.environment.setdefault('MASTERGATE_LISTEN', '127.0.0.1:6379')
 
@@ -300,9 +354,7 @@ def perform(surroundings, block):
     if block.reason is not None:
         return block.reason
     if block.language == 'run':
-        if block.text in ('cluster', 'demo'):
-            return surroundings.cluster() if block.text == 'cluster' else surroundings.shell_block('mastergate demo')
-        return surroundings.shell_block(block.text)
+        return surroundings.hidden_block(block.text)
     if block.language == 'sh':
         return surroundings.shell_block(block.text)
     if block.language == 'console':
@@ -391,11 +443,12 @@ def check_words():
     source = ''.join(open(file).read() for file in glob.glob(os.path.join(ROOT, 'Sources', '**', '*.swift'), recursive=True))
     names = set(re.findall(r'\w+', source)) | set(os.listdir(os.path.join(ROOT, 'Tests')))
     wrong = []
-    for path in [CATALOGUE + '/Troubleshooting.md', CATALOGUE + '/Architecture.md'] + files('Sources/[A-Z]*/*.docc/*.md'):
+    for path in [CATALOGUE + '/Troubleshooting.md', '.github/ARCHITECTURE.md'] + files('Sources/[A-Z]*/*.docc/*.md'):
         for number, line in enumerate(open(os.path.join(ROOT, path)), 1):
             if path.endswith('/Troubleshooting.md'):
-                # What is seen stands in the first column.
-                said = re.findall(r'`([^`]+)`', line.split(' | ')[0]) if line.startswith('|') else []
+                # What is seen stands in the first column. The ids of findings, before a severity, have a test of their own.
+                is_message = line.startswith('|') and not re.match(r'\| `[a-z-]+` \| (?:critical|warning|notice|unchecked) \|', line)
+                said = re.findall(r'`([^`]+)`', line.split(' | ')[0]) if is_message else []
                 wrong += ['%s:%d: the program never says %r' % (path, number, words) for words in said if words not in source]
             else:
                 types = re.findall(r'`([A-Z][A-Za-z]*[a-z][A-Z][A-Za-z]*)\b', line)
@@ -404,9 +457,9 @@ def check_words():
 
 
 def check_lists():
-    """Guides that a reader would not find: README.md and the landing page name each."""
+    """Pages that a reader would not find: README.md and the index name each."""
     wrong = []
-    for path, pattern in (('README.md', '/%s.md)'), (CATALOGUE + '/Documentation.md', '<doc:%s>')):
+    for path, pattern in (('README.md', '/%s.md)'), (CATALOGUE + '/Documentation.md', '](%s.md)')):
         text = open(os.path.join(ROOT, path)).read()
         for guide in files(CATALOGUE + '/*.md'):
             name = os.path.basename(guide)[:-3]
@@ -464,9 +517,11 @@ def main():
     install()
     guides = [path for path in paths if not options.names or os.path.basename(path)[:-3] in options.names]
     guides = [path for path in guides if any(block.language not in ('run', 'text') for block in blocks(open(os.path.join(ROOT, path)).read()))]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool, concurrent.futures.ThreadPoolExecutor(len(SLOW)) as beside:
         results = []
-        for status, said in pool.map(isolated, guides):
+        runs = [(beside if os.path.basename(path)[:-3] in SLOW else pool).submit(isolated, path) for path in guides]
+        for run in concurrent.futures.as_completed(runs):
+            status, said = run.result()
             results.append(status)
             print(said, end='', flush=True)
     failed = len(wrong) + sum(status != 0 for status in results)

@@ -82,9 +82,9 @@ def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers
 
 
 def _commands() -> str:
-    section = (ROOT / "Sources/mastergate/Documentation.docc/Upgrading.md").read_text().partition(f"\n{HEADING}\n")[2]
+    section = (ROOT / ".github/CHANGELOG.md").read_text().partition(f"\n{HEADING}\n")[2]
     block = re.search(r"^```sh\n(.*?)^```$", section, re.M | re.S)
-    assert block, f"Upgrading.md has no commands below {HEADING}"
+    assert block, f"CHANGELOG.md has no commands below {HEADING}"
     return block[1]
 
 
