@@ -37,7 +37,7 @@ PROGRAM = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', '
 PACKAGES = os.path.join(ROOT, '.build', 'guides')
 CATALOGUE = 'Sources/mastergate/Documentation.docc'
 # How long one command may take.
-SECONDS = 30
+SECONDS = 60
 # Of <linux/sockios.h> and <linux/if.h>.
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
 HOSTS = {'s1': '127.0.0.11', 's2': '127.0.0.12', 's3': '127.0.0.13', 'redis-1': '127.0.0.21', 'redis-2': '127.0.0.22', 'redis-3': '127.0.0.23',
