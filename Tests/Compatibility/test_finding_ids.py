@@ -14,4 +14,5 @@ def ids() -> set[str]:
 
 
 def test_every_finding_is_in_the_manual():
-    assert matches(r"^\| `([a-z-]+)` \| (?:critical|warning|notice|unchecked) \|", "Sources/mastergate/Documentation.docc/Troubleshooting.md") == ids()
+    page = "Sources/mastergate/Documentation.docc/Troubleshooting.md"
+    assert matches(r"^\| `([a-z-]+)` \| (?:critical|warning|notice|unchecked) \|", page) == ids()
