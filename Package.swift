@@ -120,7 +120,7 @@ let package = Package(
             name: "mastergate",
             dependencies: [
                 "Proxy", "HTTPFrontend", "Watch", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP",
-                "Bytes",
+                "Bytes", "Certificates",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],

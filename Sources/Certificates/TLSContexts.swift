@@ -23,12 +23,34 @@ package struct TLSContexts: Sendable {
 
     /// - Throws: ``IOError`` with the file that cannot be used.
     package init(_ settings: Settings) throws(IOError) {
-        for leg in Self.upstreamLegs(settings) {
-            let contexts = UpstreamTLSContexts(redis: try Self.upstream(leg.redis), sentinel: try Self.upstream(leg.sentinel))
-            for name in leg.pools { pools[name] = contexts }
+        var problems: [IOError] = []
+        self.init(settings, problems: &problems)
+        if let first = problems.first { throw first }
+    }
+
+    /// Returns what keeps ``init(_:)`` from succeeding: the first error of each leg, without repetitions.
+    package static func problems(of settings: Settings) -> [IOError] {
+        var problems: [IOError] = []
+        _ = TLSContexts(settings, problems: &problems)
+        return problems
+    }
+
+    private init(_ settings: Settings, problems: inout [IOError]) {
+        func attempt<Context>(_ read: () throws(IOError) -> Context?) -> Context? {
+            do throws(IOError) {
+                return try read()
+            } catch {
+                if !problems.contains(error) { problems.append(error) }
+                return nil
+            }
         }
-        listen = try Self.front(settings.listen.tls, settings)
-        http = try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2)
+        for leg in Self.upstreamLegs(settings) {
+            let redis = attempt { () throws(IOError) in try Self.upstream(leg.redis) }
+            let sentinel = attempt { () throws(IOError) in try Self.upstream(leg.sentinel) }
+            for name in leg.pools { pools[name] = UpstreamTLSContexts(redis: redis, sentinel: sentinel) }
+        }
+        listen = attempt { () throws(IOError) in try Self.front(settings.listen.tls, settings) }
+        http = attempt { () throws(IOError) in try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2) }
     }
 
     /// The contexts for connections to the pool `name`.

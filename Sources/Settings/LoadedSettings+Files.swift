@@ -1,15 +1,11 @@
-/// Checks of files that settings name and that are read at startup.
+/// Errors in files that settings name and that are read at startup.
 extension LoadedSettings {
-    /// Returns an error for each certificate or key file that cannot be read.
-    package func unreadableFiles(_ readFile: (String) throws -> [UInt8]) -> [SettingsError] {
-        resolved.allKeys.compactMap { key in
-            guard key.type == .path, key.path.contains("tls_"), resolved.path(of: key) == key.path, let path = resolved.text(key) else { return nil }
-            do {
-                _ = try readFile(path)
-                return nil
-            } catch {
-                return SettingsError(resolved.source(of: key), key: key.path, "\(error)")
-            }
+    /// Returns `message` as an error of the setting that names a certificate or key file. It has no place if several settings name that file.
+    package func tlsError(_ message: String, isAbout: (_ path: String) -> Bool) -> SettingsError {
+        let keys = resolved.allKeys.filter { key in
+            key.type == .path && key.path.contains("tls_") && resolved.path(of: key) == key.path && resolved.text(key).map(isAbout) == true
         }
+        guard keys.count == 1 else { return SettingsError(.standard, key: "", message) }
+        return SettingsError(resolved.source(of: keys[0]), key: keys[0].path, message)
     }
 }

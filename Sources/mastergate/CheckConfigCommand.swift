@@ -1,4 +1,5 @@
 import ArgumentParser
+import Certificates
 import EventLoop
 import Settings
 
@@ -24,7 +25,10 @@ struct CheckConfigCommand: ParsableCommand, SettingsOptions {
         let loaded = try source.loadOrExit()
         loaded.printWarnings()
         loaded.printConfinements()
-        let problems = loaded.documentProblems + loaded.unreadableFiles { try BoundedFile.read($0) }
+        let tlsProblems = TLSContexts.problems(of: loaded.settings).map { problem in
+            loaded.tlsError("\(problem)") { problem.operation.hasSuffix(" file \($0)") }
+        }
+        let problems = loaded.documentProblems + tlsProblems
         guard problems.isEmpty else {
             StandardStreams.writeError(problems.map { "\($0)\n" }.joined())
             throw ExitCode.configuration

@@ -63,7 +63,7 @@ import Testing
         "LocalCluster": ["EventLoop", "RESP", "Bytes", "Glibc"],
         "mastergate": [
             "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
-            "Diagnosis", "ArgumentParser", "Logging",
+            "Diagnosis", "Certificates", "ArgumentParser", "Logging",
             "Glibc",
         ],
     ]

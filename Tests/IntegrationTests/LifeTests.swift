@@ -108,6 +108,27 @@ extension RealServers {
             #expect(result.output.contains("listen on [2001:db8::1]:9999: "))
         }
 
+        @Test("check-config judges TLS files as the start does") func checkConfigLoadsTLSFiles() throws {
+            let folder = try TemporaryFolder(prefix: "mastergate-test")
+            let files = try Certificates(in: folder)
+            let (certificate, key, otherKey) = (files.certificate("server"), files.key("server"), files.key("client"))
+            let missing = "\(folder.path)/missing.crt"
+            let cases: [(settings: String, code: Int32, output: String)] = [
+                ("tls_ca: \(folder.path)\ntls_cert: \(certificate)\ntls_key: \(key)", 0, "ok\n"),
+                ("tls_cert: \(certificate)\ntls_key: \(otherKey)", 78, "tls.yaml:4:10: tls_key: TLS key file \(otherKey): "),
+                ("tls_cert: \(key)\ntls_key: \(certificate)", 78, "tls_cert: TLS certificate file \(key): "),
+                ("tls_ca: \(key)", 78, "tls_ca: TLS authority file \(key): "),
+                ("tls_ca: \(missing)", 78, "tls_ca: TLS authority file \(missing): No such file"),
+                ("tls_ca: \(missing)\nlisten: {tls_address: ':1', tls_cert: \(certificate), tls_key: \(otherKey)}", 78, "listen.tls_key: TLS key"),
+            ]
+            for (settings, code, output) in cases {
+                let path = try folder.write("upstream: a:6379\ntls: true\n\(settings)\n", to: "tls.yaml")
+                let result = try Program.run(["check-config", path], in: folder)
+                #expect(result.code == code, "\(settings)")
+                #expect(result.output.contains(output))
+            }
+        }
+
         @Test("check-config reports the position of each mistake") func checkConfigReportsThePositionOfEachMistake() throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let good = try folder.write("sentinel:\n  addresses: [a:26379, b:26379]\nhttp:\n  address: 127.0.0.1:7379\n", to: "good.yaml")
