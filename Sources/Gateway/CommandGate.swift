@@ -85,6 +85,8 @@ public struct CommandGate {
     /// Returns whether the client is identified. If so, a refusal is final; otherwise the client may still log in. If a password
     /// is required, every client has already shown a valid one.
     private func isKnown(_ address: IPAddress?) -> Bool {
+        // A wrong token was refused before, but only a gateway that has tokens checks them.
+        if !rules.isWebdis, rules.asksForToken, AccessToken.isToken(client.login) { return true }
         let access = rules.access
         return !access.asksForLogins || rules.credentials != nil || access.knows(address, login: client.login.span)
     }

@@ -200,6 +200,16 @@ import Testing
         if let token, !token.isEmpty { #expect(self.status("\(target)?_token=\(token)", nil, rules) == status) }
     }
 
+    @Test("a denial is final for a valid token, while a client that is not identified may still log in")
+    func deniedToken() throws {
+        let access = CommandAccess(rules: try ["-ttl", "auth=web:secret +ttl"].map { try CommandRule(parsing: $0) })
+        let rules = GatewayRules(token: Secret(Array("full".utf8)), readOnlyToken: Secret(Array("reader".utf8)), access: access)
+        #expect(status("/ttl/k", "full", rules) == 403)
+        #expect(status("/ttl/k", "reader", rules) == 403)
+        #expect(status("/ttl/k", "wrong", rules) == 401)
+        #expect(status("/ttl/k", "unchecked", GatewayRules(access: access)) == 401)
+    }
+
     @Test(
         "a read-only token lists no keys, unless a rule allows the command by name",
         arguments: ["keys/*", "scan/0", "randomkey", "eval_ro/return/0", "evalsha_ro/a/0", "fcall_ro/f/0"])
