@@ -5,7 +5,7 @@ import Sentinel
 /// beside a living one splits the writes. So each promotion by hand has its condition.
 struct DeadMasterAdvice {
     /// The findings that keep the sentinels from promoting anybody by themselves.
-    private static let obstacles: [FindingKind] = [.sentinelsDisarmed, .noReplica, .noQuorum]
+    static let obstacles: [FindingKind] = [.sentinelsDisarmed, .noReplica, .noQuorum]
     /// The findings that explain a failover which is overdue.
     private static let hindrances: [FindingKind] = [.promotionRefused, .sentinelsApart, .sentinelTilt, .sentinelBlind, .sentinelDisagrees]
     /// How long the election and the promotion may take before a failover counts as overdue.

@@ -32,6 +32,11 @@ package enum Diagnosis {
         return problems.isEmpty ? nil : (problems.prefix(headlineProblemsMax) + rest).joined(separator: "; ")
     }
 
+    /// Returns whether a finding keeps the sentinels of `pool` from replacing its master by themselves.
+    package static func obstructsFailover(_ findings: [Finding], in pool: String) -> Bool {
+        findings.contains { finding in finding.pool == pool && DeadMasterAdvice.obstacles.contains { $0.rawValue == finding.id } }
+    }
+
     private static let headlineProblemsMax = 8
 
     private static func findings(of pool: PoolEvidence) -> [Finding] {

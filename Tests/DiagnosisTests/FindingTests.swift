@@ -49,6 +49,16 @@ import Testing
         #expect(scene.findings.map(\.id) == ["one-machine"])
     }
 
+    @Test("no failover is due in a pool without a quorum") func obstructedFailover() throws {
+        var scene = try Scene(.sentinels)
+        let name = scene.pool.settings.name
+        scene.killMaster()
+        #expect(!Diagnosis.obstructsFailover(scene.findings, in: name))
+        scene.pool.topology.hasQuorum = false
+        #expect(Diagnosis.obstructsFailover(scene.findings, in: name))
+        #expect(!Diagnosis.obstructsFailover(scene.findings, in: "other"))
+    }
+
     @Test("an outage leads the list, and its causes follow") func order() throws {
         var scene = try Scene(.sentinels)
         scene.killMaster()

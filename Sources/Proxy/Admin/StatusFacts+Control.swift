@@ -52,14 +52,14 @@ extension StatusFacts {
         stateText = Readiness.problem(control) ?? headline.map { "\(lead) \($0)" } ?? "Serving"
         let pools = control.pools.current
         let readers = control.readingReplicas(counters)
-        masters = pools.map { pool in
+        masters = pools.map { [findings] pool in
             var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
             master.replicas = pool.watch.shards.flatMap(\.replicas)
             master.nodes = nodes.filter { $0.pool == pool.name }
             master.machines = control.health.inspector.machines(of: pool)
             master.votesNeeded = control.health.inspector.votesNeeded(in: pool)
-            master.outlook = StatusText.outlook(of: pool, now: now)
+            master.outlook = StatusText.outlook(of: pool, findings, now: now)
             (master.writes, master.losses) = (control.pools.writeFacts(of: pool), pool.context.losses.last)
             master.rules = control.ruleFigures(of: pool, counters)
             master.replicaReads = readers.filter { $0.pool == pool.name }.map { ($0.address, $0.counters.commandsByClass.reduce(0, +)) }

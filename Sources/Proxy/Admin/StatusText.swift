@@ -16,11 +16,11 @@ enum StatusText {
             lines.append("")
             if let cluster = control.cluster(of: pool), !cluster.shards.isEmpty {
                 lines.append("\(topology.masterName): a cluster of \(cluster.shards.count) masters\(topology.isPaused ? ", paused" : "")")
-                lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
+                lines += [outlook(of: pool, findings, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += cluster.shards.flatMap(shard)
             } else {
                 lines += master(topology, problem: pool.watch.masterProblem, now: now)
-                lines += [outlook(of: pool, now: now)].compactMap { $0.map { "  \($0)" } }
+                lines += [outlook(of: pool, findings, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += topology.sentinels.map { sentinel($0, topology) }
                 lines += pool.watch.shards.flatMap(\.replicas).map(replica)
             }
@@ -41,9 +41,10 @@ enum StatusText {
         table.lines(now: MonotonicClock.wallMilliseconds()) { VisibleText.escaped($0, keepingLines: false) }
     }
 
-    /// Says when the sentinels or the cluster are due to act on a master that does not answer; nil if it answers.
-    static func outlook(of pool: WatchedPool, now: Int) -> String? {
+    /// Says when the sentinels or the cluster are due to act on a master that does not answer; nil if it answers, or the sentinels cannot act.
+    static func outlook(of pool: WatchedPool, _ findings: [Finding], now: Int) -> String? {
         let cluster = pool.watch.cluster
+        if cluster == nil, Diagnosis.obstructsFailover(findings, in: pool.name) { return nil }
         let setting = cluster.map(\.nodeTimeoutMilliseconds) ?? pool.watch.topology.downAfterMilliseconds
         guard cluster.map({ !$0.shards.allSatisfy(\.isAnswering) }) ?? !pool.watch.isAnswering,
             let patience = setting.map({ min(max(0, $0), 1 << 40) }),
