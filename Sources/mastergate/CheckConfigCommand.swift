@@ -1,4 +1,5 @@
 import ArgumentParser
+import Certificates
 import EventLoop
 import Settings
 
@@ -23,7 +24,11 @@ struct CheckConfigCommand: ParsableCommand, SettingsOptions {
         }
         let loaded = try source.loadOrExit()
         loaded.printWarnings()
-        let problems = loaded.documentProblems + loaded.unreadableFiles { try BoundedFile.read($0) }
+        loaded.printConfinements()
+        let tlsProblems = TLSContexts.problems(of: loaded.settings).map { problem in
+            loaded.tlsError("\(problem)") { problem.operation.hasSuffix(" file \($0)") }
+        }
+        let problems = loaded.documentProblems + tlsProblems
         guard problems.isEmpty else {
             StandardStreams.writeError(problems.map { "\($0)\n" }.joined())
             throw ExitCode.configuration
