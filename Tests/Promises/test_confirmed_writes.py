@@ -309,8 +309,11 @@ def test_planned_failover_stops_writers_that_bypass_the_proxy(cell):
     gate, key, former = cell.own_gate({"failover.early_hold": "30s"}), cell.key(), cell.home.master
     bypass = former.connect()
     wait_until(lambda: all(len(pool["replicas"]) != 2 or all(r["online"] for r in pool["replicas"]) for pool in status(gate)), "replicas are known")
-    with ThreadPoolExecutor() as pool:
-        count = pool.submit(lambda: next(n for n in range(1_000_000) if bypass.call("INCR", key) != n + 1))
+    is_over = threading.Event()
+    with ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
+        # After a failure, the pool would wait for all the writes.
+        stack.callback(is_over.set)
+        count = pool.submit(lambda: next(n for n in range(1_000_000) if is_over.is_set() or bypass.call("INCR", key) != n + 1))
         wait_until(lambda: "->" in gate.admin("PUT", "/failover?master=home"), "the failover has succeeded")
         cell.home.await_master()
         expect_equal(cell.stored(key), str(count.result()), "the value")
