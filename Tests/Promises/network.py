@@ -16,7 +16,8 @@ SO_ATTACH_FILTER = 26
 SO_DETACH_FILTER = 27
 # A socket filter of one instruction: "return 0".
 DROP_EVERY_PACKET = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
-AUDIT = re.compile(rb"(\*\d\r\n\$4\r\nAUTH\r\n[^*]*)?\*\d+\r\n\$\d\r\n(ACL\r\n\$\d\r\n(LIST|GETUSER|DRYRUN)|COMMAND\r\n\$4\r\nLIST)\r\n")
+# Mastergate spells its own commands in mixed case.
+AUDIT = re.compile(rb"(?i)(\*\d\r\n\$4\r\nAUTH\r\n[^*]*)?\*\d+\r\n\$\d\r\n(ACL\r\n\$\d\r\n(LIST|GETUSER|DRYRUN)|COMMAND\r\n\$4\r\nLIST)\r\n")
 # In lock step, a round trip ends when so many looks in a row have found nothing going on.
 QUIET_LOOKS = 4
 LOOK_SECONDS = 0.002
