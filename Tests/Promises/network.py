@@ -78,7 +78,7 @@ class Network:
         return sum(not each.is_audit for each in self.connections)
 
     def open_at(self, server):
-        return sum(each.server is server and not each.client.is_closing() for each in self.connections)
+        return sum(each.server is server and not each.client.is_closing() and not each.is_audit for each in self.connections)
 
     def mentions(self, text):
         """How often the servers have been sent this text."""
