@@ -21,7 +21,8 @@ public enum GatewayResponse {
     @inline(__always) public static func write(
         _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, at place: (_ room: Int) -> UnsafeMutableRawPointer?
     ) -> Int? {
-        writeCommon(shown, reply: reply, rules, at: place)
+        guard let plain = PlainReply(whole: reply) else { return nil }
+        return writeCommon(shown, plain, in: reply, rules, at: place)
     }
 
     /// Does the same for the first of `replies`, until `bytesMax` bytes are written or a response is not that common.
@@ -33,21 +34,22 @@ public enum GatewayResponse {
     ) -> (count: Int, replyBytes: Int, responseBytes: Int) {
         let presentations = awaited.span
         var (count, start, total) = (0, 0, 0)
-        while count < presentations.count, total < bytesMax, start < replies.count, let end = ReplyFramer.wholeReply(replies, from: start),
-            let written = writeCommon(presentations[count], reply: replies.extracting(start..<end), rules, at: place)
+        while count < presentations.count, total < bytesMax, start < replies.count, let plain = PlainReply(in: replies, from: start),
+            let written = writeCommon(presentations[count], plain, in: replies, rules, at: place)
         {
             wrote(written)
-            (count, start, total) = (count &+ 1, end, total &+ written)
+            (count, start, total) = (count &+ 1, plain.end, total &+ written)
         }
         return (count, start, total)
     }
 
     @inline(always) private static func writeCommon(
-        _ shown: borrowing ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, at place: (_ room: Int) -> UnsafeMutableRawPointer?
+        _ shown: borrowing ReplyPresentation, _ plain: PlainReply, in replies: Span<UInt8>, _ rules: GatewayRules,
+        at place: (_ room: Int) -> UnsafeMutableRawPointer?
     ) -> Int? {
         guard shown.options == nil, shown.framing.isUsual else { return nil }
         var count: Int?
-        _ = PlainResponse.write(shown, reply: reply, rules) { room, write in
+        _ = PlainResponse.write(shown, plain, in: replies, rules) { room, write in
             guard let start = place(room) else { return false }
             count = write(start)
             return true

@@ -51,16 +51,21 @@ public enum JSONText {
 
     /// Returns whether `text` needs no escaping.
     public static func isClean(_ text: Span<UInt8>) -> Bool {
-        guard text.count >= 8 else {
-            for index in text.indices where !isClean(text[index]) { return false }
-            return true
-        }
+        guard text.count >= 16 else { return cleanEnd(text, from: 0) == text.count }
         return text.withUnsafeBytes { source in
-            // Without an early exit the loop takes several words at a time. The last word may overlap the one before.
-            var found = suspects(source.loadUnaligned(fromByteOffset: source.count &- 8, as: UInt64.self))
-            for word in 0..<(source.count / 8) { found |= suspects(source.loadUnaligned(fromByteOffset: word &* 8, as: UInt64.self)) }
-            return found == 0
+            // The last block may overlap the one before.
+            var found = suspects(source.loadUnaligned(fromByteOffset: source.count &- 16, as: SIMD16<Int8>.self))
+            for block in 0..<((source.count &- 1) / 16) {
+                found .|= suspects(source.loadUnaligned(fromByteOffset: block &* 16, as: SIMD16<Int8>.self))
+            }
+            // `any` takes thirty instructions.
+            return unsafeBitCast(found, to: UInt128.self) == 0
         }
+    }
+
+    /// Returns which of 16 bytes need escaping. Those above 127 are negative here.
+    @inline(__always) private static func suspects(_ block: SIMD16<Int8>) -> SIMDMask<SIMD16<Int8>> {
+        (block .< SIMD16(repeating: 0x20)) .| (block .== SIMD16(repeating: 0x22)) .| (block .== SIMD16(repeating: 0x5C))
     }
 
     private static func cleanEnd(_ source: UnsafeRawBufferPointer, from start: Int) -> Int {
