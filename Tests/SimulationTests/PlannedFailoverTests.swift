@@ -1,0 +1,30 @@
+import Testing
+
+@testable import Proxy
+@testable import Watch
+
+@Suite("The real proxy moves the master when an operator asks") struct PlannedFailoverTests {
+    /// Asks for a failover. Returns the reason of its failure, or nil if the master has moved.
+    private func failOver(_ scene: Scene) throws -> String? {
+        var outcome: PlannedFailover.Outcome?
+        scene.proxy.operate { $0.pools.all[0].watch.failOver(isForced: false) { outcome = $0 } }
+        try #require(scene.world.timeline.run(atMost: 31_000) { outcome != nil }, "\(scene.world.lastEvents)")
+        guard case .failed(let reason)? = outcome else { return nil }
+        return reason
+    }
+
+    @Test("a failover right after another is refused, and possible later") func twoInARow() throws {
+        try play { scene in
+            #expect(try failOver(scene) == nil)
+            let refusal = try failOver(scene)
+            #expect(refusal?.hasSuffix("try again in a few seconds") == true, "\(refusal ?? "the master has moved again")")
+            let second = try #require(scene.write(within: 1000))
+            #expect(second !== scene.world.servers[0])
+
+            scene.world.timeline.run(for: 30_000)
+            #expect(try failOver(scene) == nil)
+            let third = try #require(scene.write(within: 1000))
+            #expect(third !== second)
+        }
+    }
+}
