@@ -26,6 +26,8 @@ MEASURES = {
     "floor": "get,set,get_p16,set_p16,ping1,c1000,churn,big1m,multi,script,hget,hput,h1000,hpipe,hbig",
     "threads": "get,get_p16,c1000,hget",
     "webdis": "hget,hput,hpipe,h1000,h1",
+    "splice": "big1m",
+    "cluster": "get,get_p16,keys_p16",
     "routes": ROUTED,
     "replicas": ROUTED,
     "mirror": "set,set_p16",
@@ -57,15 +59,29 @@ class Bench:
 
     def replica(self) -> str:
         address = self.another_server(f"--replicaof 127.0.0.1 {self.redis}")
+        self.await_text(address, "master_link_status:up", "INFO", "replication")
+        return address
+
+    @staticmethod
+    def await_text(address: str, text: str, *command: str) -> None:
         for _ in range(300):
-            if b"master_link_status:up" in subprocess.check_output(["redis-cli", "-u", f"redis://{address}", "INFO", "replication"]):
-                return address
+            if text in subprocess.check_output(["redis-cli", "-u", f"redis://{address}", *command], text=True):
+                return
             time.sleep(0.1)
-        raise SystemExit("the replica does not follow its master")
+        raise SystemExit(f"{address} does not report {text}")
 
     def cluster(self) -> list[str]:
         nodes = [self.another_server(f"--cluster-enabled yes --cluster-port {free_port()}") for _ in range(3)]
         subprocess.run(["redis-cli", "--cluster", "create", *nodes, "--cluster-yes"], stdout=subprocess.DEVNULL, check=True, timeout=60)
+        return nodes
+
+    def filled_cluster(self) -> list[str]:
+        """A cluster with the keys of the single server, so that the replies are the same."""
+        nodes = self.cluster()
+        for node in nodes:
+            self.await_text(node, "cluster_state:ok", "CLUSTER", "INFO")
+        copying = ["redis-cli", "--cluster", "import", nodes[0], "--cluster-from", f"127.0.0.1:{self.redis}", "--cluster-copy"]
+        subprocess.run(copying, stdout=subprocess.DEVNULL, check=True, timeout=120)
         return nodes
 
     def webdis(self) -> str:
@@ -86,6 +102,10 @@ class Bench:
             return [*floors, plain if table == "floor" else plain.replace("--threads 1", "--threads 2")]
         if table == "webdis":
             return [plain, self.webdis()]
+        if table == "splice":
+            return [plain, self.mastergate(table, {"upstream": master, "splice_min": 0})]
+        if table == "cluster":
+            return [plain, self.mastergate(table, {"cluster": self.filled_cluster()})]
         if table == "confirm":
             self.replica(), self.replica()
             return [plain, self.mastergate(table, {"upstream": master, "writes": {"confirm": "replicas"}})]

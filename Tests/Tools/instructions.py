@@ -109,8 +109,10 @@ def start_servers(stack: contextlib.ExitStack, folder: str, topology: str) -> di
     return {"pools": pools, "routes": [{"pool": "main", "mirrors": [{"pool": "shadow"}]}]}
 
 
-def connect(port: int) -> socket.socket:
+def connect(port: int, process: subprocess.Popen[bytes], log: Path) -> socket.socket:
     for _ in range(10 * PATIENCE_SECONDS):
+        if process.poll() is not None:
+            raise SystemExit(f"the program has ended with status {process.returncode}:\n{log.read_text(errors='replace')[-2000:]}")
         with contextlib.suppress(ConnectionRefusedError):
             return socket.create_connection((HOST, port), PATIENCE_SECONDS)
         time.sleep(0.1)
@@ -141,9 +143,10 @@ def profile(program: Path, load: Load) -> Profile:
         ports = {"listen": "off", "http": "off", "admin": "off", front: f"{HOST}:{port}"}
         command = ["valgrind", "--tool=callgrind", "--separate-threads=yes", f"--callgrind-out-file={folder}/profile", str(program)]
         command += [f"--config={settings}", "--threads=1", *(f"--{name}={address}" for name, address in ports.items())]
-        process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        log = Path(folder, "log")
+        process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=stack.enter_context(log.open("w"))))
         stack.callback(process.kill)
-        clients = [stack.enter_context(connect(port)) for _ in range(CLIENTS)]
+        clients = [stack.enter_context(connect(port, process, log)) for _ in range(CLIENTS)]
         send(clients, load, 30)
         subprocess.run(["callgrind_control", "--zero", str(process.pid)], capture_output=True, check=True)
         send(clients, load, load.rounds)
@@ -163,7 +166,7 @@ def main() -> int:
     parser.add_argument("--top", type=int, default=0, help="show so many of the costliest functions")
     parser.add_argument("--record", action="store_true", help="make these counts the recorded ones")
     options = parser.parse_args()
-    if not options.program.exists():
+    if not options.program.is_file():
         parser.error(f"there is no program at {options.program}; `make build` builds it")
     record = json.loads(RECORD.read_text())
     counts = record.setdefault(platform.machine(), {})
