@@ -10,6 +10,8 @@ The logs of all servers and of Mastergate stay in pytest's temporary folder.
 With STRICT_SKIPS=1, a cell fails if it is skipped for another reason than the kind or version of the server.
 """
 
+import collections
+import itertools
 import os
 import shutil
 import sys
@@ -83,25 +85,37 @@ def pytest_runtest_makereport():
         report.longrepr = f"no version of the server explains this: {report.longrepr[2]}"
 
 
+def batch_numbers(cases, size):
+    """Divides the cells of each group that go through one plot into batches. All other cells are in batch 0."""
+    counters = collections.defaultdict(itertools.count)
+    return {case: next(counters[case.group, case.stage]) // size if case.stage.plot else 0 for case in cases}
+
+
 class Theatre:
-    """Keeps the servers of one group of cells running, until a cell of another group is due."""
+    """Keeps the servers of one batch of a group's cells running, until a cell of another batch is due."""
+
+    # All cells of a batch live at once, many with a Mastergate of their own. In the whole matrix, each worker has such a batch at the same time.
+    WHOLE_MATRIX_BATCH_SIZE = 32
 
     def __init__(self, request, folders):
         self.config = request.config
         self.cases = [case_of(item) for item in request.session.items]
+        is_whole = self.config.getoption("cells") == "all"
+        self.batches = batch_numbers(self.cases, self.WHOLE_MATRIX_BATCH_SIZE if is_whole else len(self.cases))
         self.folders = folders
         self.ports = Ports()
-        self.group = self.workspace = self.scene = None
+        self.batch = self.workspace = self.scene = None
 
     def judge(self, case):
         self.scene_for(case).judge(case)
 
     def scene_for(self, case):
-        if case.group != self.group:
+        batch = (case.group, self.batches[case])
+        if batch != self.batch:
             self.close()
-            self.group, self.scene = case.group, None
+            self.batch, self.scene = batch, None
             self.workspace = Workspace(self.folders.mktemp(case.group), self.ports)
-            cases = [other for other in self.cases if other.group == case.group]
+            cases = [other for other in self.cases if (other.group, self.batches[other]) == batch]
             program = self.config.invocation_params.dir / self.config.getoption("program")
             self.scene = Scene(self.workspace, program, case, cases)
         assert self.scene, "the servers did not start; the first cell of this group says why"
