@@ -263,6 +263,7 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     func linkBecameReady(_ link: UpstreamLink) {
+        client.pool.shortScripts.linkBecameReady(for: client.owner, now: context.loop.turnStamp)
         client.stopWaiting()
         if client.session.showsLibrary || showsName { link.show(client.session.library) }
         client.proceed()

@@ -104,6 +104,11 @@ class Network:
                 connection.client.close()
         self.muting_text = None
 
+    async def cut_carriers_of(self, text):
+        for connection in self.connections:
+            if text.encode() in connection.requests:
+                connection.client.abort()
+
     def carry(self, action):
         self.has_moved = True
         if self.held is None:

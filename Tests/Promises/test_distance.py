@@ -46,11 +46,15 @@ def test_far_handshake_takes_one_connection(cell, workload):
     expect_cost_as_direct(cell, getattr(workloads, workload))
 
 
-@promise(FAR, [RESP2, HTTP])
-def test_far_short_script_shares_links(cell):
+def needs_shared_scripts(cell):
     with contextlib.closing(cell.home.master.connect()) as server:
         if "second line" not in server.call("EVAL", r"error('first line\r\n+second line')", 0).text:
             server_lacks("the fix of CVE-2025-67733, without which no script may share a link")
+
+
+@promise(FAR, [RESP2, HTTP])
+def test_far_short_script_shares_links(cell):
+    needs_shared_scripts(cell)
     # The limit is below the distance, and far above what a busy machine adds to a call.
     direct, proxied = cell.sides({"scripts.shared_below": "250ms"}, latency_seconds=0.27)
     wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
@@ -64,6 +68,30 @@ def test_far_short_script_shares_links(cell):
     expect_as_direct(all_at_once(clients, lambda _: call), [wanted] * len(clients))
     opened = proxied.network.opened - before
     expect(opened <= 10, f"{opened} connections were opened for 100 clients")
+
+
+@promise(FAR, [RESP2, HTTP])
+def test_wait_for_a_link_does_not_make_a_script_slow(cell):
+    needs_shared_scripts(cell)
+    _, proxied = cell.sides({"scripts.shared_below": "400ms", "redis.warm_links": 0})
+    network = proxied.network
+    clients = [proxied.connect() for _ in range(30)]
+    network.handshake_seconds = 0.5
+    for number in range(8):
+        key = proxied.key(f"call{number}")
+        clients[0].must("EVAL", SHORT_SCRIPT, 1, key)
+        # The next call must wait for a new link.
+        network.run(network.cut_carriers_of(key))
+        proxied.gate.catch_up()
+    network.handshake_seconds = 0
+    # These calls are too few to make the script short, and let Mastergate check the server.
+    for _ in range(6):
+        clients[0].must("EVAL", SHORT_SCRIPT, 1, proxied.key())
+    proxied.settle()
+    network.latency_seconds = 0.1
+    key = proxied.key("crowd")
+    expect_as_direct(all_at_once(clients, lambda _: ["EVAL", SHORT_SCRIPT, 1, key]), [0] * len(clients))
+    expect(network.carriers_of(key) <= 10, f"{network.carriers_of(key)} links carried the calls of {len(clients)} clients")
 
 
 @promise(FAR, [RESP2])
@@ -110,7 +138,8 @@ def test_far_idle_master_gets_no_spare_links(cell):
     threads = 8
     _, proxied = cell.sides({"threads": threads})
     for _ in range(threads):
-        proxied.connect().must("BLPOP", proxied.key(), 0.001)
+        # Redis 6.2 rounds 0.001 down to 0, which means for ever.
+        proxied.connect().must("BLPOP", proxied.key(), 0.002)
     proxied.settle()
     held = proxied.network.open_at(cell.layout.bare.master)
     # One shared link for each thread, and the connections that watch the server.

@@ -26,7 +26,7 @@ public final class ShortScripts {
     private struct Timing {
         let name: Name
         let owner: RequestLedger.Owner
-        let since: Int
+        var since: Int
         let callsBefore: Int
         var repliesBefore: Int
     }
@@ -72,6 +72,12 @@ public final class ShortScripts {
             return
         }
         timings.append(Timing(name: name, owner: owner, since: now, callsBefore: callCount, repliesBefore: repliesBefore))
+    }
+
+    /// Times the call of `owner` from `now` on: the wait for a link is not the script's time.
+    public func linkBecameReady(for owner: RequestLedger.Owner, now: Int) {
+        guard let index = timings.firstIndex(where: { $0.owner == owner }) else { return }
+        timings[index].since = now
     }
 
     /// Notes bytes for `owner` in which `count` replies end.

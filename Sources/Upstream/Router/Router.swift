@@ -406,6 +406,7 @@ public final class Router: MasterWaiter {
     /// Continues after an own link has settled or failed, for which the next attempt was put off.
     func linkOpeningEnded(isReady: Bool) {
         retryTimer = nil
+        if isReady, let client { pool.shortScripts.linkBecameReady(for: client, now: context.loop.turnStamp) }
         if isReady { proceed() } else { proceedLater() }
     }
 
