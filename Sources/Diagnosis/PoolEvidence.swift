@@ -71,6 +71,7 @@ package struct PoolEvidence {
     /// Whether the pool gets copies only, so that no client notices its failure.
     package var isOnlyMirror = false
     package var dropsCopies = false
+    package var hasStandaloneRoute: Bool = false
     /// Whether clients have sent commands such as BLPOP.
     package var hasWorkers = false
     /// Whether a Redis client can get `-UNKNOWN` at any crash: with `failover.connections: keep`, and without confirmed writes.

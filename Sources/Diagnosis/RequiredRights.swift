@@ -66,8 +66,7 @@ package struct RequiredRights: Equatable {
         if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x", "client|setname x") }
         if !moves.isEmpty { watch += Self.optional("moves_to", "select 0", "scan 0") }
         if pool.move != nil { watch += Self.needed("moves_to", "role") }
-        let routes = settings.pools.flatMap(\.routes) + moves.map(\.route)
-        if routes.contains(where: { $0.pool == pool.name && $0.isStandalone }) {
+        if settings.hasStandaloneRoute(to: pool) {
             links += Self.needed("standalone routes", "eval x 0", "eval_ro x 0", "scan 0", "command|getkeys get x")
             links += Self.optional("standalone routes", "script|load x")
         }

@@ -10,6 +10,7 @@ struct RightsRules {
         for server in servers where server.state.isServing && server.vitals?.isSentinel != true {
             checkRights(at: server)
             checkCommands(at: server)
+            checkVersion(of: server)
         }
     }
 
@@ -23,7 +24,7 @@ struct RightsRules {
     }
 
     private func checkCommands(at server: ServerEvidence) {
-        // Mastergate does not send the newer commands to an older server.
+        // An older server has a finding about its version instead.
         let isOld = (server.vitals?.majorVersion ?? 0) < 7
         let needed: [RedisRight] = server.unknownCommands.filter { !$0.isOptional && !(isOld && ["pexpiretime", "eval_ro"].contains($0.command)) }
         guard !needed.isEmpty else { return }
@@ -33,6 +34,15 @@ struct RightsRules {
             "\(server.address) does not know \(names), needed for \(Self.listed(needed.map(\.purpose)))",
             cure: "restart that server without a rename-command for \(names), on Redis 7 or later"
                 + Caution.beforeRestart(of: server.address, in: pool))
+    }
+
+    /// The scripts of a standalone route use EVAL_RO and `redis.acl_check_cmd`. Plain commands work without both.
+    private func checkVersion(of server: ServerEvidence) {
+        guard pool.hasStandaloneRoute, let version = server.vitals?.majorVersion, (1..<7).contains(version) else { return }
+        list.add(
+            .commandMissing, .warning, at: server.address,
+            "\(server.address) is Redis \(version), where KEYS, SCAN, DBSIZE, FLUSHDB and some scripts fail on a standalone route",
+            cure: "upgrade that server to Redis 7 or later, or to Valkey" + Caution.beforeRestart(of: server.address, in: pool))
     }
 
     private func severity(without rights: [RedisRight], at server: ServerEvidence) -> Finding.Severity {

@@ -1,8 +1,12 @@
 extension Settings {
-    /// Warnings about standalone routes with different tags to the same servers. A route that a move will make counts too.
+    /// A route that a move will make counts too.
+    private var standaloneRoutes: [Route] { (pools.flatMap(\.routes) + plannedMoves.map(\.route)).filter(\.isStandalone) }
+
+    package func hasStandaloneRoute(to pool: Pool) -> Bool { standaloneRoutes.contains { $0.pool == pool.name } }
+
+    /// Warnings about standalone routes with different tags to the same servers.
     var standaloneWarnings: [String] {
-        let routes = (pools.flatMap(\.routes) + plannedMoves.map(\.route)).filter(\.isStandalone)
-        let tags = Dictionary(grouping: routes, by: \.pool).mapValues { Set($0.map(\.hashTag)) }
+        let tags = Dictionary(grouping: standaloneRoutes, by: \.pool).mapValues { Set($0.map(\.hashTag)) }
         var groups: [(pool: Pool, tags: Set<String>)] = []
         for pool in pools {
             guard let own = tags[pool.name] else { continue }

@@ -369,6 +369,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.rightsMissing, .notice, "+eval") { $0.master.missingRights = ["watch": [right("eval x 0", isOptional: true)]] },
         Fault(.rightsMissing, .critical, "+role", settings: confirming) { $0.master.missingRights = ["watch": [right("role")]] },
         Fault(.commandMissing, .warning, "rename-command for PEXPIREAT") { $0.master.unknownCommands = [right("pexpireat x 1")] },
+        Fault(.commandMissing, .warning, "replica1:6379 is Redis 6") {
+            $0.pool.hasStandaloneRoute = true
+            $0.replicas[0].vitals?.majorVersion = 6
+        },
         Fault(.promotionRefused, .warning, "replica1:6379 has SLAVEOF disabled") {
             $0.replicas[0].access?.commands = ["info", "multi", "config", "client", "exec"]
         },

@@ -11,7 +11,7 @@ from matrix import expect, expect_equal, needs_version
 from migrations import restart
 from processes import HOST, eventually, wait_until
 from selection import thorough
-from servers import PASSWORD, WATCHER, WRITER
+from servers import PASSWORD, WATCHER, WRITER, version
 
 
 @alone()
@@ -190,6 +190,15 @@ def test_stuck_mirror(cell):
         clinic.sees("mirror-stuck", "warning")
         mirror.master.process.thaw()
         clinic.sees_no("mirror-stuck")
+
+
+@alone()
+def test_server_too_old_for_a_standalone_route(cell):
+    with Clinic(cell) as clinic:
+        home = clinic.admit("server")
+        clinic.settings = {"pools": {"main": home.pool()}, "routes": [{"pool": "main", "hash_tag": "jobs", "standalone": True}]}
+        found = clinic.find("command-missing", home.master, about="standalone route")
+        expect_equal(len(found), int(version() < (7, 0)), f"the warnings among {clinic.last}")
 
 
 @alone()

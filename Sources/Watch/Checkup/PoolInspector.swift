@@ -38,6 +38,7 @@ package struct PoolInspector {
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
         let routes = pool.context.settings.pools.flatMap(\.routes)
         evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
+        evidence.hasStandaloneRoute = pool.context.settings.hasStandaloneRoute(to: pool.settings)
         evidence.nowSeconds = MonotonicClock.wallMilliseconds() / 1000
         evidence.refusesWithoutMajority = pool.context.refusesWithoutMajority
         guard pool.checkup.hasBegun else { return evidence }
