@@ -21,10 +21,11 @@ sys.dont_write_bytecode = True
 
 import pytest  # noqa: E402
 import servers  # noqa: E402
-from matrix import SERVER_LACKS, Scene  # noqa: E402
+from matrix import SERVER_LACKS, Scene, needs_version  # noqa: E402
 from processes import Ports, Workspace, allow_many_sockets, die_with_parent  # noqa: E402
 from selection import RULES, has_own_servers, place_among_own_servers, select  # noqa: E402
 from stages import STAGES  # noqa: E402
+from topologies import Standalone  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
 
@@ -107,6 +108,8 @@ class Theatre:
         self.batch = self.workspace = self.scene = None
 
     def judge(self, case):
+        if case.topology.layout is Standalone:
+            needs_version(7, 0, feature="a standalone route")
         self.scene_for(case).judge(case)
 
     def scene_for(self, case):

@@ -66,6 +66,7 @@ def confirming(cell, settings=None, **options):
 
 @promise(CONFIRMED_CRASH, [RESP2], where=lambda layout: layout.has_databases)
 def test_writes_to_several_databases_run_once(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
     client = confirming(cell)
     commands = [command for database in (1, 2, 0) for command in (["INCR", cell.key()], ["SELECT", database])]
     # A tracking client stays on one link, whichever database it selects.

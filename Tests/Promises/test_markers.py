@@ -156,7 +156,8 @@ def test_user_without_scripts_gets_the_servers_count(cell):
 def test_marker_goes_with_a_blocked_client(cell):
     empty(cell)
     database = 2 if cell.layout.has_databases else 0
-    add_frugal_user(cell, "+blpop")
+    # In Redis 6.2, SELECT is no part of @connection.
+    add_frugal_user(cell, "+blpop", "+select")
     client = own_client(cell, login=FRUGAL if cell.protocol == RESP2 else None)
     client.select(database)
     client.send("BLPOP", cell.key(), 500)

@@ -227,6 +227,7 @@ def test_slow_master_is_left_only_for_a_promoted_replica(cell):
 
 @alone(kind=list(LAYOUTS))
 def test_loading_master_is_called_so(cell, kind):
+    needs_version(7, 0, feature="loading-process-events-interval-bytes")
     with Rig(cell) as rig:
         master = rig.start(kind).master
         client = rig.serve({"failover.hold": "1s"})

@@ -52,7 +52,8 @@ def test_refused_resubscription_leaves_nobody_deaf(cell):
     def is_refused():
         return any(cell.key() in str(server.direct.must("ACL", "LOG")) for server in servers)
 
-    change_user("on", ">secret", "~*", "+@all", "allchannels")
+    # Redis 6.2 disconnects nobody who loses `allchannels`, so the user gets a pattern.
+    change_user("on", ">secret", "~*", "+@all", "resetchannels", "&?*")
     if cell.layout.has_mirror:
         cell.layout.mirror.master.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "~*", "+@all")
     subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "SUBSCRIBE", cell.key())

@@ -5,7 +5,7 @@ import itertools
 import shlex
 
 from clients import HTTP, RESP, RESP2, RESP3, is_error
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from slots import Move, slot_of
 from stages import CALM
@@ -77,6 +77,7 @@ class Route:
     """A standalone route with a tag that no other cell has. In the cluster, its master is not the first one."""
 
     def __init__(self, cell, pool="cluster"):
+        needs_version(7, 0, feature="a standalone route")
         fleet = cell.layout
         self.cell = cell
         self.shard = {"cluster": fleet.other, "server": fleet.new, "watched": fleet.watched}[pool]

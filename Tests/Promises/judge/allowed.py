@@ -53,6 +53,8 @@ NOT_IN_TRANSACTION = "-ERR (this command concerns the client's connection|Comman
 OF_ALL_MASTERS = r"in MULTI: (KEYS|SCAN|DBSIZE|RANDOMKEY|FLUSH|SCRIPT|PUBSUB|WAIT)"
 NOT_ON_ONE_MASTER = "-ERR this command (concerns all|concerns several|would change more)"
 REFUSED = "-(NOPERM|ERR unknown|ERR wrong number)"
+# Redis 6.2 has other words, and checks the right before it looks for the subcommand.
+NO_SUBCOMMAND = "-ERR [Uu]nknown subcommand|-NOPERM.*'client' command or its subcommand"
 
 ALLOWED = [
     Inherent("`RENAME`, `MSETNX` and the like need all keys in one pool and slot", (*POOLS, "cluster"), rf"(RENAME|MSETNX) {TWO_SHARDS}", "-CROSS"),
@@ -100,7 +102,16 @@ ALLOWED = [
         pipelined_only=True,
         same_state=True,
     ),
-    Inherent("`CLIENT SETINFO` is accepted on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", "-ERR unknown subcommand", same_state=True),
+    Inherent("`CLIENT SETINFO` is accepted on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", NO_SUBCOMMAND, same_state=True),
+    Inherent("`SUNSUBSCRIBE` is accepted on Redis 6.2 too", COLLECTING, "SUNSUBSCRIBE", r".\[\$sunsubscribe", "-ERR unknown command", same_state=True),
+    Inherent(
+        "On Redis 6.2, a command that is not for subscribers is refused in other words",
+        COLLECTING,
+        "",
+        "-(ERR|EXECABORT.*) Can't execute|-ERR Unknown subcommand",
+        r"-.*only \(P\)SUBSCRIBE",
+        same_state=True,
+    ),
     Inherent("`AUTH` makes a tracking client forget all keys", COLLECTING, "messages", "invalidate all", "nothing", history="TRACKING ON.*AUTH"),
     Inherent("`KEYS` ties a transaction to the pool of its pattern", POOLS, "in MULTI", "-CROSSROUTE", history="KEYS"),
     Inherent(
