@@ -471,7 +471,8 @@ final class MasterWatch: PoolWatch {
             return state
         }
         topology.downAfterMilliseconds = noticing.milliseconds
-        let role = monitor?.observer.record.role
+        // Replicas acknowledge once a second, so a dead master's last report would suggest a loss that need not be.
+        let role = topology.masterState.isServing ? monitor?.observer.record.role : nil
         // Until a sentinel lists the new master's replicas, the list is that of the old one.
         topology.replicas = replicas.filter { $0.endpoint != topology.master?.endpoint }.map { replica in
             var replica = replica

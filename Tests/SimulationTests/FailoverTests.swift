@@ -20,6 +20,16 @@ import Testing
         }
     }
 
+    @Test("the replicas' lag is unknown while the master is dead") func lagBehindDeadMaster() throws {
+        try play { scene in
+            scene.world.timeline.run(for: 2000)
+            #expect(scene.proxy.pool.watch.topology.replicas.map { $0.lagBytes != nil } == [true, true])
+            scene.world.servers[0].crash()
+            scene.world.timeline.run(for: World.downAfterMilliseconds / 2)
+            #expect(scene.proxy.pool.watch.topology.replicas.map(\.lagBytes) == [nil, nil])
+        }
+    }
+
     @Test("after a stall that hides a failover, nothing goes to the former master") func hiddenFailover() throws {
         try play { scene in
             scene.watchJudge.stall(scene.proxy.threads, for: 3000)
