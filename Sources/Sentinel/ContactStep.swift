@@ -36,8 +36,10 @@ package enum ContactStep: Sendable, Comparable {
     /// - Parameter unset: the steps for which no setting is given.
     func outlook(towards peer: TroubleCause.Peer, unset: [ContactStep]) -> String {
         let isShared: Bool = peer == .sentinel && self <= .certificate
-        let shared: String =
-            isShared ? "; for Redis and the sentinels together, set \(self == .name ? "tls_server_name or tls_verify" : settings)" : ""
+        let sharedSettings: String = self == .name ? "tls_server_name or tls_verify" : settings
+        // A setting that is given and wrong is not cured by further ones.
+        guard self == .tls || unset.contains(self) else { return isShared ? "; for Redis and the sentinels together, see \(sharedSettings)" : "" }
+        let shared: String = isShared ? "; for Redis and the sentinels together, set \(sharedSettings)" : ""
         let later: [String] = unset.filter { $0 > self }.sorted().map(\.settings)
         return shared + (later.isEmpty ? "" : "; not set either, and often needed: " + later.joined(separator: ", "))
     }

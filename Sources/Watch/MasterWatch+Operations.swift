@@ -58,7 +58,7 @@ extension MasterWatch {
         let promotion = prospects.forcedPromotion(after: master)
         guard isForced ? promotion?.staleFavourite != nil : refusal(toMove: master) != nil else { return nil }
         let advice = promotion?.advice ?? "`mastergate failover --force` promotes a replica, if the sentinels reach one"
-        return "\(master) does not answer; if it is dead, \(advice); do not start the old master before"
+        return "\(master) does not answer; if it is dead, \(advice); do not start the old master first"
     }
 
     private func awaitReplicas(for planned: PlannedFailover, _ change: MasterChange, isForced: Bool, _ next: @escaping (UInt64?) -> Void) {

@@ -3,11 +3,11 @@ import Certificates
 import EventLoop
 import Settings
 
-/// `mastergate check-config`: prints `ok`, or every error with its place.
+/// `mastergate check-config`: prints `ok`, or the errors with their places.
 struct CheckConfigCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
-        commandName: "check-config", abstract: "Check the configuration: prints ok, or every error with its place.",
-        discussion: "Ends with 0 if all is well and 78 if not. Nothing is connected to.")
+        commandName: "check-config", abstract: "Check the configuration: prints ok, or the errors with their places.",
+        discussion: "Ends with 0 if all is well and 78 if not. TLS files are read once the settings are right. Nothing is connected to.")
 
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))
     var file: String?

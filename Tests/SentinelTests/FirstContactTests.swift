@@ -28,6 +28,14 @@ struct FirstContactTests {
                 == "the sentinel wants a password: set sentinel.password; not set either, and often needed: redis.password")
     }
 
+    @Test("a wrong authority is not called unset") func wrongAuthority() {
+        var manner = TroubleCause.Manner(showsPassword: true, speaksTLS: true).unproven(true)
+        manner.unset = [.name]
+        #expect(
+            TroubleCause.words(ServerFailure(.untrustedCertificate, ""), of: .sentinel, manner)
+                == "the certificate of the sentinel is not trusted: see sentinel.tls_ca; for Redis and the sentinels together, see tls_ca")
+    }
+
     @Test("a server that has answered before is not suspected of them", arguments: [ServerFailure.Kind.closed, .timedOut])
     func provenServer(kind: ServerFailure.Kind) {
         let manner = TroubleCause.Manner(showsPassword: false, speaksTLS: false).unproven(false, isAnnounced: true)
