@@ -160,6 +160,32 @@ def test_clients_stay_at_the_target_when_the_source_restarts_with_its_data_and_n
 
 
 @alone()
+def test_target_is_not_called_empty_before_its_last_master_is_asked(cell: Cell) -> None:
+    with Move(cell) as move:
+        move.arrange(target="standalone", append_only=True)
+        move.serve()
+        move.migrate("--cutover")
+        move.connect().must("SET", "key:1", "newer")
+        move.source.kill()
+        move.source.start()
+        wait_until(lambda: move.source.direct.call("GET", "key:1") == "value:1", "the source has loaded its data")
+        keyless = move.new.bare.master
+        for server in (move.source, move.target):
+            server.process.freeze()
+        # No timer asks the target anew between the following steps.
+        move.settings["redis.probe_interval"] = "5s"
+        gate = move.serve(is_ready=False)
+        wait_until(lambda: f"{keyless.address}=" in gate.log(), "a master without the keys is known")
+        keyless.process.freeze()
+        move.source.process.thaw()
+        wait_until(lambda: "upstream answers" in gate.log(), "the known masters are asked for the record")
+        move.target.process.thaw()
+        wait_until(lambda: f"{move.target.address}=" in gate.log(), "the master with the keys is known")
+        keyless.process.thaw()
+        expect_equal(move.connect().call("GET", "key:1"), "newer", "the value at a new instance")
+
+
+@alone()
 @thorough
 def test_an_emptied_copy_completes_no_cutover(cell: Cell) -> None:
     with Move(cell) as move:

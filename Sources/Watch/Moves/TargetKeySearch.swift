@@ -12,7 +12,7 @@ final class TargetKeySearch {
     /// Why the search has stopped without a result.
     private(set) var problem: String?
 
-    init(_ target: WatchedPool, masters: [Endpoint], _ placement: KeyPlacement, ended: @escaping () -> Void) {
+    init(_ target: WatchedPool, masters: Set<Endpoint>, _ placement: KeyPlacement, ended: @escaping () -> Void) {
         self.ended = ended
         for server in masters {
             questions[server] = RepeatedQuestion(target.context, server, serverName: target.context.observers.serverName(of: server))

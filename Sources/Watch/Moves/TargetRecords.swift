@@ -28,9 +28,16 @@ final class TargetRecords {
         self.changed = changed
     }
 
-    var masters: [Endpoint] { Array(questions.keys) }
+    /// The target's present masters, of which some may not have been asked yet.
+    var masters: Set<Endpoint> {
+        let shards: [Endpoint]? = target.watch.cluster?.shards.compactMap { Endpoint($0.address, defaultPort: nil) }
+        return Set(shards ?? target.watch.topology.master.map { [$0.endpoint] } ?? [])
+    }
+
     var entries: [MoveRecord.Entry?] { answers.map { record.entries(in: $0, about: subject).first } }
-    var haveAllAnswered: Bool { answers.count == questions.count && target.watch.cluster?.unownedSlots.isEmpty != false }
+    var haveAllAnswered: Bool {
+        Set(questions.keys) == masters && answers.count == questions.count && target.watch.cluster?.unownedSlots.isEmpty != false
+    }
     /// Whether this instance will find the cutover also when the source is gone.
     var isMoveUnderOwnName: Bool { answers.contains(where: hasMoveUnderOwnName) }
     var problem: String? { replies.compactMap { server, reply in reply.errorText.map { "\(server): \($0)" } }.min() ?? writeProblem }
@@ -77,8 +84,7 @@ final class TargetRecords {
     }
 
     private func followMasters() {
-        let shards = target.watch.cluster?.shards.compactMap { Endpoint($0.address, defaultPort: nil) }
-        let masters = shards ?? target.watch.topology.master.map { [$0.endpoint] } ?? []
+        let masters: Set<Endpoint> = masters
         for server in questions.keys where !masters.contains(server) {
             questions.removeValue(forKey: server)?.close()
             replies[server] = nil
