@@ -9,6 +9,8 @@ from stages import FAR
 from topologies import Cluster, OneServer
 from workloads import SHORT_SCRIPT, all_at_once, replies_of
 
+RUNS = 3
+
 
 def expect_cost_as_direct(cell, workload):
     direct, proxied = cell.sides()
@@ -21,14 +23,19 @@ def expect_cost_as_direct(cell, workload):
     expect_as_direct(proxied.measure(operation)[0], wanted)
     proxied.settle()
     used = proxied.network.carriers_of(proxied.name)
+    opened = proxied.opened()
     replies, cost = proxied.measure(operation)
     expect_as_direct(replies, wanted)
-    # A pool that was short once keeps more spare links from then on. Those that stay idle are no cost of the workload.
-    connections = min(cost.connections, proxied.network.carriers_of(proxied.name) - used)
+    # The pool grows by a link or two at times of its own, and keeps them. The workload's cost is what each run opens and uses.
+    for _ in range(RUNS - 1):
+        proxied.settle()
+        expect_as_direct(operation(), wanted)
+    proxied.settle()
+    connections = min(proxied.opened() - opened, proxied.network.carriers_of(proxied.name) - used) // RUNS
     # The cache asks for the lifetime of each key that it fetches.
     commands_max = limit.commands * (2 if "cache.keys" in proxied.gate.settings else 1)
     is_cheap = cost.round_trips <= 2 * limit.round_trips and connections <= limit.connections and cost.commands <= commands_max
-    expect(is_cheap, f"{cost}, directly {limit}")
+    expect(is_cheap, f"{cost} and {connections} new links for each run, directly {limit}")
 
 
 @promise(FAR, [RESP2, HTTP], workload=["reads_and_writes", "large_replies", "scans"])
