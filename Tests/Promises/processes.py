@@ -137,8 +137,10 @@ class Process:
         return next(line.split()[1] for line in lines if line.startswith(f"{field}:"))
 
     def cpu_seconds(self):
-        user, system = Path(f"/proc/{self.child.pid}/stat").read_text().rpartition(") ")[2].split()[11:13]
-        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+        """By the process's own clock: /proc counts in ticks of 10 ms, which is all that a short workload takes."""
+        clock = ctypes.c_int()
+        assert ctypes.CDLL(None).clock_getcpuclockid(self.child.pid, ctypes.byref(clock)) == 0
+        return time.clock_gettime(clock.value)
 
     def freeze(self):
         self.child.send_signal(signal.SIGSTOP)

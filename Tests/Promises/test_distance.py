@@ -124,20 +124,21 @@ def test_far_300_users_are_served(cell):
 def test_far_clients_wait_for_links_without_work(cell):
     """A script needs a link of its own at first. Clients must not try again whenever the link of another client is ready."""
 
-    def cpu_seconds(with_script):
+    def cpu_seconds_per_client(count):
         _, proxied = cell.sides()
         keys = [f"{proxied.name}:{number}" for number in range(30)]
-        commands = [["EVAL", SHORT_SCRIPT, 1, proxied.key()] if with_script else ["EXISTS", proxied.key()], ["MGET", *keys]]
-        clients = [proxied.connect() for _ in range(120)]
+        commands = [["EVAL", SHORT_SCRIPT, 1, proxied.key()], ["MGET", *keys]]
+        clients = [proxied.connect() for _ in range(count)]
         proxied.network.handshake_seconds = 0.002
         before = proxied.gate.process.cpu_seconds()
         for client in clients:
             client.send_all(commands)
         expect_as_direct(replies_of(client for client in clients for _ in commands), [0, [None] * len(keys)] * len(clients))
-        return proxied.gate.process.cpu_seconds() - before
+        return (proxied.gate.process.cpu_seconds() - before) / count
 
-    ratio = cpu_seconds(with_script=True) / cpu_seconds(with_script=False)
-    expect(ratio <= 10, f"{ratio:.0f} times the CPU time of clients that share links")
+    # Such retries would make each client's cost grow with the crowd, up to twentyfold.
+    ratio = cpu_seconds_per_client(200) / cpu_seconds_per_client(10)
+    expect(ratio <= 3, f"a client among 200 takes {ratio:.1f} times the CPU time of one among 10")
 
 
 @promise(FAR, [RESP2], where=lambda layout: layout is Cluster)

@@ -364,6 +364,7 @@ def confine(rig, cell):
 
 @alone()
 def test_master_that_loads_at_a_new_address_is_replaced(cell):
+    needs_version(7, 0, feature="loading-process-events-interval-bytes")
     with Rig(cell) as rig:
         master = rig.start("watched").master
         hosts = confine(rig, cell)

@@ -3,6 +3,7 @@
 import contextlib
 import select
 import socket
+import time
 
 from clients import CLOSED, HTTP, RESP, RESP2, path_of, verdict
 from gate import OPEN_FILES
@@ -149,6 +150,10 @@ def test_nothing_runs_for_a_client_that_has_left(cell, request):
     send_what_fits(leaving, [["RPUSH", key, "x" * size]] * count)
     leaving.close()
     staying.send("RPUSH", cell.key("kept"), "x" * 1_100_000)
+    # A router serves a half-closed client through a wait of 200 ms, such as for a redirection. The outage must be longer.
+    gate.catch_up()
+    time.sleep(0.5)
+    gate.catch_up()
     yield Moment.REPLACED
     expect_equal(staying.receive(), 1, "the reply to the client that has stayed")
     wait_until(lambda: 'mastergate_client_connections{listener="resp"} 1\n' in gate.admin("GET", "/metrics"), "the other client is gone")
@@ -166,6 +171,8 @@ def test_open_files_serve_whoever_needs_them(cell):
     """Of 400 files, clients and their links can have 254."""
     gate = cell.own_gate({OPEN_FILES: 400, "threads": 2, "failover.blocking": "unknown"})
     plain, *workers = [cell.connect(gate) for _ in range(131)]
+    # All clients must be accepted before links take the files.
+    workers[-1].must("PING")
 
     def blocked():
         return int(cell.home.master.info("clients")["blocked_clients"])
