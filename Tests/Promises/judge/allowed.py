@@ -103,7 +103,9 @@ ALLOWED = [
         same_state=True,
     ),
     Inherent("`CLIENT SETINFO` is accepted on older servers too", ALL, "CLIENT SETINFO", r"\+OK|-ERR", NO_SUBCOMMAND, same_state=True),
-    Inherent("`SUNSUBSCRIBE` is accepted on Redis 6.2 too", COLLECTING, "SUNSUBSCRIBE", r".\[\$sunsubscribe", "-ERR unknown command", same_state=True),
+    Inherent(
+        "`SUNSUBSCRIBE` is accepted on Redis 6.2 too", COLLECTING, "SUNSUBSCRIBE", r".\[\$sunsubscribe", "-ERR unknown command", same_state=True
+    ),
     Inherent(
         "On Redis 6.2, a command that is not for subscribers is refused in other words",
         COLLECTING,
