@@ -697,7 +697,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func end() -> StreamSocket? {
         if socket != nil { context.accounts.close(self, owner) }
         dropLinks()
-        slowPath?.input.removeAll()
+        slowPath?.discardInput(on: context.loop)
         slowPath?.retries?.removeAll()
         slowPath?.login = nil
         stopWaiting()

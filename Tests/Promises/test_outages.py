@@ -63,6 +63,17 @@ def test_pop_that_finds_no_master_follows_the_setting(cell, setting):
     expect(reply == CLOSED if setting == "close" else verdict(reply) == "NOMASTER", f"BLPOP: {reply}")
 
 
+@promise(CRASH, [RESP2])
+def test_disconnected_pop_with_large_input_leaves_others_served(cell):
+    """Freed memory of this size is unmapped, so a late look at the refused request would end the process."""
+    gate = cell.own_gate(SHORT_HOLD)
+    worker, other = served(cell, gate), served(cell, gate)
+    yield Moment.DEAD
+    reply = worker.call("BLPOP", cell.key("x" * 400_000), 0)
+    expect_equal(reply, CLOSED, "BLPOP")
+    expect_equal(verdict(other.call("INCR", cell.key("count"))), "NOMASTER", "the verdict for another client")
+
+
 @promise(CRASH, [RESP2, HTTP], command=["INCR", "MULTI"])
 def test_direct_connection_ends_with_the_hold(cell, command):
     client = served(cell, cell.gate(SHORT_HOLD | DIRECT))
