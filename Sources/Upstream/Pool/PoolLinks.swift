@@ -160,8 +160,11 @@ public final class PoolLinks {
         case .fenced: return
         case .handshake(let failure):
             pool.counters.linksFailed += 1
-            guard noteRefusal(of: link, failure) == .masterIsUnusable else { return pool.outage.masterAnswered(now: pool.loop.nowMilliseconds) }
-            pool.outage.linkFailed(openedAt: link.startedAt)
+            switch noteRefusal(of: link, failure) {
+            case .masterIsThere: return pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
+            case .isReplyToAll: pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
+            case .masterIsUnusable: pool.outage.linkFailed(openedAt: link.startedAt)
+            }
         case .unreachable:
             pool.counters.linksFailed += 1
             pool.outage.linkFailed(openedAt: link.startedAt)
@@ -175,7 +178,12 @@ public final class PoolLinks {
         pool.context.linkFailed(pool, "\(reason)")
     }
 
-    private enum Refusal { case masterIsThere, masterIsUnusable }
+    private enum Refusal {
+        case masterIsThere
+        /// No link is served, but clients get the refusal as their reply. An outage would answer them before Redis has.
+        case isReplyToAll
+        case masterIsUnusable
+    }
 
     private func noteRefusal(of link: UpstreamLink, _ failure: HandshakeFailure) -> Refusal {
         switch failure {
@@ -186,7 +194,8 @@ public final class PoolLinks {
         case .refused: break
         case .authentication where link.carried.identity != 0: break
         case .authentication where pool.users.login.refused(link.ownLogin, now: pool.loop.nowMilliseconds): pool.waiters.wakeLater()
-        case .authentication(let words) where !pool.settings.tellsOfRefusedPassword:
+        case .authentication where pool.settings.tellsOfRefusedPassword: return .isReplyToAll
+        case .authentication(let words):
             areRefused = true
             pool.context.events?.linksRefused(pool, words)
             return .masterIsUnusable

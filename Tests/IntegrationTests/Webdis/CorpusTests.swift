@@ -59,6 +59,14 @@ extension RealServers {
             #expect(try gateway.http().get("/PING").text == #"{"PING":[true,"PONG"]}"#)
         }
 
+        @Test("a wrong password for Redis is still told after the hold") func wrongPasswordAfterTheHold() throws {
+            let redis = try RedisServer(["--requirepass", "sekret"])
+            let gateway = try start("auth-bad", redis)
+            // Twice the hold of a webdis.json.
+            usleep(500_000)
+            #expect(try gateway.http().get("/GET/k").text == #"{"GET":[false,"NOAUTH Authentication required."]}"#)
+        }
+
         /// Starts Mastergate with the recorded configuration, adapted to the ports and paths of this run.
         private func start(_ name: String, _ redis: RedisServer) throws -> MastergateProcess {
             let data = try Data(contentsOf: URL(fileURLWithPath: "\(Self.folder)/configs/\(name).json"))
