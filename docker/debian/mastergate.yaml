@@ -1,6 +1,6 @@
 # The configuration of Mastergate. `mastergate config-reference` prints every setting with its default.
 #
-#   mastergate check-config /etc/mastergate/mastergate.yaml    # ok, or every mistake with its line
+#   mastergate check-config /etc/mastergate/mastergate.yaml    # ok, or what is wrong, with its line
 #   systemctl enable --now mastergate                          # start it, now and with the system
 #
 # Most later changes take effect by themselves. `mastergate reload` names those that need a restart. A changed file in
