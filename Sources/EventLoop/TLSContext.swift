@@ -61,7 +61,8 @@ struct TLSContext: Sendable {
         var status = stat()
         let isFolder = stat(file, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
         guard SSL_CTX_load_verify_locations(pointer, isFolder ? nil : file, isFolder ? file : nil) == 1 else {
-            throw TLSConnection.error("TLS authority file \(file)")
+            let error = TLSConnection.error("TLS authority file \(file)")
+            throw IOError(error.operation, detail: "\(error.detail); name a readable file with the CA's certificate in PEM format")
         }
         // What is in the file is trusted even if another authority has signed it, as in curl and Go.
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_PARTIAL_CHAIN))

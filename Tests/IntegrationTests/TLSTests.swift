@@ -154,7 +154,7 @@ extension RealServers {
             let identity = ["--redis-tls-cert", certificates.certificate("client"), "--redis-tls-key"]
             for (arguments, error) in [
                 (["--redis-tls-ca", "\(folder.path)/none.crt"], "none.crt: No such file or directory"),
-                (["--redis-tls-ca", empty], "empty.crt: no certificate or crl found"),
+                (["--redis-tls-ca", empty], "empty.crt: no certificate or crl found; name a readable file with the CA's certificate in PEM format"),
                 (identity + [certificates.key("server")], "server.key: key values mismatch"),
                 (identity + ["\(folder.path)/locked.key"], "locked.key: "),
             ] {
