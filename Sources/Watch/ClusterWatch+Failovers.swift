@@ -7,8 +7,9 @@ import Sentinel
 extension ClusterWatch {
     /// Notes that a node has failed to answer, before it is marked so.
     func recordSilence(of node: Node, _ reason: ServerFailure) {
-        guard let id = node.id, isOwner(id), self.node(id) === node else { return }
-        guard node.state.isAnswering else { return failovers.troubleLasts(shard: id) }
+        guard let id = node.id, isOwner(id), node.state.isAnswering, let best = self.node(id) else { return }
+        // A master that is known by several names is in trouble only when no better name answers.
+        guard best === node || !best.state.isAnswering else { return }
         recordTrouble("does not answer: \(reason)", ofOwner: id)
     }
 

@@ -66,7 +66,7 @@ final class ClusterWatch: PoolWatch {
         pace.changeNoticed(now: now)
         timer = LoopTimer(context.loop, milliseconds: PollPace.quickMilliseconds, repeating: true) { [unowned self] in
             closeFormerOwners()
-            failovers.timePassed()
+            failovers.timePassed { id in isOwner(id) && node(id)?.state.isAnswering == false }
             leaders.review()
             if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
             adaptPace()

@@ -51,9 +51,6 @@ package final class FailoverRecorder {
         if isFirst { timelines[shard]?.began(with: quietCounters.before, slots: slots()) }
     }
 
-    /// Keeps the record of a shard open.
-    func troubleLasts(shard: String) { timelines[shard]?.troubleLasts(now: context.loop.nowMilliseconds) }
-
     /// Adds an event to the record in progress, if there is one.
     func note(_ text: String, from source: String = "mastergate", shard: String = "") {
         timelines[shard]?.note(text, from: source, now: context.loop.nowMilliseconds)
@@ -91,8 +88,11 @@ package final class FailoverRecorder {
     func keep(shards: Set<String>) { timelines = timelines.filter { shards.contains($0.key) } }
 
     /// Completes a record when the trouble is over. Samples the counters from time to time while there is no trouble.
-    func timePassed() {
+    ///
+    /// - Parameter isSilent: whether the master of a shard still gives no answer, which keeps the shard's record open.
+    func timePassed(isSilent: (_ shard: String) -> Bool) {
         let now = context.loop.nowMilliseconds
+        for (shard, timeline) in timelines where timeline.current != nil && isSilent(shard) { timelines[shard]?.troubleLasts(now: now) }
         if underWayCount == 0, now - quietAt >= Self.quietMilliseconds {
             quietAt = now
             context.events.collectCounters(ofPool: context.pool) { [weak self] counters in

@@ -110,8 +110,7 @@ final class MasterWatch: PoolWatch {
         }
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
-            if !isAnswering || isSilenceRecorded { failovers.troubleLasts(shard: "") }
-            failovers.timePassed()
+            failovers.timePassed { _ in !isAnswering || isSilenceRecorded }
             adaptLeader()
         }
     }

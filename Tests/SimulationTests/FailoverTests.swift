@@ -39,6 +39,26 @@ import Testing
         }
     }
 
+    @Test("the record of a cluster's dead master outlasts a stall, and ends when the master is back", arguments: ["10.0.1.1", "redis0"])
+    func stallInAnOutage(seedHost: String) throws {
+        try World.run { world in
+            for sentinel in world.sentinels { sentinel.crash() }
+            for _ in 0..<2 { world.addServer(following: nil) }
+            ModelCluster.form(of: world.servers, world.timeline)
+            world.flags = ["cluster": "\(seedHost):6379"]
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 2000)
+            world.servers[0].crash()
+            world.timeline.run(for: 1000)
+            for thread in proxy.threads { thread.process.freeze(for: 6000) }
+            world.timeline.run(for: 7000)
+            #expect(proxy.pool.failoversUnderWay == 1, "\(world.lastEvents)")
+            world.servers[0].restart()
+            world.timeline.run(for: 8000)
+            #expect(proxy.pool.failoversUnderWay == 0)
+        }
+    }
+
     @Test("a stall before the first master begins no record of a failover") func stallAtTheStart() throws {
         try World.run { world in
             let proxy = try world.startProxy()
