@@ -221,6 +221,23 @@ def test_client_that_waits_for_one_pool_is_counted(cell):
     expect(held() > before, "no client has waited")
 
 
+@promise(CRASH, [RESP2])
+def test_client_that_waits_for_a_dead_master_is_counted(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+
+    def held():
+        lines = gate.admin("GET", "/metrics").splitlines()
+        return sum(int(line.split()[-1]) for line in lines if line.startswith("mastergate_held_clients_total"))
+
+    client.must("INCR", cell.key())
+    before = held()
+    yield Moment.DEAD
+    gate.catch_up()
+    client.send("INCR", cell.key())
+    expect(eventually(lambda: held() > before), "no client has waited")
+
+
 @promise(CRASH, [RESP2], where=lambda layout: layout.has_shards)
 def test_replicas_that_are_cut_off_are_missed(cell):
     gate = cell.own_gate()

@@ -271,7 +271,7 @@ public struct Dispatcher {
     public mutating func wait(for awaited: Wait, at pool: UpstreamPool, _ waiter: any MasterWaiter) {
         if awaited == .link, wait != .link {
             waitingSince = ShortStamp(pool.loop.nowMilliseconds)
-            if !pool.awaited.hasRoute { pool.awaited.counters.clientsHeld += 1 }
+            if pool.awaited.lacksMaster { pool.awaited.counters.clientsHeld += 1 }
         }
         if wait != .link { wait = awaited }
         pool.waiters.add(waiter)

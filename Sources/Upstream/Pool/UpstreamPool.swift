@@ -82,7 +82,9 @@ public final class UpstreamPool {
         didSet {
             if oldValue.isPaused { expectMasterAnew() }
             guard topology.masterState != oldValue.masterState else { return }
-            outage.watchReported(isGone: [.unreachable, .loading].contains(topology.masterState), now: loop.nowMilliseconds)
+            let isGone = [.unreachable, .loading].contains(topology.masterState)
+            if isGone { countHeldClients() }
+            outage.watchReported(isGone: isGone, now: loop.nowMilliseconds)
         }
     }
     var outage: Outage
@@ -318,8 +320,11 @@ public final class UpstreamPool {
         idle.warmUp()
     }
 
-    /// Counts the clients that are already waiting. Those that begin to wait while there is no route count themselves.
-    private func countHeldClients() { if hasRoute { counters.clientsHeld += waiters.clientCount } }
+    /// Whether a client without a link waits for a master, and not just for a connection.
+    var lacksMaster: Bool { !hasRoute || outage.isReportedGone }
+
+    /// Counts the clients that are already waiting. Those that begin to wait while there is no master count themselves.
+    private func countHeldClients() { if !lacksMaster { counters.clientsHeld += waiters.clientCount } }
 
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.
     public func suspend(_ reason: Hold) {
