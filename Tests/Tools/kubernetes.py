@@ -18,7 +18,7 @@ from network_policies import NetworkPolicies
 from pod_logs import PodLogs
 
 ROOT = containers.ROOT
-IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.4.0',
+IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.5.0',
           'hit-counter': 'docker.io/library/hit-counter:1'}
 REDIS_PODS, ALL_SERVERS = 'app.kubernetes.io/name=redis', 'app.kubernetes.io/name in (redis,sentinel)'
 BEGAN = time.monotonic()
