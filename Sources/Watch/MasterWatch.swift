@@ -50,7 +50,7 @@ final class MasterWatch: PoolWatch {
     var planned: PlannedFailover?
     private var change: MasterChange?
     var isChangingMaster: Bool { change?.isOver == false }
-    /// Nil with `failover.leader: redis`.
+    /// Nil with `failover.leader: redis`, and until a master is adopted.
     private(set) var leader: SentinelLeader?
     /// When a majority has last named the adopted master, and the master before it; in monotonic milliseconds.
     private var backedAt = Int.min
@@ -118,7 +118,7 @@ final class MasterWatch: PoolWatch {
     func stop() {
         planned?.watchEnded()
         change.take()?.end(successor: nil)
-        leader.take()?.follow(nil)
+        leader.take()?.stop()
         context.replication.follow(nil)
         tick = nil
         inheritance = nil
@@ -343,9 +343,9 @@ final class MasterWatch: PoolWatch {
     }
 
     private func adaptLeader() {
-        guard context.settings.redis.leadsFailovers else { return leader.take()?.follow(nil) ?? () }
-        leader = leader ?? SentinelLeader(self)
-        leader?.follow(topology.master?.endpoint)
+        guard context.settings.redis.leadsFailovers, let master = topology.master else { return leader.take()?.stop() ?? () }
+        leader = leader ?? SentinelLeader(self, of: master)
+        leader?.follow(master)
     }
 
     // MARK: Decisions

@@ -27,4 +27,26 @@ import Testing
             #expect(third !== second)
         }
     }
+
+    @Test("a forced failover works at an instance that has never reached the dead master", arguments: [false, true])
+    func forcedWithoutAdoptedMaster(isReloaded: Bool) throws {
+        try World.run(layout: World.Layout(servers: [0, 1, 2], sentinels: [3, 4, 5], quorum: 3)) { world in
+            world.flags["failover-leader"] = "mastergate"
+            let running = isReloaded ? try world.startProxy() : nil
+            world.timeline.run(for: 1000)
+            world.sentinels[2].crash()
+            world.servers[0].crash()
+            world.timeline.run(for: 5000)
+            world.flags["sentinel"] = "\(world.sentinels[0].endpoint),\(world.sentinels[1].endpoint)"
+            running?.operate { $0.reloads.demand() }
+            let proxy = try running ?? world.startProxy()
+            world.timeline.run(for: 4000)
+            try #require(proxy.master == nil)
+
+            var outcome: PlannedFailover.Outcome?
+            proxy.operate { $0.pools.all[0].watch.failOver(isForced: true) { outcome = $0 } }
+            #expect(world.timeline.run(atMost: 31_000) { outcome != nil }, "\(world.lastEvents)")
+            #expect(world.servers.dropFirst().count(where: \.isMaster) == 1, "\(String(describing: outcome))\n\(world.lastEvents)")
+        }
+    }
 }

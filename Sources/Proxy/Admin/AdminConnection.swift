@@ -27,6 +27,10 @@ final class AdminConnection: StreamSocketDelegate {
     private var input = ByteBuffer()
     private var parser = RequestHeadParser(limits: AdminConnection.limits)
     private var isAnswering = false
+    /// Whether ``serve()`` is running further up in the stack.
+    private var isServing = false
+    /// Whether the client has closed its side.
+    private var hasEnded = false
     private var isStreaming = false
     private var deadline: LoopTimer?
     private var hasRequestBegun = false
@@ -82,17 +86,18 @@ final class AdminConnection: StreamSocketDelegate {
     var isOpen: Bool { socket != nil }
 
     func streamOpened(_ socket: StreamSocket) {}
-    func streamDrained(_ socket: StreamSocket) {}
+    func streamDrained(_ socket: StreamSocket) { serve() }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         requestBegan()
         input.append(bytes)
-        readRequest()
-        // The client keeps sending requests without reading the answers.
-        if input.count > Self.limits.headBytesMax || socket.unsentBytes > Self.unsentBytesMax { leave() }
+        serve()
     }
 
-    func streamReachedEnd(_ socket: StreamSocket) { if !isAnswering || isStreaming { leave() } }
+    func streamReachedEnd(_ socket: StreamSocket) {
+        hasEnded = true
+        if isStreaming { leave() } else { serve() }
+    }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         leave()
@@ -111,11 +116,33 @@ final class AdminConnection: StreamSocketDelegate {
         var isCommand: Bool { head.method == .put || head.method == .post }
     }
 
-    private func readRequest() {
-        guard !isAnswering, !input.isEmpty else { return }
-        if !isKnown, input.readable[0] == UInt8(ascii: "*") { return leave() }
-        if console == nil, input.readable[0] == UInt8(ascii: "*") { console = AdminConsole(mayCommand: mayCommand, token: token) }
-        if console != nil { return readConsole() }
+    /// Answers the waiting requests, for as long as the client reads the answers.
+    private func serve() {
+        // Most answers come within the call that asks for them. Going on from there would take one stack frame for each request.
+        guard !exchange(&isServing, with: true) else { return }
+        defer { isServing = false }
+        while takesRequest, readRequest() {}
+        guard let socket else { return }
+        let isFull = input.count > Self.limits.headBytesMax
+        if takesRequest ? hasEnded || isFull : isStreaming && isFull { return leave() }
+        if !input.isEmpty { requestBegan() }
+        if socket.unsentBytes > Self.unsentBytesMax { socket.reportWhenSent() }
+        if isFull { socket.pauseReading() } else { socket.resumeReading() }
+    }
+
+    private var takesRequest: Bool { !isAnswering && socket.map { $0.unsentBytes <= Self.unsentBytesMax } == true }
+
+    /// Begins to answer the next request. Returns false if no whole request is waiting.
+    private func readRequest() -> Bool {
+        guard !input.isEmpty else { return false }
+        if console == nil, input.withSpan({ $0[0] == UInt8(ascii: "*") }) {
+            guard isKnown else {
+                leave()
+                return false
+            }
+            console = AdminConsole(mayCommand: mayCommand, token: token)
+        }
+        if let console { return readCommand(for: console) }
         var request: Request?
         let progress = input.withSpan { bytes in
             let progress = parser.parse(bytes)
@@ -123,7 +150,7 @@ final class AdminConnection: StreamSocketDelegate {
             return progress
         }
         switch progress {
-        case .incomplete: return
+        case .incomplete: return false
         case .malformed(let problem):
             send(AdminPage(status: problem.status, text: "\(problem)\n"), keepAlive: false, isHead: false)
         case .complete(_, let headBytes):
@@ -131,6 +158,7 @@ final class AdminConnection: StreamSocketDelegate {
             input.consume(headBytes)
             if let request { answer(request) }
         }
+        return true
     }
 
     private func request(_ head: RequestHead, in bytes: Span<UInt8>) -> Request {
@@ -153,8 +181,7 @@ final class AdminConnection: StreamSocketDelegate {
             isAnswering = false
             becameIdle()
             send(page, keepAlive: head.keepAlive, isHead: head.method == .head)
-            if !input.isEmpty { requestBegan() }
-            readRequest()
+            serve()
         }
         guard isKnown else { return answerProbe(request, answer) }
         guard request.isCommand else {
@@ -207,10 +234,9 @@ final class AdminConnection: StreamSocketDelegate {
         return AdminHosts.allows(text, isBrowser: head.isFromBrowser(in: bytes), configured: endpoint.control.settings.admin.hosts)
     }
 
-    private func readConsole() {
-        guard let console, !isAnswering else { return }
+    private func readCommand(for console: AdminConsole) -> Bool {
         switch input.withSpan({ WholeRequest($0, limits: AdminConsole.limits) }) {
-        case .incomplete: return
+        case .incomplete: return false
         case .malformed(let reply):
             socket?.send(reply)
             leave()
@@ -223,10 +249,10 @@ final class AdminConnection: StreamSocketDelegate {
                 isAnswering = false
                 becameIdle()
                 socket?.send(reply.bytes)
-                if reply.isLast { return leave() }
-                readConsole()
+                if reply.isLast { leave() } else { serve() }
             }
         }
+        return true
     }
 
     /// Begins to send server-sent events about changes (https://html.spec.whatwg.org/multipage/server-sent-events.html).

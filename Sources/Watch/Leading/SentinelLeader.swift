@@ -5,6 +5,8 @@ import RESP
 import Sentinel
 
 /// Takes the steps of a leading sentinel for one monitored master, as ``FailoverLead`` decides (`failover.leader: mastergate`).
+///
+/// It exists only once a master is adopted. An instance that has never reached the master leaves the failover to a sentinel.
 final class SentinelLeader: LedShard {
     /// Makes the master take no more writes, and passes on its last offset; nil if that is unknown.
     typealias WriteStop = (@escaping (UInt64?) -> Void) -> Void
@@ -19,7 +21,7 @@ final class SentinelLeader: LedShard {
     private(set) var lastPanel: SentinelPanel?
     private unowned let watch: MasterWatch
     private let context: WatchContext
-    private var master: Endpoint?
+    private var claim: MasterClaim
     private var attempt: LeadAttempt?
     private var change: MasterChange?
     private var stopWrites: WriteStop = { $0(nil) }
@@ -27,10 +29,12 @@ final class SentinelLeader: LedShard {
     private var deadlines: [LoopTimer] = []
     private var reconfiguration: ReplicaReconfiguration?
 
-    init(_ watch: MasterWatch) {
+    init(_ watch: MasterWatch, of claim: MasterClaim) {
         self.watch = watch
+        self.claim = claim
         context = watch.context
         lead = FailoverLead(random: context.random())
+        watchSigns()
     }
 
     var replicas: [Endpoint] { watch.shards.flatMap(\.replicas).map(\.endpoint) }
@@ -38,22 +42,28 @@ final class SentinelLeader: LedShard {
     /// Whether commands wait because the master has closed its connections.
     var holdsCommands: Bool { attempt?.cause == .processEnded }
 
-    /// Watches `next` in place of the former master; nil to end.
-    func follow(_ next: Endpoint?) {
-        guard exchange(&master, with: next) != next else { return }
-        if next == nil {
-            reconfiguration.take()?.stop()
-            finish(LeadObstacle(.heldByOperator, "failover.leader has been changed"))
-        }
+    /// Watches `next` in place of the former master.
+    func follow(_ next: MasterClaim) {
+        guard exchange(&claim, with: next).endpoint != next.endpoint else { return }
         endAttempt()
         signs.take()?.close()
-        guard let next, !context.isReadOnly else { return }
-        signs = MasterSigns(context, next) { [unowned self] in signSeen($0) }
+        watchSigns()
+    }
+
+    func stop() {
+        reconfiguration.take()?.stop()
+        finish(LeadObstacle(.heldByOperator, "failover.leader has been changed"))
+        endAttempt()
+        signs.take()?.close()
+    }
+
+    private func watchSigns() {
+        guard !context.isReadOnly else { return }
+        signs = MasterSigns(context, claim.endpoint) { [unowned self] in signSeen($0) }
     }
 
     /// Asks the sentinels whether a failover could be led, and changes nothing.
     func survey(_ surveyed: @escaping () -> Void) {
-        guard watch.topology.master != nil else { return surveyed() }
         _ = askSentinels { [weak self] panel, isComplete in
             guard isComplete else { return }
             if let self {
@@ -84,7 +94,8 @@ final class SentinelLeader: LedShard {
     func changeEnded(_ change: MasterChange) { if self.change === change { endAttempt() } }
 
     private func signSeen(_ cause: FailoverCause) {
-        guard let master, !watch.isChangingMaster || attempt?.cause == .shutdown || attempt?.cause == .processEnded else { return }
+        let master = claim.endpoint
+        guard !watch.isChangingMaster || attempt?.cause == .shutdown || attempt?.cause == .processEnded else { return }
         // The pause would only keep a master from going on whose shutdown fails.
         if cause == .shutdown, isPaused || !watch.replicas.contains(where: { $0.isOnline && $0.mayBePromoted }) { return }
         let sign = cause == .shutdown ? "the master is shutting down" : "the master has closed its connections"
@@ -115,7 +126,6 @@ final class SentinelLeader: LedShard {
     }
 
     private func askSentinels(_ heard: @escaping (SentinelPanel, _ isComplete: Bool) -> Void) -> SentinelPanel {
-        guard let claim = watch.topology.master else { preconditionFailure("Cannot ask the sentinels about no master") }
         var panel = SentinelPanel(on: claim, majority: watch.agreement.majority)
         let answering = watch.sentinels.monitors(of: watch.name).filter(\.isAnswering)
         var awaitedCount = answering.count
