@@ -57,7 +57,8 @@ let package = Package(
         pure("Migration", ["RESP"]),
         pure("Compression", ["Bytes", "CZlib"]),
 
-        .target(name: "EventLoop", dependencies: ["CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),
+        .target(name: "CCrashReport"),
+        .target(name: "EventLoop", dependencies: ["CCrashReport", "CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),
         .target(
             name: "Logs",
             dependencies: ["EventLoop", "Rendering", "Observability", "Bytes", .product(name: "Logging", package: "swift-log")],

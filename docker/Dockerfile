@@ -20,10 +20,10 @@ RUN swift package resolve
 COPY Sources Sources
 # The manifest names the test targets as well, and the package manager wants to see them.
 COPY Tests Tests
-# Swift's own libraries and the C++ library go into the program, and its symbols out of it (-s).
+# Swift's own libraries and the C++ library go into the program. Its debug information goes (-S); its symbols resolve the backtrace of a crash.
 RUN install -D -t .build/static "$(clang -print-file-name=libstdc++.a)" \
     && swift build -c release --product mastergate --static-swift-stdlib --experimental-lto-mode full -Xswiftc -use-ld=lld \
-        -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc -Xlinker --no-export-dynamic -Xlinker -s \
+        -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc -Xlinker --no-export-dynamic -Xlinker -S \
     && install -D "$(swift build -c release --static-swift-stdlib --show-bin-path)/mastergate" /out/mastergate
 
 FROM ${RUN_IMAGE}

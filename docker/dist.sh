@@ -11,7 +11,8 @@ name=mastergate-$("$1" --version | cut -d' ' -f2)-linux-$(dpkg --print-architect
 tree=$2/$name
 rm -rf "$tree"
 "$docker/install.sh" "$1" "$tree"
-strip "$tree/bin/mastergate"
+# The symbols stay, so that the backtrace of a crash can be resolved.
+strip --strip-debug "$tree/bin/mastergate"
 
 for library in $(ldd "$1" | awk '$1 ~ /^lib(event|yaml|nghttp2|ssl|crypto)/ { print $3 }'); do
     install -D -m 0644 -t "$tree/lib/mastergate" "$library"

@@ -2,7 +2,7 @@ import Glibc
 
 /// A file to which log lines are appended, from any thread.
 public final class LogFile: Sendable {
-    private let fd: Int32
+    let fd: Int32
     private let path: String
     private let syncsEachLine: Bool
 

@@ -18,7 +18,7 @@ public enum SystemThread {
         let code = pthread_create(
             &thread, nil,
             { context in
-                if let context { Unmanaged<Body>.fromOpaque(context).takeRetainedValue().run() }
+                if let context { CrashReport.withStack(Unmanaged<Body>.fromOpaque(context).takeRetainedValue().run) }
                 return nil
             }, context.toOpaque())
         guard code == 0 else {
@@ -67,7 +67,8 @@ enum Simulation {
     #if DEBUG
         private static let key: pthread_key_t = {
             var key = pthread_key_t()
-            precondition(pthread_key_create(&key, nil) == 0, "Cannot create a thread-local key")
+            let code = pthread_key_create(&key, nil)
+            precondition(code == 0, "Cannot create a thread-local key")
             return key
         }()
 

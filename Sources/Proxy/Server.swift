@@ -30,6 +30,7 @@ package enum Server {
         let configuration = Configuration(loaded, threshold, problems, writer, reread)
         // The last lines may say why the service has ended.
         defer { writer.flush(milliseconds: lastLinesMilliseconds) }
+        if settings.identity.isDaemon, let file { CrashReport.redirect(to: file) }
         // The successor of a background process is in the background already.
         if settings.identity.isDaemon, !InheritedSockets.haveBeenLeftByPredecessor {
             let background = try BackgroundProcess()

@@ -86,6 +86,7 @@ struct Mastergate: ParsableCommand {
             spellVersion(to: StandardStreams.writeOutput(cString:))
             return "\n".withCString(StandardStreams.writeOutput(cString:))
         }
+        CrashReport.install(program: "mastergate \(version)")
         let arguments = FlagCheck.completed(Array(CommandLine.arguments.dropFirst()))
         if let problem = CommandCheck.problem(arguments) ?? FlagCheck.problem(arguments) {
             StandardStreams.writeError(problem)

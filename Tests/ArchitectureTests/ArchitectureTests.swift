@@ -27,7 +27,7 @@ import Testing
         "Diagnosis": ["Leadership", "Sentinel", "Settings", "Observability", "Rendering", "Access", "Bytes"],
         "Migration": ["RESP"],
         "Compression": ["Bytes", "CZlib"],
-        "EventLoop": ["CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
+        "EventLoop": ["CCrashReport", "CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
@@ -79,9 +79,10 @@ import Testing
     ]
 
     /// Files outside EventLoop that may call the C library: for addresses, for memory that grows in place, and for signals and
-    /// limits of the process.
+    /// limits of the process, and to look for the address sanitizer.
     private static let mayImportGlibc: Set = [
         "Sources/Bytes/IPAddress.swift", "Sources/Bytes/ByteBlock.swift", "Sources/Bytes/SignificantDigits.swift", "Sources/Proxy/Server.swift",
+        "Sources/Bytes/AddressSanitizer.swift",
     ]
 
     /// The imports allowed in benchmarks. They measure only pure modules: no sockets, no clocks of their own and no libevent.
@@ -186,6 +187,9 @@ import Testing
         #expect(places(of: ["@unchecked Sendable", "Unmanaged", "nonisolated(unsafe)"], in: files) == [])
         #expect(sources.count(where: { allowed.contains($0.path) }) == allowed.count)
     }
+
+    @Test("every unowned reference is checked")
+    func unowned() { #expect(places(of: ["unowned(unsafe)"], in: sources) == []) }
 
     @Test("there are no forced casts, forced tries, fatal errors or TODOs")
     func forced() {
