@@ -19,12 +19,15 @@ public final class Dialer: StreamSocketDelegate {
 
     /// - Parameter done: called once, never before this has returned. It must hand the open socket over to a delegate.
     public init(_ loop: EventLoop, to addresses: [SocketAddress], options: ConnectOptions, done: @escaping (Outcome) -> Void) {
-        precondition(!addresses.isEmpty, "Cannot connect without an address")
         self.loop = loop
         self.addresses = addresses
         self.options = options
         self.done = done
-        tryNext()
+        guard addresses.isEmpty else {
+            tryNext()
+            return
+        }
+        loop.atTurnEnd { [weak self] in self?.finish(.failure(IOError("connect", detail: "the name has no address"))) }
     }
 
     /// Ends all attempts without a report.

@@ -114,7 +114,7 @@ package struct FailoverLead: ~Copyable {
         case .examining: return stand(on: evidence, now: now)
         case .confirming(let mandate): return promote(on: evidence, mandate, now: now)
         case .yielding(let end): return yield(on: evidence, until: end, now: now)
-        case .idle, .voting, .stoppingWrites, .promoting: preconditionFailure("Cannot take evidence that was not asked for")
+        case .idle, .voting, .stoppingWrites, .promoting: return leave(Self.unawaitedAnswer)
         }
     }
 
@@ -145,7 +145,7 @@ package struct FailoverLead: ~Copyable {
 
     /// - Parameter offset: the master's last one; nil if that is unknown.
     package mutating func writesStopped(at offset: UInt64?, now: Int) -> Action {
-        guard case .stoppingWrites(let mandate) = state else { preconditionFailure("Cannot stop writes twice") }
+        guard case .stoppingWrites(let mandate) = state else { return leave(Self.unawaitedAnswer) }
         guard let offset, let historyID = position?.historyID else { return leave(.noPosition) }
         position = StreamPosition(historyID: historyID, offset: offset)
         areWritesStopped = true
@@ -153,7 +153,7 @@ package struct FailoverLead: ~Copyable {
     }
 
     package mutating func rolesChanged(areObeyed: Bool, now: Int) -> Action {
-        guard case .promoting(let mandate, let succession, let ordered) = state else { preconditionFailure("Cannot change roles unasked") }
+        guard case .promoting(let mandate, let succession, let ordered) = state else { return leave(Self.unawaitedAnswer) }
         guard areObeyed else { return retry(LeadObstacle(.tooSlow, "a replica has not changed its role"), now: now) }
         guard now < mandate.expiresAt else { return retry(Self.leaseIsOver, now: now) }
         state = .idle
@@ -166,6 +166,7 @@ package struct FailoverLead: ~Copyable {
     // MARK: Steps
 
     private static let leaseIsOver = LeadObstacle(.tooSlow, "the votes have expired")
+    private static let unawaitedAnswer = LeadObstacle(.tooSlow, "an answer has come after its step was over")
 
     private func isOver(now: Int) -> Bool { now - beganAt >= Self.windowMilliseconds }
 

@@ -19,6 +19,7 @@ package struct LeadObstacle: Error, Sendable, Equatable, CustomStringConvertible
 
     package static let noSign = LeadObstacle(.noSign, "the master's process was not seen to end")
     package static let otherLeader = LeadObstacle(.otherLeader, "another instance or a sentinel was quicker")
+    package static let unknownStep = LeadObstacle(.unknownKind, "a step was asked for that does not exist for this kind of master")
     static let masterLives = LeadObstacle(.masterReached, "the master answers")
     static let noPosition = LeadObstacle(.commandRefused, "the master has not answered INFO with its offset, or has refused CLIENT PAUSE")
 

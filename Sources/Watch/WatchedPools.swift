@@ -11,8 +11,8 @@ package final class WatchedPool {
     package let context: WatchContext
     /// The pool's settings.
     package fileprivate(set) var settings: Settings.Pool
-    /// Nil for a node, and until the indices of all pools are known.
-    fileprivate var ownWatch: (any PoolWatch)?
+    /// A node shares the watch of its pool.
+    package fileprivate(set) var watch: any PoolWatch
     /// The pool that this is a node of.
     private unowned let parent: WatchedPool?
     package private(set) lazy var survey = NodeSurvey(context)
@@ -30,7 +30,10 @@ package final class WatchedPool {
     /// Whether it is no longer in the configuration. It keeps its last settings.
     package fileprivate(set) var isGone = false
 
-    fileprivate init(_ settings: Settings.Pool, _ context: WatchContext, nodeOf parent: WatchedPool? = nil, role: NodeRole = .master) {
+    fileprivate init(
+        _ settings: Settings.Pool, _ context: WatchContext, _ watch: any PoolWatch, nodeOf parent: WatchedPool? = nil, role: NodeRole = .master
+    ) {
+        self.watch = watch
         self.role = role
         self.parent = parent
         name = settings.name
@@ -38,18 +41,10 @@ package final class WatchedPool {
         self.context = context
     }
 
-    /// A node shares the watch of its pool.
-    package var watch: any PoolWatch {
-        guard let watch = (parent ?? self).ownWatch else { preconditionFailure("Cannot use a pool before it has a watch") }
-        return watch
-    }
-
     fileprivate func configure(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) {
         isGone = false
         settings = pool
-        context.settingsPrefix = pool.settingsPrefix
-        context.settings = scoped
-        context.tls = tls
+        context.configure(pool, scoped, tls)
     }
 
     fileprivate func configure(asNodeOf cluster: WatchedPool) { configure(cluster.settings, cluster.context.settings, cluster.context.tls) }
@@ -94,6 +89,14 @@ package final class WatchedPool {
 
     /// The shortest time between two reports of failed links.
     private static let linkFailureMilliseconds = 50
+}
+
+extension WatchContext {
+    fileprivate func configure(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) {
+        settingsPrefix = pool.settingsPrefix
+        settings = scoped
+        self.tls = tls
+    }
 }
 
 /// All current and former pools with their watches, by index.
@@ -158,12 +161,15 @@ package final class WatchedPools {
     package func apply(_ settings: Settings, _ tls: TLSContexts, announce: ([WatchedPool]) -> Void) {
         let undisturbed = endOutdatedWatches(Self.byIdentity(settings))
         indices = [:]
-        let configured = settings.pools.map { place($0, settings.scoped(to: $0), tls[pool: $0.name]) }
+        for pool in settings.pools { indices[pool.name] = place(of: pool) }
+        var sentinels: [SentinelWatcher] = []
+        let configured = settings.pools.map {
+            configure($0, settings.scoped(to: $0), tls[pool: $0.name], keepsWatch: undisturbed.contains($0.name), &sentinels)
+        }
         for node in all where !node.isGone {
             if let cluster = node.cluster { node.configure(asNodeOf: all[cluster]) }
         }
         let starting = configured.filter { !undisturbed.contains($0.name) }
-        let sentinels = makeWatches(for: starting)
         for pool in starting { applyPause(to: pool) }
         announce(starting.filter { !$0.context.routes.hasPlace })
         for pool in starting { pool.watch.start() }
@@ -199,13 +205,31 @@ package final class WatchedPools {
         return undisturbed
     }
 
-    /// Gives `pool` its index and its settings.
-    private func place(_ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts) -> WatchedPool {
-        let index = places[Identity(pool)] ?? all.count
-        if index == all.count { all.append(WatchedPool(pool, makeContext(index, pool, scoped, tls))) }
+    /// Returns the index of `pool`. A new pool gets the next one.
+    private func place(of pool: Settings.Pool) -> Int {
+        let index = places[Identity(pool)] ?? all.count + places.values.count { $0 >= all.count }
         places[Identity(pool)] = index
-        indices[pool.name] = index
-        all[index].configure(pool, scoped, tls)
+        return index
+    }
+
+    /// Gives `pool` its settings, and a new watch unless it keeps its present one. Nothing is started.
+    ///
+    /// - Parameter watchers: gets the watcher of the pool's sentinels, if that is a new one.
+    private func configure(
+        _ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts, keepsWatch: Bool, _ watchers: inout [SentinelWatcher]
+    ) -> WatchedPool {
+        let index = place(of: pool)
+        if index == all.count {
+            let context = makeContext(index, pool, scoped, tls)
+            context.configure(pool, scoped, tls)
+            all.append(WatchedPool(pool, context, makeWatch(for: pool, context, &watchers)))
+        } else {
+            all[index].configure(pool, scoped, tls)
+            guard !keepsWatch else { return all[index] }
+            let watch = makeWatch(for: pool, all[index].context, &watchers)
+            for part in all where part === all[index] || part.cluster == index { part.watch = watch }
+        }
+        all[index].sentinels = watchers.first { $0.masters.contains { $0 === all[index].watch } }
         return all[index]
     }
 
@@ -228,27 +252,20 @@ package final class WatchedPools {
         pool.sentinels = nil
     }
 
-    /// Gives each of `pools` a new watch, and returns the watchers of their sentinels. Nothing is started.
-    private func makeWatches(for pools: [WatchedPool]) -> [SentinelWatcher] {
-        var watchers: [SentinelWatcher] = []
-        // The masters of `sentinel.master_names` have the same settings, so their watches always begin and end together.
-        var shared: SentinelWatcher?
-        for pool in pools {
-            switch pool.settings.source {
-            case .routes(let routes, let faults): pool.ownWatch = RoutedPools(pool.context, routes, faults, name: pool.name, pools: indices)
-            case .fixed(let servers): pool.ownWatch = FixedUpstream(pool.context, servers, name: pool.name)
-            case .cluster(let seeds): pool.ownWatch = ClusterWatch(pool.context, seeds, name: pool.name)
-            case .sentinels:
-                let sentinels = (pool.settings.isDescribed ? nil : shared) ?? SentinelWatcher(pool.context)
-                if !pool.settings.isDescribed { shared = sentinels }
-                if sentinels.masters.isEmpty { watchers.append(sentinels) }
-                let watch = MasterWatch(pool.context, sentinels, masterName: pool.settings.masterName, poolName: pool.name)
-                sentinels.masters.append(watch)
-                pool.sentinels = sentinels
-                pool.ownWatch = watch
-            }
+    private func makeWatch(for pool: Settings.Pool, _ context: WatchContext, _ watchers: inout [SentinelWatcher]) -> any PoolWatch {
+        switch pool.source {
+        case .routes(let routes, let faults): return RoutedPools(context, routes, faults, name: pool.name, pools: indices)
+        case .fixed(let servers): return FixedUpstream(context, servers, name: pool.name)
+        case .cluster(let seeds): return ClusterWatch(context, seeds, name: pool.name)
+        case .sentinels:
+            // The masters of `sentinel.master_names` have the same settings, so their watches always begin and end together.
+            let shared = pool.isDescribed ? nil : watchers.first { $0.masters.contains { !all[$0.context.pool].settings.isDescribed } }
+            let sentinels = shared ?? SentinelWatcher(context)
+            if shared == nil { watchers.append(sentinels) }
+            let watch = MasterWatch(context, sentinels, masterName: pool.masterName, poolName: pool.name)
+            sentinels.masters.append(watch)
+            return watch
         }
-        return watchers
     }
 
     /// Lets the masters of `pool` come back with older data, or ends that; see ``RestorePermit``. `done` gets what has failed.
@@ -285,7 +302,7 @@ package final class WatchedPools {
         if index == all.count {
             let context = makeContext(index, cluster.settings, cluster.context.settings, cluster.context.tls)
             context.observers = cluster.context.observers
-            all.append(WatchedPool(settings, context, nodeOf: cluster, role: role))
+            all.append(WatchedPool(settings, context, cluster.watch, nodeOf: cluster, role: role))
         }
         let node = all[index]
         node.configure(asNodeOf: cluster)

@@ -139,4 +139,8 @@ import Testing
         #expect(sentinel.announcement(of: MasterClaim(endpoint(2), epoch: 5)) == ["PUBLISH", "__sentinel__:hello", hello])
         #expect(sentinel.voteRequest(in: 5).map { $0.suffix(4).joined(separator: " ") } == ["10.0.1.1 6379 0 s0", "10.0.1.1 6379 5 s0"])
     }
+
+    @Test("an answer that no step awaits ends the attempt with a reason") func unawaitedAnswer() {
+        #expect([instance.examine(), instance.stopWrites(at: 100), instance.changeRoles()] == Array(repeating: "leave too_slow", count: 3))
+    }
 }

@@ -121,7 +121,7 @@ final class SentinelLeader: LedShard {
             watch.failovers.leadDecided(obstacle, shard: "")
             context.log.notice("Mastergate leads no failover", metadata: ["master": "\(watch.name)", "reason": "\(obstacle)"])
             finish(obstacle)
-        case .examine, .nominate: preconditionFailure("Cannot examine or nominate behind sentinels")
+        case .examine, .nominate: perform(.leave(.unknownStep), in: attempt)
         }
     }
 

@@ -69,7 +69,7 @@ final class ShardLeader: LedShard {
             watch.leaders.electionBegan(in: id)
             attempt[replica]?.order([["CLUSTER", "FAILOVER"] + (isForced ? ["FORCE"] : [])]) { [weak self] in self?.nominated(replica, $0) }
         case .leave(let obstacle): leave(obstacle)
-        case .examine, .requestVotes, .stopWrites, .promote, .announce: preconditionFailure("Cannot act as a sentinel in a cluster")
+        case .examine, .requestVotes, .stopWrites, .promote, .announce: leave(.unknownStep)
         }
     }
 
