@@ -2,6 +2,9 @@
 ///
 /// An empty buffer releases its memory if it is larger than ``retainedBytesMax``, so an idle connection costs next to nothing: a
 /// buffer without memory takes one word.
+///
+/// The bytes are lent only for the length of a call, so a debug build traps if a buffer changes while it is read. Whoever calls out while
+/// reading moves the buffer into a local variable first (``takeAll()``), and returns the rest afterwards (``putBack(_:)``).
 public struct ByteBuffer: ~Copyable {
     /// Largest capacity that an empty buffer keeps.
     public static let retainedBytesMax = 4096
@@ -21,8 +24,7 @@ public struct ByteBuffer: ~Copyable {
     /// Allocated memory in bytes.
     public var capacity: Int { block?.capacity ?? 0 }
 
-    /// The unread bytes. The pointer is valid until the buffer is next changed.
-    public var readable: UnsafeRawBufferPointer {
+    private var readable: UnsafeRawBufferPointer {
         guard let block else { return UnsafeRawBufferPointer(start: nil, count: 0) }
         return UnsafeRawBufferPointer(start: block.bytes + block.head, count: block.tail &- block.head)
     }
@@ -31,6 +33,9 @@ public struct ByteBuffer: ~Copyable {
     public func withSpan<R>(_ body: (Span<UInt8>) throws -> R) rethrows -> R {
         try body(readable.bindMemory(to: UInt8.self).span)
     }
+
+    /// Calls `body` with the unread bytes, for a callee that takes a pointer. The pointer must not outlast the call.
+    @inline(__always) public func withUnsafeBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R { body(readable) }
 
     /// Appends a copy of `bytes`.
     public mutating func append(_ bytes: UnsafeRawBufferPointer) {
@@ -113,6 +118,12 @@ public struct ByteBuffer: ~Copyable {
         var taken = ByteBuffer()
         swap(&self, &taken)
         return taken
+    }
+
+    /// Returns what is left of a ``takeAll()``, along with its memory. Those bytes come before any that were appended meanwhile.
+    @inline(__always) public mutating func putBack(_ taken: consuming ByteBuffer) {
+        swap(&self, &taken)
+        if !taken.isEmpty { append(taken.readable) }
     }
 
     /// Appends a copy of `bytes`. A buffer without memory takes a block from the reserve first.

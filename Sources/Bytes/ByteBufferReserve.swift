@@ -25,6 +25,7 @@ public struct ByteBufferReserve: ~Copyable {
 
     /// Keeps `block`, or frees it if it is too large or the reserve is full.
     mutating func keep(_ block: ByteBlock) {
+        guard !AddressSanitizer.isActive else { return block.deallocate() }
         switch block.capacity {
         case ...Self.smallBytesMax where small.count < Self.smallCountMax: small.append(block)
         case (Self.smallBytesMax + 1)...Self.blockBytesMax where large.count < Self.countMax: large.append(block)

@@ -48,7 +48,7 @@ struct HeldReplies: ~Copyable {
         released += count
         guard count < bytes.count else { return bytes.takeAll() }
         var part = ByteBuffer()
-        if count > 0 { part.append(UnsafeRawBufferPointer(rebasing: bytes.readable[..<count])) }
+        if count > 0 { bytes.withUnsafeBytes { part.append(UnsafeRawBufferPointer(rebasing: $0[..<count])) } }
         bytes.consume(count)
         return part
     }

@@ -131,11 +131,19 @@ public struct LinkJournal: ~Copyable {
     public mutating func send(to output: inout ByteBuffer, _ conditions: Conditions) {
         marker.timePassed(now: conditions.now)
         var all = pending.takeAll()
+        let byteCount = all.withUnsafeBytes { send($0, to: &output, conditions) }
+        if !isBlocked { waitingSince = nil }
+        if sorter.mayInsert { endBatch(to: &output, conditions) }
+        all.consume(byteCount)
+        pending = all
+    }
+
+    /// Appends the first requests of `bytes` to `output`, up to one that must wait. Returns how many bytes they have.
+    private mutating func send(_ bytes: UnsafeRawBufferPointer, to output: inout ByteBuffer, _ conditions: Conditions) -> Int {
         var start = 0
         // Whether a request of this call has a reply that waits. Those after it share its entry.
         var isHolding = false
         isBlocked = false
-        let bytes = all.readable
         let span = bytes.bindMemory(to: UInt8.self).span
         while start < bytes.count, let piece = sorter.peek(span.extracting(start..<span.count)) {
             let rest = span.extracting(start..<span.count)
@@ -167,10 +175,7 @@ public struct LinkJournal: ~Copyable {
             }
             start += piece.byteCount
         }
-        if !isBlocked { waitingSince = nil }
-        if sorter.mayInsert { endBatch(to: &output, conditions) }
-        all.consume(start)
-        pending = all
+        return start
     }
 
     /// Notes the request that `rest` begins with. Returns false if it must wait.
@@ -330,7 +335,7 @@ public struct LinkJournal: ~Copyable {
     }
 
     /// Returns the last bytes for a link that is being closed: what it has accepted.
-    public func farewell(mayWrite: Bool) -> [UInt8] { mayWrite && refused == nil ? Array(pending.readable) : [] }
+    public func farewell(mayWrite: Bool) -> [UInt8] { mayWrite && refused == nil ? pending.withSpan { [UInt8]($0) } : [] }
 
     // MARK: Replies
 

@@ -52,7 +52,15 @@ struct MarkerFilter: ~Copyable {
             reply = collected
             return
         }
-        let bytes = collected.readable
+        collected.withUnsafeBytes { filter($0, into: &output) }
+        collected.removeAll()
+        guard isEnd else { return }
+        expected.dropFirst()
+        scriptReply = []
+        isTooLarge = false
+    }
+
+    private func filter(_ bytes: UnsafeRawBufferPointer, into output: inout HeldReplies) {
         switch isTooLarge ? nil : expected.first {
         case .command(let command) where command.needsScript:
             let haveSucceeded = bytes.first != UInt8(ascii: "-") && scriptReply.first != UInt8(ascii: "-")
@@ -61,11 +69,6 @@ struct MarkerFilter: ~Copyable {
         case .transaction(let commands): Self.filter(bytes, ofTransaction: commands, into: &output)
         case nil: output.append(bytes)
         }
-        collected.removeAll()
-        guard isEnd else { return }
-        expected.dropFirst()
-        scriptReply = []
-        isTooLarge = false
     }
 
     private static func filter(_ reply: UnsafeRawBufferPointer, ofTransaction commands: [Int: KeyspaceCommand], into output: inout HeldReplies) {

@@ -1,3 +1,4 @@
+import Bytes
 import CLibevent
 
 /// An object that waits for events of a file descriptor.
@@ -81,6 +82,7 @@ final class EventMemory {
 
     /// Returns room for one event. This object stays alive until that room is returned.
     func take() -> UnsafeMutablePointer<event> {
+        guard !AddressSanitizer.isActive else { return .allocate(capacity: 1) }
         if free.isEmpty { addBlock() }
         _ = Unmanaged.passRetained(self)
         return free.removeLast()
@@ -88,6 +90,7 @@ final class EventMemory {
 
     /// Returns the room to the object whose ``take()`` allocated it. Must be called on that loop's thread.
     static func giveBack(_ event: UnsafeMutablePointer<event>) {
+        guard !AddressSanitizer.isActive else { return event.deallocate() }
         let page = UnsafeMutableRawPointer(bitPattern: UInt(bitPattern: event) & ~UInt(pageBytes - 1))
         guard let head = page?.assumingMemoryBound(to: PageHead.self) else { return }
         let owner = head.pointee.owner

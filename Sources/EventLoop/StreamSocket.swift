@@ -216,7 +216,7 @@ public final class StreamSocket: SocketEventHandler {
     @inline(__always) func writeOutput(on loop: EventLoop) {
         guard !isWritingHeld else { return }
         while !output.isEmpty {
-            switch writeOnce(output.readable) {
+            switch output.withUnsafeBytes({ writeOnce($0) }) {
             case .wrote(let count): output.consume(count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
             case .wouldBlock:
                 watchWritable()

@@ -58,8 +58,8 @@ struct SessionState {
     mutating func takeOutput(_ stream: Int32, _ target: UnsafeMutableRawPointer, room: Int) -> OutputTaken {
         guard let record = streams[stream] else { return .cutShort }
         let count = min(room, record.output.count)
-        if count > 0, let source = record.output.readable.baseAddress {
-            target.copyMemory(from: source, byteCount: count)
+        if count > 0 {
+            record.output.withUnsafeBytes { if let source = $0.baseAddress { target.copyMemory(from: source, byteCount: count) } }
             record.output.consume(count)
             budget.sentData()
             hasProgress = true

@@ -171,7 +171,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             }
             return true
         }
-        return unfinished.map { ([UInt8]($0.input.readable) + bytes).withUnsafeBytes(take) } ?? take(bytes)
+        guard let earlier = unfinished?.input.withSpan({ [UInt8]($0) }) else { return take(bytes) }
+        return (earlier + bytes).withUnsafeBytes(take)
     }
 
     /// Hands the socket over to an ``HTTP2Connection``. Returns nil if there is no memory for one.
@@ -209,10 +210,10 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         context.remove(self, owner)
     }
 
-    /// Lets `read` use the beginning of the client's input.
+    /// Lets `read` use the beginning of the client's input. It only parses, and must not call out.
     @inline(__always) func readInput<Result>(_ read: (Span<UInt8>) -> (Result, used: Int)) -> Result {
         guard let bytes = arriving else {
-            let (result, used) = read((unfinished?.input.readable ?? UnsafeRawBufferPointer(start: nil, count: 0)).bindMemory(to: UInt8.self).span)
+            let (result, used) = unfinished?.input.withSpan(read) ?? read(Span())
             unfinished?.input.consume(used, retainedBytesMax: 0)
             return result
         }
@@ -547,6 +548,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Ends heads, bodies and connections that take too long.
     func sweep(now: Int) {
         guard let socket else { return }
+        let silence = lastActivity.milliseconds(until: now)
+        if Departure.isGone(socket, hasEnded: hasEnded, silentMilliseconds: silence, router: context.routers[owner]) { return leave() }
         if let since = unfinished?.memorySince {
             pump()
             if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isQuiet { return refuseForMemory() }

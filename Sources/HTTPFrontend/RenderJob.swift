@@ -31,8 +31,9 @@ struct RenderJob: ~Copyable {
     let memory: MemoryBounds
 
     /// Renders the reply, if there is memory for the longest possible result.
-    consuming func run() -> RenderedAnswer {
-        let span = reply.readable.bindMemory(to: UInt8.self).span
+    consuming func run() -> RenderedAnswer { reply.withSpan { render($0) } }
+
+    private func render(_ span: Span<UInt8>) -> RenderedAnswer {
         let most = RenderCost.bytesMax(span, shown.format.renderer)
         // A batch collects the rendered parts before they are sent.
         guard memory.mayHold(shown.batch == nil ? most : 2 * most) else { return RenderedAnswer() }

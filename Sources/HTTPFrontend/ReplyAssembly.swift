@@ -68,12 +68,12 @@ final class ReplyAssembly {
         add(bytes, isWhole: isWhole)
         // The result of a transaction passes command by command, so that it is not held whole.
         guard !isWhole, part.count > Self.renderedBytesMax, long == nil, let shown = client.inFlight.first,
-            let (count, start) = shown.batch?.beginResults(in: part.readable.bindMemory(to: UInt8.self).span)
+            let (count, start) = part.withSpan({ shown.batch?.beginResults(in: $0) })
         else { return }
         for _ in 1..<count { client.inFlight.append(shown) }
         results = (ReplyFramer(nestingDepthMax: client.pool.settings.nestingDepthMax), count)
         let begun = part.takeAll()
-        takeResults(UnsafeRawBufferPointer(rebasing: begun.readable[start...]))
+        begun.withUnsafeBytes { takeResults(UnsafeRawBufferPointer(rebasing: $0[start...])) }
     }
 
     private func takeResults(_ bytes: UnsafeRawBufferPointer) {
@@ -129,7 +129,7 @@ final class ReplyAssembly {
             if let refusal = next.refusal {
                 refuseOldest(refusal)
             } else if next.bytes.count <= Self.renderedBytesMax || !renderElsewhere(next) {
-                client.responder.respondToOldest(next.bytes.readable, client.http)
+                next.bytes.withUnsafeBytes { client.responder.respondToOldest($0, client.http) }
             }
         }
     }

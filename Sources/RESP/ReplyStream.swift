@@ -17,33 +17,32 @@ public struct ReplyStream: ~Copyable {
     ///
     /// - Throws: ``ReplyError`` if the bytes are not RESP or a reply is too large. The connection is unusable then.
     public mutating func next() throws(ReplyError) -> ReplyValue? {
-        guard let reply = try completeReply() else { return nil }
+        guard let byteCount = try completeReplyBytes() else { return nil }
         var reader = ReplyReader()
-        let value = ReplyValue(reply.span, reader: &reader)
-        buffer.consume(reply.count)
+        let value = buffer.withSpan { ReplyValue($0.extracting(0..<byteCount), reader: &reader) }
+        buffer.consume(byteCount)
         guard let value else { throw ReplyError(.invalidLength) }
         return value
     }
 
     /// Returns the next complete reply as the server has sent it, where ``next()`` would return its value.
     public mutating func nextEncoded() throws(ReplyError) -> [UInt8]? {
-        guard let reply = try completeReply() else { return nil }
-        defer { buffer.consume(reply.count) }
-        return Array(reply)
+        guard let byteCount = try completeReplyBytes() else { return nil }
+        defer { buffer.consume(byteCount) }
+        return buffer.withSpan { [UInt8]($0.extracting(0..<byteCount)) }
     }
 
-    /// The caller consumes the bytes.
-    private mutating func completeReply() throws(ReplyError) -> UnsafeBufferPointer<UInt8>? {
-        let bytes = buffer.readable
-        switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: scanned) {
+    /// Returns the length of the next reply; nil if it is incomplete. The caller consumes the bytes.
+    private mutating func completeReplyBytes() throws(ReplyError) -> Int? {
+        switch buffer.withSpan({ framer.advance($0, from: scanned) }) {
         case .incomplete:
-            scanned = bytes.count
+            scanned = buffer.count
             guard scanned <= bytesMax else { throw ReplyError(.invalidLength) }
             return nil
         case .malformed(let error): throw error
         case .reply(_, let end):
             scanned = 0
-            return UnsafeRawBufferPointer(rebasing: bytes[..<end]).bindMemory(to: UInt8.self)
+            return end
         }
     }
 }

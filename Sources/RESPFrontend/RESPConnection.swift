@@ -24,7 +24,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case waits
     }
 
-    private enum Flag: UInt8 { case knowsNumber, hasAskedInformation, hasEnded, hasLeft, awaitsOwnLink }
+    private enum Flag: UInt8 {
+        case knowsNumber, hasAskedInformation, hasEnded, hasLeft, awaitsOwnLink
+        /// Requests are being read further up in the stack, and a callee has asked that reader to begin again.
+        case isProcessing, isDueAgain
+    }
 
     private(set) var pool: UpstreamPool
     let owner: RequestLedger.Owner
@@ -137,8 +141,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             begunSlowPath.input.append(bytes)
             return processPending()
         }
+        flags[.isProcessing] = true
         let used = process(bytes, at: pool)
+        flags[.isProcessing] = false
         if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
+        if flags[.isDueAgain] { return processPending() }
         // Without waiting input and output, reading goes on.
         if slowPath != nil || socket.unsentBytes > 0 || !socket.isReadingWanted { balanceReading() }
     }
@@ -149,6 +156,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func streamDrained(_ socket: StreamSocket) {
+        noteActivity()
         own?.clientDrained()
         dispatcher.clientDrained(owner, at: pool)
         balanceReading()
@@ -204,18 +212,37 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Continues with what is waiting, and reads more from the client if that has made room.
     func processPending() {
+        // A nested call would read the same requests again, or overtake them.
+        guard !flags[.isProcessing] else {
+            flags[.isDueAgain] = true
+            return
+        }
+        var wasInterrupted = exchange(&flags[.isDueAgain], with: false)
+        flags[.isProcessing] = true
+        processPendingOnce()
+        while exchange(&flags[.isDueAgain], with: false) {
+            wasInterrupted = true
+            processPendingOnce()
+        }
+        flags[.isProcessing] = false
         // Reading may have been paused for a link that is lost by now, and that no longer reports anything.
-        defer { balanceReading() }
+        balanceReading()
+        if wasInterrupted { closeWhenSettled() }
+    }
+
+    private func processPendingOnce() {
         if session.needsRestoration || slowPath?.subscriberTicket != nil { OwnLink.noteRestoration(of: self) }
         if mayHaveLeftUnseen() { return }
         if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
-        let used = process(slowPath.input.readable, at: pool)
-        slowPath.input.consume(min(used, slowPath.input.count))
+        var input = slowPath.input.takeAll()
+        let used = input.withUnsafeBytes { process($0, at: pool) }
+        input.consume(used)
+        if socket != nil { slowPath.input.putBack(input) }
     }
 
-    /// Does the same, and closes if that was the last thing to do.
+    /// Continues with what is waiting, and closes if that was the last thing to do.
     func proceed() {
         processPending()
         closeWhenSettled()
@@ -223,8 +250,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Stops waiting for a link if the next request discards the state that it would restore. Returns whether it does.
     private func givesUpRestoration() -> Bool {
-        guard !hasReturnedRequests, own?.isReady != true, let input = slowPath?.input.readable, !input.isEmpty,
-            let next = Request(in: input.bindMemory(to: UInt8.self).span, context.kinds), next.frame.argumentCount == 1,
+        guard !hasReturnedRequests, own?.isReady != true, pendingBytes > 0,
+            let next = slowPath?.input.withSpan({ Request(in: $0, context.kinds) }), next.frame.argumentCount == 1,
             next.kind == .quit || next.kind == .reset
         else { return false }
         own?.drop()
@@ -247,6 +274,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if session.ownAwaitedCount > ownBefore { countOwn(session.ownAwaitedCount - ownBefore, in: isWhole ? bytes : nil) }
         }
         while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
+            // Requests may have returned from a link meanwhile, and those come first.
+            if flags[.isDueAgain] { return offset }
             if !access.isKnown, !checkAccess() { return offset }
             // The session may already rely on a link that is not settled, but nothing can be sent there yet.
             if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false {
@@ -583,6 +612,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let isQuiet = session.awaitedCount == 0 && !hasReturnedRequests
         if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
         if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
+        if let socket, Departure.isGone(socket, hasEnded: hasEnded, silentMilliseconds: idle, router: router) { return leave() }
         if socket?.isReadingWanted == false, isHeld { noteUnreadWhileHeld() }
         guard let slowPath else { return }
         if slowPath.departureCheck != nil, !isHeld { proceed() }
@@ -656,6 +686,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func closeWhenSettled() {
+        guard hasEnded || slowPath?.isDraining == true else { return }
+        // Only the reader of the input knows what is left of it.
+        guard !flags[.isProcessing] else {
+            flags[.isDueAgain] = true
+            return
+        }
         if hasEnded {
             // A blocking command would take an element for nobody, and requests are not kept for a later master.
             if isBlocking || !isMatched || (isWaiting && !pool.awaited.isServing) || slowPath?.departureCheck != nil { return leave() }
@@ -663,7 +699,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             // An incomplete request is never answered.
             let isCut = session.isMidRequest && router?.takesPiece != false
             if session.awaitedCount <= (isCut ? 1 : 0), !hasReturnedRequests { leave() }
-        } else if slowPath?.isDraining == true, session.awaitedCount == 0 || !isMatched, !hasPendingRequests {
+        } else if session.awaitedCount == 0 || !isMatched, !hasPendingRequests {
             leave()
         }
     }
@@ -697,7 +733,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func end() -> StreamSocket? {
         if socket != nil { context.accounts.close(self, owner) }
         dropLinks()
-        slowPath?.discardInput(on: context.loop)
+        slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()
         slowPath?.login = nil
         stopWaiting()

@@ -1,5 +1,4 @@
 import Bytes
-import EventLoop
 import Forwarding
 import Upstream
 
@@ -36,13 +35,6 @@ final class SlowPathState {
         let begun = retries ?? RetryQueue()
         retries = begun
         return begun
-    }
-
-    /// Empties the input. Its memory lasts until the end of the turn, because a request that ends the connection is still being read.
-    func discardInput(on loop: EventLoop) {
-        guard input.capacity > 0 else { return }
-        let discarded = input.takeAll()
-        loop.atTurnEnd { withExtendedLifetime(discarded) {} }
     }
 
     var isOver: Bool {

@@ -2,13 +2,13 @@ import Bytes
 import Testing
 
 @Suite("ByteBuffer") struct ByteBufferTests {
-    private func text(_ buffer: borrowing ByteBuffer) -> String { String(decoding: buffer.readable, as: UTF8.self) }
+    private func text(_ buffer: borrowing ByteBuffer) -> String { buffer.withUnsafeBytes { String(decoding: $0, as: UTF8.self) } }
 
     @Test("a buffer that was never written to takes one word and holds no memory")
     func empty() {
         let buffer = ByteBuffer()
         #expect(MemoryLayout<ByteBuffer>.size == MemoryLayout<UnsafeRawPointer>.size)
-        let (isEmpty, capacity, waiting) = (buffer.isEmpty, buffer.capacity, buffer.readable.count)
+        let (isEmpty, capacity, waiting) = (buffer.isEmpty, buffer.capacity, buffer.withSpan { $0.count })
         #expect(isEmpty)
         #expect(capacity == 0)
         #expect(waiting == 0)
@@ -26,12 +26,12 @@ import Testing
             written += bytes
             buffer.append(bytes)
             let count = min(buffer.count, step * (round % 5))
-            read += buffer.readable.prefix(count)
+            read += buffer.withUnsafeBytes { Array($0.prefix(count)) }
             buffer.consume(count)
             let left = buffer.count
             #expect(left == written.count - read.count)
         }
-        read += buffer.readable
+        read += buffer.withUnsafeBytes { Array($0) }
         #expect(read == written)
     }
 
@@ -64,7 +64,34 @@ import Testing
         #expect(held == "wordword")
     }
 
-    @Test("an empty buffer returns its memory to a reserve, from which the next one takes it")
+    @Test("the rest of a buffer that was taken out comes before what was appended meanwhile")
+    func putBack() {
+        var buffer = ByteBuffer()
+        buffer.append(Array("read first".utf8))
+        var taken = buffer.takeAll()
+        taken.consume(5)
+        buffer.append(Array(" second".utf8))
+        buffer.putBack(taken)
+        let held = text(buffer)
+        #expect(held == "first second")
+    }
+
+    #if DEBUG
+        @Test("a debug build traps if a buffer changes while its bytes are lent")
+        func changeWhileLent() async {
+            await #expect(processExitsWith: .failure) {
+                final class Connection {
+                    var input = ByteBuffer()
+                    func close() { input.removeAll() }
+                }
+                let connection = Connection()
+                connection.input.append([1])
+                connection.input.withUnsafeBytes { _ in connection.close() }
+            }
+        }
+    #endif
+
+    @Test("an empty buffer returns its memory to a reserve, from which the next one takes it, unless the address sanitizer must see it freed")
     func reserve() {
         var reserve = ByteBufferReserve()
         var first = ByteBuffer()
@@ -73,7 +100,7 @@ import Testing
         first.returnMemory(to: &reserve)
         var (capacity, spares) = (first.capacity, reserve.count)
         #expect(capacity == 0)
-        #expect(spares == 1)
+        #expect(spares == (AddressSanitizer.isActive ? 0 : 1))
         var second = ByteBuffer()
         Array("xyz".utf8).withUnsafeBytes { second.append($0, &reserve) }
         let held = text(second)
@@ -83,7 +110,9 @@ import Testing
         #expect(held == "xyz")
     }
 
-    @Test("a buffer that outgrows a small block changes it for a large spare one, however many small ones there are")
+    @Test(
+        "a buffer that outgrows a small block changes it for a large spare one, however many small ones there are",
+        .disabled(if: AddressSanitizer.isActive, "the reserve keeps nothing"))
     func largeSpare() {
         var reserve = ByteBufferReserve()
         for size in [8000] + Array(repeating: 1, count: 100) {

@@ -23,7 +23,7 @@ final class JournalDriver {
         bytes.withUnsafeBytes { journal.submit($0) }
         var output = ByteBuffer()
         journal.send(to: &output, conditions)
-        return Array(output.readable)
+        return output.withUnsafeBytes { Array($0) }
     }
 
     /// Returns the words of each request that reaches the socket.
@@ -59,12 +59,12 @@ final class JournalDriver {
     private func released() -> String {
         let bytes = journal.takeReleased()
         journal.forgetReleased()
-        return String(decoding: bytes.readable, as: UTF8.self)
+        return bytes.withUnsafeBytes { String(decoding: $0, as: UTF8.self) }
     }
 
     func settle(time: Int?) -> (replies: String, unsentBytes: Int) {
         var unsentBytes = 0
         let replies = journal.settle(time: time, socketBytes: 0, unsentBytes: &unsentBytes)
-        return (String(decoding: replies.readable, as: UTF8.self), unsentBytes)
+        return (replies.withUnsafeBytes { String(decoding: $0, as: UTF8.self) }, unsentBytes)
     }
 }

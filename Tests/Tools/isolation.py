@@ -11,10 +11,13 @@ bytes where no bytes belong, and leave in the middle. Meanwhile witnesses come a
 (database, user, protocol, name, transaction), and talkers ask for texts of their own and take nothing else for an answer. The
 program is told to check each link that it lends again (`redis.check_links`), and what it finds counts as well.
 
+The seed also draws the settings, and other ones at each reload. Victims run into injected faults and give up, and long pipelines arrive at
+every port. The program must live, and must hold no client once all have gone.
+
 It prints the seed; the same seed makes the same requests, though not the same order between threads. Exit status: 0 nothing was
 found, 1 something was, 2 it could not run.
 """
-import argparse, atexit, base64, json, os, random, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
+import argparse, atexit, base64, itertools, json, os, random, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
 
 sys.dont_write_bytecode = True
 import backends
@@ -25,6 +28,27 @@ FOLDER = tempfile.mkdtemp(prefix='mastergate-isolation')
 # They end, replace or empty the server, hold up everybody, or write files for as long as they run.
 LEFT_OUT = {'shutdown', 'replicaof', 'slaveof', 'failover', 'debug', 'flushall', 'flushdb', 'swapdb', 'config', 'acl', 'cluster', 'module', 'migrate',
             'sync', 'psync', 'save', 'bgsave', 'bgrewriteaof', 'client|kill', 'client|pause', 'client|unblock', 'latency', 'restore', 'restore-asking'}
+# None stands for the default. No value may keep a witness from its answer.
+AT_START = {
+    'failover.blocking': [None, 'unknown'], 'failover.link_memory': [None, '64kb'], 'redis.shared_links': [None, 2], 'redis.link_buffer': [None, '64kb'],
+    'redis.idle_link_timeout': [None, '500ms'], 'client.large_reply': [None, '4kb'], 'http.channel_history': [None, 5],
+}
+BY_RELOAD = {
+    'failover.leader': [None, 'mastergate'], 'scan.restart': [None, True], 'scripts.shared_below': [None, '50ms', '0'], 'listen.max_pipeline': [None, 8],
+    'http.max_pipeline': [None, 2], 'http.heartbeat': [None, '100ms'], 'http.error_status': [None, True], 'http.acl': [None, ['-blpop -subscribe']],
+    'log.access': [None, 50], 'splice_min': [None, '16kb'], 'memory.max': [None, '256mb'],
+}
+# Each hits a command that no witness sends.
+FAULTS = [
+    {'type': 'blackhole', 'percentage': 50, 'commands': ['STRLEN']}, {'type': 'delay', 'delay': '300ms', 'percentage': 50, 'commands': ['HLEN']},
+    {'type': 'reset', 'percentage': 20, 'commands': ['LLEN']}, {'type': 'error', 'percentage': 50, 'commands': ['SCARD']},
+]
+# What is sent to each port many times in a row, and a text that occurs once in each answer.
+PIPELINES = [
+    ('resp', b'*1\r\n$4\r\nPING\r\n', b'+PONG'), ('http', b'GET /PING HTTP/1.1\r\nHost: localhost\r\n\r\n', b'HTTP/1.1 200'),
+    ('admin', b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n', b'HTTP/1.1 200'), ('admin', b'*1\r\n$4\r\nPING\r\n', b'+PONG'),
+    ('sentinel', b'*1\r\n$4\r\nPING\r\n', b'+PONG'),
+]
 ODD = [b'\0', b'\0x', b'\x7f', b'\xff', b' ', b'\r\n', b'\t']
 
 
@@ -140,20 +164,27 @@ def post(port, path, body, timeout=2.0):
             answer += part
 
 
+def drawn(rnd, table):
+    return {name: value for name, values in table.items() if (value := rnd.choice(values)) is not None}
+
+
 class Test:
     def __init__(self, options):
         self.options = options
         self.found = []
-        self.counts = {'vandal requests': 0, 'witnesses': 0, 'texts': 0}
-        self.resp, self.http, self.admin = (free_port() for _ in range(3))
+        self.counts = {'vandal requests': 0, 'witnesses': 0, 'texts': 0, 'reloads': 0, 'victims': 0, 'long pipelines': 0}
+        self.resp, self.http, self.admin, self.sentinel = (free_port() for _ in range(4))
         # Clients outlive their links only where there are sentinels.
         topology = options.topology or ('sentinels' if options.losses else 'single')
         self.backend = backends.Backend(topology, FOLDER, replicas=int(topology == 'replica_reads'))
         atexit.register(self.backend.close)
         self.databases = range(4 if self.backend.layout.has_databases else 1)
+        self.dice = random.Random(options.seed)
+        self.settings = json.loads(self.backend.file.read_text()) | drawn(self.dice, AT_START) | {'reload_on_change': False}
+        self.configure(has_faults=False)
         self.process = start(
             [options.program, 'run', *self.backend.flags, '--listen', '127.0.0.1:%d' % self.resp, '--http', '127.0.0.1:%d' % self.http, '--admin', '127.0.0.1:%d' % self.admin,
-             '--threads', '1', '--redis-check-links', 'true', '--redis-warm-links', '4', '--redis-named-links', '2'], 'mastergate.log')
+             '--listen-sentinel', '127.0.0.1:%d' % self.sentinel, '--threads', '1', '--redis-check-links', 'true', '--redis-warm-links', '4', '--redis-named-links', '2'], 'mastergate.log')
         wait_for(self.http)
         client = Client(self.resp)
         for number in self.databases:
@@ -168,6 +199,9 @@ class Test:
         for container in ('client', 'script', 'object', 'pubsub', 'function', 'memory', 'xinfo', 'xgroup', 'slowlog'):
             self.names += ['%s|%s' % (container, w) for w in ('nosuch', 'help', '')]
         self.end = time.time() + options.seconds
+
+    def configure(self, has_faults):
+        self.backend.file.write_text(json.dumps(self.settings | drawn(self.dice, BY_RELOAD) | ({'faults': FAULTS} if has_faults else {})))
 
     def fail(self, text):
         self.found.append(text)
@@ -243,6 +277,72 @@ class Test:
                 length = bytes([0x80 | len(text)]) if len(text) < 126 else b'\xfe' + struct.pack('>H', len(text))
                 s.sendall(b'\x81' + length + bytes(4) + text)
             s.recv(65536)
+
+    def victim(self, number):
+        rnd = random.Random(self.options.seed * 4000 + number)
+        while not self.is_over:
+            self.counts['victims'] += 1
+            names = [rnd.choice(FAULTS)['commands'][0] for _ in range(rnd.choice([1, 3, 20]))]
+            try:
+                if rnd.random() < 0.5:
+                    self.say(rnd, [[name, 'none'] for name in names])
+                elif rnd.random() < 0.5:
+                    post(self.http, '/pipeline', json.dumps([[name, 'none'] for name in names]).encode(), 0.03)
+                else:
+                    self.say_by_websocket(rnd, [[name.encode(), b'none'] for name in names])
+            except (OSError, EOFError):
+                pass
+            time.sleep(0.05)
+
+    def flood(self, number):
+        """Sends a long pipeline to one port after another, and wants all answers."""
+        for port, request, answer in itertools.cycle(PIPELINES):
+            if self.is_over:
+                return
+            self.counts['long pipelines'] += 1
+            try:
+                with socket.create_connection(('127.0.0.1', getattr(self, port)), 30) as s:
+                    threading.Thread(target=s.sendall, args=(request * 5000,), daemon=True).start()
+                    received = bytearray()
+                    while received.count(answer) < 5000 and (part := s.recv(1 << 20)):
+                        received += part
+                        if self.options.losses:
+                            break
+                if received.count(answer) != 5000 and not self.options.losses:
+                    return self.fail('%d of 5000 requests %r are answered at the %s port' % (received.count(answer), request, port))
+            except OSError as error:
+                if not self.options.losses:
+                    return self.fail('a long pipeline at the %s port: %r' % (port, error))
+            time.sleep(0.5)
+
+    def reloader(self, number):
+        """Faults make a router of every client, so they are on for only half of the time."""
+        while not self.is_over:
+            time.sleep(2)
+            self.counts['reloads'] += 1
+            self.configure(has_faults=self.counts['reloads'] % 4 >= 2)
+            reply = self.command('RELOAD')
+            if isinstance(reply, Exception):
+                return self.fail('a reload is refused: %s' % reply)
+
+    def command(self, word):
+        try:
+            client = Client(self.admin, 30)
+            try:
+                return client.ask('MASTERGATE', word)
+            finally:
+                client.close()
+        except (OSError, EOFError) as error:
+            return error
+
+    def check_release(self):
+        """A client that has gone may wait 30 s for a reply."""
+        for _ in range(400):
+            reply = self.command('CLIENTS')
+            if isinstance(reply, Exception) or reply.startswith(b'resp:0\r\nhttp:0\r\n'):
+                return
+            time.sleep(0.1)
+        self.fail('clients that have gone are still counted: %r' % reply)
 
     # What nobody may notice
 
@@ -323,6 +423,7 @@ class Test:
 
     def run(self):
         parts = [(self.vandal, n) for n in range(6)] + [(self.witness, n) for n in range(3)] + [(self.talker, n) for n in range(3)]
+        parts += [(self.victim, 0), (self.flood, 0), (self.reloader, 0)]
         threads = [threading.Thread(target=part, args=(n,), daemon=True) for part, n in parts]
         if self.options.losses:
             threads.append(threading.Thread(target=self.killer, daemon=True))
@@ -332,9 +433,10 @@ class Test:
             thread.join(self.options.seconds + 60)
             if thread.is_alive():
                 self.fail('somebody still waits a minute after the end')
+        self.check_release()
         with open(os.path.join(FOLDER, 'mastergate.log'), errors='replace') as file:
             for line in file:
-                if 'has left state on' in line:
+                if 'has left state on' in line or 'used while it was not ready' in line:
                     self.fail(line.strip())
         if self.process.poll() is not None:
             self.fail('the program has ended with %s' % self.process.poll())

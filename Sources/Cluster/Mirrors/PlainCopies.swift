@@ -29,10 +29,21 @@ struct PlainCopies: ~Copyable {
         request.withUnsafeBytes { requests.append($0) }
     }
 
+    /// Moves all copies into a value of the caller's own, for a caller that calls out while it reads them.
+    @inline(always) mutating func takeAll() -> PlainCopies { exchange(&self, with: PlainCopies()) }
+
+    /// Returns what is left of a ``takeAll()``. Those copies come before any that were added meanwhile.
+    @inline(always) mutating func putBack(_ taken: consuming PlainCopies) {
+        swap(&self, &taken)
+        guard !taken.isEmpty else { return }
+        for entry in taken.entries.all { entries.append(entry) }
+        taken.requests.withUnsafeBytes { requests.append($0) }
+    }
+
     /// Removes the copies up to those at `place`, and passes each to `body`.
     mutating func take(upTo place: Int, _ body: (Entry, _ request: UnsafeRawBufferPointer) -> Void) {
         while let entry = entries.first, entry.place <= place {
-            body(entry, UnsafeRawBufferPointer(rebasing: requests.readable[..<entry.byteCount]))
+            requests.withUnsafeBytes { body(entry, UnsafeRawBufferPointer(rebasing: $0[..<entry.byteCount])) }
             requests.consume(entry.byteCount)
             entries.dropFirst()
         }
@@ -49,7 +60,7 @@ struct PlainCopies: ~Copyable {
                 count += 1
                 byteCount += next.byteCount
             }
-            body(first.mirror, UnsafeRawBufferPointer(rebasing: requests.readable[..<byteCount]), count)
+            requests.withUnsafeBytes { body(first.mirror, UnsafeRawBufferPointer(rebasing: $0[..<byteCount]), count) }
             requests.consume(byteCount)
             entries.dropFirst(count)
         }

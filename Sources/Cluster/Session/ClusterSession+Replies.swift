@@ -174,7 +174,9 @@ extension ClusterSession {
     /// Sends the plain copies of all answered requests.
     private func sendPlainCopies() {
         guard !plainCopies.isEmpty else { return }
-        plainCopies.takeRuns(upTo: head - 1) { mirror, requests, count in links.mirror(requests, count: count, of: sender, to: mirror, nil) }
+        var copies = plainCopies.takeAll()
+        copies.takeRuns(upTo: head - 1) { mirror, requests, count in links.mirror(requests, count: count, of: sender, to: mirror, nil) }
+        plainCopies.putBack(copies)
     }
 
     private func sendCopies(of record: PendingRequest, after answer: GatheredAnswer) {
@@ -212,8 +214,10 @@ extension ClusterSession {
     }
 
     private func passOn(_ count: Int, _ lane: ReplyLane) {
-        answers.answer(UnsafeRawBufferPointer(rebasing: lane.held.readable[..<count]))
-        lane.held.consume(count)
+        var held = lane.held.takeAll()
+        held.withUnsafeBytes { answers.answer(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
+        held.consume(count)
+        lane.held.putBack(held)
     }
 
     // MARK: Requests that return

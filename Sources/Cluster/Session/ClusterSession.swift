@@ -12,8 +12,8 @@ import Routing
 /// Commands of one slot run in the order sent, whatever happens. A command that waits holds up only those of its slot.
 public final class ClusterSession {
     // The owner of the session keeps both for as long.
-    unowned(unsafe) let links: any ClusterLinks
-    unowned(unsafe) let answers: any ClusterAnswers
+    unowned let links: any ClusterLinks
+    unowned let answers: any ClusterAnswers
     public internal(set) var map: ShardMap
     /// The routes of all commands, once the client has used one that a server has described.
     public var learned: CommandRoutes?
@@ -91,6 +91,8 @@ public final class ClusterSession {
 
     /// Number of unanswered requests.
     public var unansweredCount: Int { pending.count + (holdsUpRequests ? 1 : 0) }
+    /// The place of the request whose answer is passed on next.
+    public var nextAnsweredPlace: Int { pending.head }
     /// Whether no request may be submitted now.
     public var holdsUpRequests: Bool { transactionRunner?.holdsUpRequests == true }
     /// Whether nothing ties the client to its links.
@@ -249,9 +251,11 @@ public final class ClusterSession {
         acceptingLanes = 0
         for index in lanes.indices where lanes[index].outgoingCount > 0 {
             let lane = lanes[index]
-            links.send(lane.outgoing.readable, count: lane.outgoingCount, to: lane.node)
-            lane.outgoing.consume(lane.outgoing.count)
-            lane.outgoingCount = 0
+            let count = exchange(&lane.outgoingCount, with: 0)
+            var requests = lane.outgoing.takeAll()
+            requests.withUnsafeBytes { links.send($0, count: count, to: lane.node) }
+            requests.consume(requests.count)
+            lane.outgoing.putBack(requests)
         }
     }
 
@@ -313,13 +317,15 @@ public final class ClusterSession {
     /// Gives the requests up to `place` a ``MirrorCopy`` in place of their ``PlainCopies``, before anything but a reply in turn happens to them.
     func recordPlainCopies(upTo place: Int = .max) {
         guard !plainCopies.isEmpty, let routes = map.routes else { return }
-        plainCopies.take(upTo: place) { entry, bytes in
+        var copies = plainCopies.takeAll()
+        copies.take(upTo: place) { entry, bytes in
             let record = pending.record(at: entry.place)
             guard record.copies.isEmpty else { return }
             let request = bytes.bindMemory(to: UInt8.self).span
             let copy = MirrorCopy(request, isTransaction: false, routes, commands, sender, protocolVersion: protocolVersion, draw: entry.draw)
             record.sent(part: -1, clientForm: nil, rewrite: nil, copy: copy)
         }
+        plainCopies.putBack(copies)
     }
 
     /// Returns the index of the lane of `node`; nil if nothing can be sent there now.

@@ -123,7 +123,7 @@ final class ReplyLane {
         guard var next = awaited.first, next.heldBytes > 0 else { return }
         let kept = held.count - next.heldBytes
         let bytes = held.takeAll()
-        held.append(UnsafeRawBufferPointer(rebasing: bytes.readable[..<kept]))
+        bytes.withUnsafeBytes { held.append(UnsafeRawBufferPointer(rebasing: $0[..<kept])) }
         next.heldBytes = 0
         awaited.first = next
     }

@@ -8,7 +8,7 @@ import Routing
 ///     QueuedTransaction ──EXEC──▶ SentTransaction ──its slot is elsewhere──▶ sent again, unless keys were watched
 ///                          └──several slots──▶ SpreadCommands, or SplitTransaction
 final class TransactionRunner {
-    private unowned(unsafe) let session: ClusterSession
+    private unowned let session: ClusterSession
     private var open: QueuedTransaction?
     /// The place of its MULTI.
     private var openedAt = 0

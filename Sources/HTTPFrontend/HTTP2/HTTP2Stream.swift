@@ -72,7 +72,7 @@ final class HTTP2Stream: StreamCarrier {
             isDeliveryDue = false
             guard socket?.takesInput == true else { return }
             let waiting = held.takeAll()
-            if !waiting.isEmpty { take(waiting.readable) }
+            if !waiting.isEmpty { waiting.withUnsafeBytes(take) }
             if exchange(&holdsEnd, with: false) { bodyEnded() }
         }
     }

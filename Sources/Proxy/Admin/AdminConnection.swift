@@ -126,6 +126,8 @@ final class AdminConnection: StreamSocketDelegate {
         let isFull = input.count > Self.limits.headBytesMax
         if takesRequest ? hasEnded || isFull : isStreaming && isFull { return leave() }
         if !input.isEmpty { requestBegan() }
+        // A client that has gone does not stay for as long as its command takes.
+        if hasEnded, deadline == nil { deadline = LoopTimer(loop, milliseconds: Self.idleMilliseconds) { [unowned self] in leave() } }
         if socket.unsentBytes > Self.unsentBytesMax { socket.reportWhenSent() }
         if isFull { socket.pauseReading() } else { socket.resumeReading() }
     }

@@ -143,8 +143,8 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Lends the settled link to `owner` after `preparation`, whose replies are discarded.
     func lend(to owner: any UpstreamLinkOwner, _ state: SessionState, _ preparation: LinkPreparation) {
-        precondition(isReady, "Cannot lend a link that is not settled")
         lend(to: owner)
+        guard isReady else { return refuseEarlyUse() }
         prepare(state, preparation)
     }
 
@@ -408,12 +408,18 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Sends at the end of the turn. The link must be ready.
     public func send(_ bytes: UnsafeRawBufferPointer) {
-        precondition(isReady, "Cannot send on a link that is not settled")
+        guard isReady else { return refuseEarlyUse() }
         note(bytes)
         transmit(bytes)
     }
 
-    /// Does the same and returns true if nothing has to look at `bytes`; see ``StreamSocket/addToDueOutput(_:)``.
+    /// Cuts a link that was given work which it cannot take. Its owner learns that at the end of the turn, and recovers as from any loss.
+    @inline(never) private func refuseEarlyUse() {
+        pool.context.notice("a connection to Redis was used while it was not ready, and is closed", ["pool": "\(pool.topology.masterName)"])
+        socket?.abort()
+    }
+
+    /// Sends at the end of the turn, and returns true, if nothing has to look at `bytes`; see ``StreamSocket/addToDueOutput(_:)``.
     @inline(always) func addToDueOutput(_ bytes: UnsafeRawBufferPointer) -> Bool {
         isReady && trail == nil && writes == nil && confirmed == nil && !pool.holdsWrites && socket?.addToDueOutput(bytes) == true
     }
@@ -453,7 +459,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Sends at once if nothing is waiting. The link must be ready.
     public func sendNow(_ bytes: UnsafeRawBufferPointer) {
         guard confirmed == nil, !pool.holdsWrites else { return send(bytes) }
-        precondition(isReady, "Cannot send on a link that is not settled")
+        guard isReady else { return refuseEarlyUse() }
         note(bytes)
         socket?.sendNow(bytes)
     }

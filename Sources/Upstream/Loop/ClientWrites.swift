@@ -2,7 +2,7 @@ import Forwarding
 
 /// The ``WriteHistory`` of each client of a loop. It is kept here, not with the links, because a client's writes take many of them.
 public final class ClientWrites {
-    private unowned(unsafe) let context: LoopContext
+    private unowned let context: LoopContext
     /// By the slots of the clients, up to the last one that has written.
     private var slots: [(generation: UInt32, history: WriteHistory)] = []
 

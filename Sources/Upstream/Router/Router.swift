@@ -70,6 +70,8 @@ public final class Router: MasterWaiter {
     private var lastRow: Int?
     /// The last command that may block, as the client has sent it.
     private var blockingRequest: [UInt8] = []
+    /// The place of the first request that a fault leaves unanswered.
+    private var withheldPlace: Int?
     private var retryTimer: LoopTimer?
 
     init(_ group: ServerGroup, for receiver: any RouterClient, client: RequestLedger.Owner?) {
@@ -110,6 +112,8 @@ public final class Router: MasterWaiter {
         guard session.holdsRequests || streamed?.takesInput == false else { return false }
         return !pool.hasRoute || links.awaitedServer.map { !$0.isAnswering || $0.clusterPool?.hasRoute == false } == true
     }
+    /// Whether the client has had all replies that it will ever get.
+    var withholdsNextReply: Bool { withheldPlace == session.nextAnsweredPlace }
     /// Bytes of requests that no link has taken yet.
     var backlogBytes: Int { session.waitingBytes + postponedBytes }
     var heldBytes: Int { backlogBytes + session.queuedBytes + session.heldReplyBytes + output.byteCount }
@@ -328,7 +332,9 @@ public final class Router: MasterWaiter {
         case .delay: options.delayMilliseconds = fault.delayMilliseconds
         case .error: session.refuse(FaultPlan.reply, afterMilliseconds: fault.delayMilliseconds)
         case .reset: endAfterReplies()
-        case .blackhole: _ = session.expect()
+        case .blackhole:
+            let place = session.expect()
+            withheldPlace = withheldPlace ?? place
         }
         return fault.kind != .delay
     }

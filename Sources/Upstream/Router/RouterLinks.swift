@@ -28,7 +28,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     let owner: RequestLedger.Owner
     private let context: LoopContext
     /// The group keeps the router until after ``end()``.
-    private unowned(unsafe) var served: Router?
+    private unowned var served: Router?
     private var entries: [Entry] = []
     private var lastNumber = 0
     private let replyEnds = ReplyEnds()

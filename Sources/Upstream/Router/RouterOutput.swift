@@ -254,7 +254,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         // The client may submit requests meanwhile, whose answers come later.
         var due = bytes.takeAll()
         var happened = exchange(&events, with: [])
-        deliver(due.readable, happened.span)
+        due.withUnsafeBytes { deliver($0, happened.span) }
         due.consume(due.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
         due.returnMemory(to: &pool.loop.outputReserve)
         happened.removeAll(keepingCapacity: true)

@@ -9,8 +9,8 @@ import Routing
 /// of its own; the group's pool has no links.
 public final class ServerGroup: MasterWaiter {
     // Not counted, for the sake of speed: both outlive it.
-    unowned(unsafe) let pool: UpstreamPool
-    unowned(unsafe) let context: LoopContext
+    unowned let pool: UpstreamPool
+    unowned let context: LoopContext
     /// The nodes' numbers are those of their pools.
     public private(set) var map: ShardMap
     /// What the map is made of: the rules of the configuration, or else what the nodes of a cluster report.

@@ -13,7 +13,7 @@ package final class TrafficMeter: ReplyObserver {
     private static let errorWordBytesMax = 15
 
     /// Set by the loop's context, which owns the meter.
-    unowned(unsafe) var context: LoopContext!
+    unowned var context: LoopContext!
     private var found = TrafficFindings()
     private var links = FirstInFirstOut<String>()
     // Each has a period of one sweep.

@@ -90,7 +90,7 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
         journal.send(to: &output, conditions)
-        if !output.isEmpty { socket.send(output.readable) }
+        if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
         output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
         if let failure = journal.failure { return link.abandon(failure) }
         noteWaiting()
@@ -124,7 +124,7 @@ final class ConfirmedLink: TurnEndWorker {
 
     private func passOn() {
         let released = journal.takeReleased()
-        if !released.isEmpty { link?.receivedReplies(released.readable) }
+        if !released.isEmpty { released.withUnsafeBytes { link?.receivedReplies($0) } }
         if ending == nil { journal.forgetReleased() }
         if journal.isBlocked { proceed() }
         noteWaiting()
@@ -170,7 +170,7 @@ final class ConfirmedLink: TurnEndWorker {
         var unsentBytes = 0
         let replies = journal.settle(time: time, socketBytes: socketBytes, unsentBytes: &unsentBytes)
         settledUnsentBytes = unsentBytes
-        if !replies.isEmpty { link?.receivedReplies(replies.readable) }
+        if !replies.isEmpty { replies.withUnsafeBytes { link?.receivedReplies($0) } }
         ending = nil
         done()
     }

@@ -59,6 +59,7 @@ final class VirtualProxy: ModelListener {
 
     var pool: WatchedPool { control.pools.all[0] }
     var master: Endpoint? { pool.watch.topology.master?.endpoint }
+    var clientCount: Int { workers.reduce(0) { $0 + $1.context.counters.connections[.resp] } }
     var holds: Set<Hold> { pool.context.routes.holds }
     var isServing: Bool { pool.context.routes.isOpen && holds.isEmpty }
 

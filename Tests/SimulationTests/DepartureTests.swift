@@ -1,0 +1,27 @@
+import Testing
+
+@Suite("Clients that have gone") struct DepartureTests {
+    @Test(
+        "a client that has closed is released, although its reply never comes; one that stays keeps waiting",
+        arguments: [["GET", "k"], ["WATCH", "k"]])
+    func frozenServer(command: [String]) throws {
+        try World.run { world in
+            let server = world.servers[0]
+            world.flags = ["upstream": "\(server.endpoint)", "redis-command-timeout": "0", "failover-hold": "20m"]
+            let proxy = try world.startProxy()
+            let clients = (0..<2).map { _ in PlainClient(of: proxy, in: world) }
+            for client in clients { try #require(client.call("WATCH", "k").reply == .ok) }
+            if command[0] == "GET" { for client in clients { client.call("UNWATCH") } }
+
+            server.process.freeze(for: 60_000)
+            for client in clients { client.send(command[0], command[1]) }
+            world.timeline.run(for: 10)
+            clients[0].close()
+            world.timeline.run(for: 29_000)
+            #expect(proxy.clientCount == 2, "the client may still be reading")
+            world.timeline.run(for: 2000)
+            #expect(proxy.clientCount == 1)
+            #expect(clients[1].isOpen)
+        }
+    }
+}
