@@ -49,19 +49,21 @@ extension Settings {
 
 extension SettingKey {
     package static let cacheKeys = SettingKey(
-        "cache.keys", .texts, default: "",
+        "cache.keys", .texts, default: "", isReloadable: true,
         "Keys that are read from memory until Redis reports a change: config:* for all with that prefix, or whole names; empty for none")
     package static let cacheCommands = SettingKey(
-        "cache.commands", .texts, default: "", "The commands that are cached, such as get,hgetall; empty for all that the guide Hot keys lists")
+        "cache.commands", .texts, default: "", isReloadable: true,
+        "The commands that are cached, such as get,hgetall; empty for all that the guide Hot keys lists")
     package static let cacheMemory = SettingKey(
-        "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", "Maximum memory for cached replies, for all worker threads together")
+        "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", isReloadable: true,
+        "Maximum memory for cached replies, for all worker threads together")
     package static let cacheValueMax = SettingKey(
-        "cache.value_max", .size(1...SettingBounds.sizeMax), default: "64kb", "The longest reply that is cached")
+        "cache.value_max", .size(1...SettingBounds.sizeMax), default: "64kb", isReloadable: true, "The longest reply that is cached")
     package static let cacheAgeMax = SettingKey(
-        "cache.age_max", .duration(1...SettingBounds.durationMax), default: "60s",
+        "cache.age_max", .duration(1...SettingBounds.durationMax), default: "60s", isReloadable: true,
         "How long a reply is cached at most, even if Redis reports no change")
     package static let cacheStrict = SettingKey(
-        "cache.strict", .boolean, default: "false",
+        "cache.strict", .boolean, default: "false", isReloadable: true,
         "Whether a write drops the cached replies of its keys when it is sent, and not only when it is answered")
 
     static let cacheKeyList: [SettingKey] = [cacheKeys, cacheCommands, cacheMemory, cacheValueMax, cacheAgeMax, cacheStrict]

@@ -60,5 +60,5 @@ extension Settings {
 
 extension SettingKey {
     static let movesTo = SettingKey(
-        "moves_to", .move, default: "", "The pool that takes over when `mastergate migrate --cutover` has copied the data")
+        "moves_to", .move, default: "", isReloadable: true, "The pool that takes over when `mastergate migrate --cutover` has copied the data")
 }

@@ -54,19 +54,19 @@ extension Settings {
 
 extension SettingKey {
     package static let redisReadPolicy = SettingKey(
-        "redis.read_policy", .choice(Settings.Reading.Policy.allCases.map(\.rawValue)), default: "master",
+        "redis.read_policy", .choice(Settings.Reading.Policy.allCases.map(\.rawValue)), default: "master", isReloadable: true,
         "Which servers answer reads; see the guide Read from replicas")
     package static let redisReadOwnWrites = SettingKey(
-        "redis.read_own_writes", .boolean, default: "true",
+        "redis.read_own_writes", .boolean, default: "true", isReloadable: true,
         "With prefer_replica and any: whether what was written through this instance is read at the master until the replica has it")
     package static let redisScriptsDeclareKeys = SettingKey(
-        "redis.scripts_declare_keys", .boolean, default: "false",
+        "redis.scripts_declare_keys", .boolean, default: "false", isReloadable: true,
         "With read_own_writes: whether scripts use only the keys that they are called with; otherwise a script counts as a write to all keys")
     package static let redisReadMaxLag = SettingKey(
-        "redis.read_max_lag", .lag, default: "0",
+        "redis.read_max_lag", .lag, default: "0", isReloadable: true,
         "How far behind the master a replica may be to answer reads: a time such as 5s, or bytes such as 1mb; 0 for no limit")
     package static let redisReadZone = SettingKey(
-        "redis.read_zone", .text, default: "",
+        "redis.read_zone", .text, default: "", isReloadable: true,
         "Prefer servers of this zone (Valkey's availability_zone) or in this address range, such as 10.1.0.0/16; empty for none")
 
     static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisScriptsDeclareKeys, redisReadMaxLag, redisReadZone]

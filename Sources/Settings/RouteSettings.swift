@@ -49,11 +49,14 @@ extension SettingKey {
     /// Settings that only pools and services have.
     static let innerKeys: [SettingKey] = [hosts]
 
-    static let hosts = SettingKey("hosts", .texts, default: "", "Other names: for a service in listen.address, for a pool in documents")
+    static let hosts = SettingKey(
+        "hosts", .texts, default: "", isReloadable: false, "Other names: for a service in listen.address, for a pool in documents")
 
-    package static let faults = SettingKey("faults", .faults, default: "", "Faults to inject into the answers, to test how clients cope with them")
+    package static let faults = SettingKey(
+        "faults", .faults, default: "", isReloadable: true, "Faults to inject into the answers, to test how clients cope with them")
 
-    package static let routes = SettingKey("routes", .routes, default: "", "Which keys belong to which pool, by their prefixes; the longest decides")
+    package static let routes = SettingKey(
+        "routes", .routes, default: "", isReloadable: true, "Which keys belong to which pool, by their prefixes; the longest decides")
 }
 
 /// `routes`: a list of mappings.

@@ -13,18 +13,21 @@ package struct SettingKey: Sendable {
     package let type: SettingType
     /// The default, written as in the file; empty for none.
     package let defaultText: String
+    /// Whether a new value takes effect on a reload (SIGHUP). Otherwise it requires a restart.
+    package let isReloadable: Bool
     /// A one-line description.
     package let summary: String
     /// The pool or service that the setting belongs to; nil for a global setting.
     let scope: SettingScope?
 
-    init(_ path: String, flag: String? = nil, _ type: SettingType, default defaultText: String, _ summary: String) {
+    init(_ path: String, flag: String? = nil, _ type: SettingType, default defaultText: String, isReloadable: Bool, _ summary: String) {
         self.path = path
         let spelled = String(path.map { $0 == "." || $0 == "_" ? "-" : $0 })
         self.flag = flag ?? spelled
         flags = self.flag == spelled ? [spelled] : [self.flag, spelled]
         self.type = type
         self.defaultText = defaultText
+        self.isReloadable = isReloadable
         self.summary = summary
         scope = nil
     }
@@ -34,6 +37,8 @@ package struct SettingKey: Sendable {
         self.path = path
         (flag, flags) = ("", [])
         (type, defaultText, summary) = (base.type, base.defaultText, base.summary)
+        // A reload replaces the whole pool or service.
+        isReloadable = true
         self.scope = scope
     }
 

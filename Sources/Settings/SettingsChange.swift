@@ -17,7 +17,7 @@ package struct SettingsChange: Sendable {
             return $0.type == .secret || $0.type == .secrets
                 ? old.resolved.secrets($0) != new.resolved.secrets($0) : old.resolved.value(of: $0) != new.resolved.value(of: $0)
         }
-        var errors = changed.filter { !$0.isLive }.map {
+        var errors = changed.filter { !$0.isReloadable }.map {
             SettingsError(new.resolved.source(of: $0), key: $0.path, "changes with a restart only; it was \(old.resolved[$0].yaml(as: $0.type))")
         }
         // Adding or removing a password or an allowlist can change where we listen, which requires a restart.
@@ -55,38 +55,4 @@ package struct SettingsChange: Sendable {
         let before = Set(old.resolved.scopedKeys.map(\.path))
         return old.resolved.scopedKeys + new.resolved.scopedKeys.filter { !before.contains($0.path) }
     }
-}
-
-extension SettingKey {
-    /// Whether a new value takes effect on a reload (SIGHUP). All others require a restart.
-    package var isLive: Bool { scope != nil || Self.live.contains(path) }
-
-    private static let live = Set(
-        ([
-            .upstream, .cluster, .sentinelAddresses, .sentinelMasterNames,
-            .tls, .tlsCA, .tlsCert, .tlsKey, .tlsServerName, .tlsVerify,
-            .redisTLS, .redisTLSServerName, .redisTLSVerify, .sentinelTLS, .sentinelTLSServerName, .sentinelTLSVerify,
-            .sentinelUser, .sentinelPassword, .sentinelRedisUser, .sentinelRedisPassword, .sentinelOnQuorumLoss, .sentinelLease, .redisUser,
-            .redisPassword, .redisWatchUser, .redisWatchPassword, .redisInfo, .redisTLSCA, .redisTLSCert, .redisTLSKey,
-            .sentinelTLSCA, .sentinelTLSCert, .sentinelTLSKey, .listenTLSCert, .listenTLSKey, .listenTLSClientCA, .listenSentinelPassword,
-            .listenSentinelMaxClients, .httpTLSCert, .httpTLSKey,
-            .httpTLSClientCA,
-            .clientUser, .clientPassword, .clientPasswords, .clientAllow, .memoryMax, .memoryUnfinished, .memoryWait, .clientOutputLimit,
-            .clientHandshakeTimeout, .clientLoginTimeout, .clientRatePerAddress, .clientRatePerUser, .clientRateBurst, .listenAllow,
-            .listenMaxClients, .listenIdleTimeout,
-            .listenMaxBulk, .listenMaxArguments, .listenMaxInline, .listenMaxRequestBeforeAuth, .listenMaxPipeline, .httpAllow, .httpUser,
-            .httpPassword, .httpPasswords,
-            .httpMaxClients, .httpMaxHead, .httpMaxRequestLine, .httpMaxHeaders, .httpMaxBody, .httpMaxReply, .httpHeaderTimeout, .httpIdleTimeout,
-            .httpMaxPipeline, .httpHTTP2, .httpHTTP2Streams, .httpDialect, .httpDatabase, .httpDefaultRoot, .httpWebSockets, .httpWebSocketMaxMessage,
-            .httpMaxBatch, .httpCORSOrigins, .httpJSONP,
-            .httpHosts, .httpReadOnlyGet, .httpETagMax, .httpCompressionMin, .httpHealth, .httpBasePath, .httpTokens, .httpCacheTTL, .httpErrorStatus,
-            .httpACL, .httpACLDefault, .httpToken, .httpReadOnlyToken, .httpHeartbeat,
-            .httpTrustedProxies, .httpForwardedHeader, .adminAllow, .adminCommandsAllow, .adminToken, .adminHosts, .listenProxyProtocolFrom,
-            .httpProxyProtocolFrom, .failoverHold, .scanRestart, .failoverEarlyHold, .failoverPauseHold, .readiness, .drainTimeout, .upgradeTimeout,
-            .logLevel, .logAccess, .routes, .faults, .mirrorBuffer, .batchPause, .spliceMin, .threadFill, .scriptsSharedBelow, .redisReadPolicy,
-            .redisReadOwnWrites, .redisScriptsDeclareKeys, .redisCrossSlotTransactions,
-            .redisReadMaxLag, .redisReadZone, .rules, .writesConfirm, .writesWithoutReplica, .writesHoldReads, .writesReportLosses,
-            .failoverEmptyMaster, .failoverLeader,
-            .adminHideKeys, .movesTo, .resolve, .cacheKeys, .cacheCommands, .cacheMemory, .cacheValueMax, .cacheAgeMax, .cacheStrict,
-        ] as [SettingKey]).map(\.path))
 }

@@ -52,7 +52,7 @@ extension Settings {
         let documents = input.documents
         // What is wrong with documents may be the cause.
         guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }) }
-        files += resolved.allKeys.filter { $0.type == .path && $0.isLive }.compactMap { resolved.text($0) }
+        files += resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
         return LoadedSettings(
             settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,
             warnings: (errors + documents.warnings).map(\.description) + settings.serviceWarnings, awaitsDocuments: documents.isWaiting,

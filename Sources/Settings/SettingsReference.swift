@@ -35,7 +35,7 @@ package enum SettingsReference {
         var lines = ["### \(title)", "", "| key | default | what it sets |", "|---|---|---|"]
         for key in keys {
             let standard = key.defaultText.isEmpty ? "" : "`\(cell(key.defaultText))`"
-            lines.append("| `\(key.path)` | \(standard) | \(cell(key.summary))\(key.isLive ? " ↻" : "") |")
+            lines.append("| `\(key.path)` | \(standard) | \(cell(key.summary))\(key.isReloadable ? " ↻" : "") |")
         }
         return lines.joined(separator: "\n") + "\n"
     }

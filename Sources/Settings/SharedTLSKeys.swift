@@ -1,7 +1,7 @@
 /// The TLS settings for Redis and the sentinels together.
 extension SettingKey {
     package static let tls: SettingKey = SettingKey(
-        "tls", .choice(["auto", "true", "false"]), default: "auto",
+        "tls", .choice(["auto", "true", "false"]), default: "auto", isReloadable: true,
         "Whether connections to Redis and the sentinels use TLS; auto means yes if a CA or a certificate is given. The settings of redis and sentinel win over this and the next five"
     )
     package static let tlsCA: SettingKey = upstreamTLSCA("tls_ca", "Redis's and the sentinels'")

@@ -24,7 +24,7 @@ extension SettingKey {
     ]
 
     package static let listenTLSAddress = SettingKey(
-        "listen.tls_address", flag: "listen-tls", .listeners, default: "off",
+        "listen.tls_address", flag: "listen-tls", .listeners, default: "off", isReloadable: false,
         "Where Redis clients connect with TLS: [NAME=]address:port,... or off")
     package static let listenTLSCert = frontTLSCert("listen.tls_cert", "Redis clients")
     package static let listenTLSKey = privateKey("listen.tls_key")
@@ -37,7 +37,7 @@ extension SettingKey {
     ]
 
     package static let httpTLSAddress = SettingKey(
-        "http.tls_address", flag: "http-tls", .listeners, default: "off",
+        "http.tls_address", flag: "http-tls", .listeners, default: "off", isReloadable: false,
         "Where HTTPS clients connect: [NAME=]address:port,... or off")
     package static let httpTLSCert = frontTLSCert("http.tls_cert", "HTTPS clients")
     package static let httpTLSKey = privateKey("http.tls_key")
@@ -50,44 +50,55 @@ extension SettingKey {
     ]
 
     private static func frontTLSCert(_ path: String, _ peers: String) -> SettingKey {
-        SettingKey(path, .path, default: "", "PEM file with the certificate that \(peers) get, followed by its intermediate certificates")
+        SettingKey(
+            path, .path, default: "", isReloadable: true, "PEM file with the certificate that \(peers) get, followed by its intermediate certificates"
+        )
     }
 
     private static func frontTLSClientCA(_ path: String, _ peers: String) -> SettingKey {
-        SettingKey(path, .path, default: "", "PEM file with the CA that signs the certificates of \(peers); empty to ask for no certificates")
+        SettingKey(
+            path, .path, default: "", isReloadable: true,
+            "PEM file with the CA that signs the certificates of \(peers); empty to ask for no certificates")
     }
 
     private static func frontTLSClientAuth(_ path: String) -> SettingKey {
-        SettingKey(path, .choice(["required", "optional"]), default: "required", "With tls_client_ca: whether every client needs a certificate")
+        SettingKey(
+            path, .choice(["required", "optional"]), default: "required", isReloadable: false,
+            "With tls_client_ca: whether every client needs a certificate")
     }
 
     private static func upstreamTLS(_ path: String, _ peer: String) -> SettingKey {
         SettingKey(
-            path, .choice(["auto", "true", "false"]), default: "auto",
+            path, .choice(["auto", "true", "false"]), default: "auto", isReloadable: true,
             "Whether connections to \(peer) use TLS; auto means yes if a CA or a certificate is given")
     }
 
     static func upstreamTLSCA(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
-            path, .path, default: "", "PEM file or folder with the CA that signs \(peers) certificates; empty for the CAs that the system trusts")
+            path, .path, default: "", isReloadable: true,
+            "PEM file or folder with the CA that signs \(peers) certificates; empty for the CAs that the system trusts")
     }
 
     static func upstreamTLSCert(_ path: String, _ peer: String) -> SettingKey {
-        SettingKey(path, .path, default: "", "PEM file with Mastergate's own certificate for \(peer), followed by its intermediate certificates")
+        SettingKey(
+            path, .path, default: "", isReloadable: true,
+            "PEM file with Mastergate's own certificate for \(peer), followed by its intermediate certificates")
     }
 
     static func upstreamTLSServerName(_ path: String, _ peers: String) -> SettingKey {
-        SettingKey(path, .text, default: "", "The name that \(peers) certificates must have; empty for the host name that is connected to")
+        SettingKey(
+            path, .text, default: "", isReloadable: true,
+            "The name that \(peers) certificates must have; empty for the host name that is connected to")
     }
 
     static func upstreamTLSVerify(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
-            path, .choice(["true", "ca", "false"]), default: "true",
+            path, .choice(["true", "ca", "false"]), default: "true", isReloadable: true,
             "Whether \(peers) certificates are checked; ca checks who signed them, but not their names; with false, anybody in between can read and change the data"
         )
     }
 
     static func privateKey(_ path: String) -> SettingKey {
-        SettingKey(path, .path, default: "", "PEM file with the private key of that certificate")
+        SettingKey(path, .path, default: "", isReloadable: true, "PEM file with the private key of that certificate")
     }
 }

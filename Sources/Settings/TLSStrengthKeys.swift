@@ -14,16 +14,16 @@ extension SettingKey {
     package static let httpTLSCiphersuites = tlsCiphersuites("http.tls_ciphersuites")
 
     private static func tlsMinVersion(_ path: String) -> SettingKey {
-        SettingKey(path, .choice(["1.2", "1.3"]), default: "1.2", "The oldest TLS version that is accepted")
+        SettingKey(path, .choice(["1.2", "1.3"]), default: "1.2", isReloadable: false, "The oldest TLS version that is accepted")
     }
 
     private static func tlsCiphers(_ path: String) -> SettingKey {
         SettingKey(
-            path, .text, default: "ECDHE+AESGCM:ECDHE+CHACHA20",
+            path, .text, default: "ECDHE+AESGCM:ECDHE+CHACHA20", isReloadable: false,
             "Ciphers of TLS 1.2, as OpenSSL lists them; by default those with forward secrecy and authenticated encryption")
     }
 
     private static func tlsCiphersuites(_ path: String) -> SettingKey {
-        SettingKey(path, .text, default: "", "Cipher suites of TLS 1.3, as OpenSSL lists them; empty for OpenSSL's own")
+        SettingKey(path, .text, default: "", isReloadable: false, "Cipher suites of TLS 1.3, as OpenSSL lists them; empty for OpenSSL's own")
     }
 }

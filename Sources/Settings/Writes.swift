@@ -55,19 +55,19 @@ extension Settings {
 
 extension SettingKey {
     package static let writesConfirm = SettingKey(
-        "writes.confirm", .choice(["none", "replicas"]), default: "none",
+        "writes.confirm", .choice(["none", "replicas"]), default: "none", isReloadable: true,
         "With replicas, the reply to a write is held until every replica in sync has it, so that it survives a failover")
     package static let writesWithoutReplica = SettingKey(
-        "writes.without_replica", .choice(["refuse", "accept"]), default: "refuse",
+        "writes.without_replica", .choice(["refuse", "accept"]), default: "refuse", isReloadable: true,
         "What happens to confirmed writes while no replica is in sync: refuse them after failover.hold, or accept them unprotected")
     package static let writesHoldReads = SettingKey(
-        "writes.hold_reads", .boolean, default: "false",
+        "writes.hold_reads", .boolean, default: "false", isReloadable: true,
         "Whether reads wait for the replicas too, so that nobody sees a write that may still be undone")
     package static let writesReportLosses = SettingKey(
-        "writes.report_losses", .boolean, default: "true",
+        "writes.report_losses", .boolean, default: "true", isReloadable: true,
         "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 10 INFO a second")
     package static let failoverEmptyMaster = SettingKey(
-        "failover.empty_master", .choice(["serve", "replace"]), default: "serve",
+        "failover.empty_master", .choice(["serve", "replace"]), default: "serve", isReloadable: true,
         "Whether a master that is back without its data is served or replaced by a replica; unless set, confirmed writes replace it")
 
     static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads, writesReportLosses]
