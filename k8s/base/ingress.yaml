@@ -1,4 +1,4 @@
-# The HTTP gateway from outside. It asks for the clients' password (HTTP Basic); the production overlay adds TLS.
+# The HTTP gateway from outside. It asks for the clients' password (HTTP Basic); the overlays add an allowlist, and production adds TLS.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

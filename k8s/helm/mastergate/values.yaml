@@ -58,9 +58,15 @@ passwords:
 
 # Any other setting of Mastergate, as in its configuration file (`mastergate run --help-all`). Behind an ingress, for example:
 #   http:
+#     # The network of your pods, with those of the controller in it.
 #     trusted_proxies: [10.0.0.0/8]
 #     forwarded_header: x-forwarded-for
-#     acl: ["+* -flushall -config", "ip=10.0.0.0/8 +*"]
+#     # Who may come by the ingress. The controller must see the clients' own addresses.
+#     forwarded_allow: [192.168.0.0/16]
+#     # What harms all is for pods that connect directly. Leave the second rule out if clients from outside reach the service below with
+#     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
+#     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
+#     token_rights: narrow
 settings: {}
 extraArgs: []
 extraEnv: []
@@ -107,7 +113,7 @@ service:
   # load balancer, and Cluster with NodePort.
   externalTrafficPolicy: ""
 ingress:
-  # The HTTP gateway.
+  # The HTTP gateway. It needs a password; the example at `settings` adds an allowlist.
   enabled: false
   className: ""
   annotations: {}

@@ -31,6 +31,8 @@ secretGenerator:
     literals: [clients=demo-only-clients]
     options: {disableNameSuffixHash: true}
 patches:
+  - path: private-clients.yaml
+    target: {kind: Deployment, name: mastergate, labelSelector: app.kubernetes.io/name=mastergate}
   # One node has to be enough for it.
   - target: {kind: StatefulSet}
     patch: |

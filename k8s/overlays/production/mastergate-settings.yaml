@@ -12,15 +12,21 @@ listen:
   address: ":6379"
 http:
   address: ":7379"
-  # The pods of the ingress controller. Their word counts for who a client is.
-  trusted_proxies: [10.0.0.0/8]
+  # The pods of the ingress controller. Their word counts for who a client is. Narrow this to the network of your pods, but keep the
+  # controller in it: one that is not listed counts as a client itself, and forwarded_allow does not judge those behind it.
+  trusted_proxies: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
   # The header that the controller writes. A client could send the other one itself.
   forwarded_header: x-forwarded-for
-  # Later rules win. Everybody with the password may read and write; what harms all, only your own network.
+  # Who may come by the ingress: private networks, until you name yours. ["0.0.0.0/0", "::/0"] admits everybody who has the password.
+  # The controller must see the clients' own addresses for this (k8s/README.md), because a node's address is a private one too.
+  forwarded_allow: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
+  # Later rules win. Everybody with the password may read and write; what harms all, only pods that connect directly.
   acl:
-    - "+* -@admin -flushall -flushdb -config -acl"
-    # Remove this rule unless the controller sees the clients' own addresses (k8s/README.md). A node's address is in this range too.
-    - "ip=10.0.0.0/8 +*"
+    - "+* -@admin -flushall -flushdb -swapdb -config -acl"
+    # The network of your pods. No request that comes by the ingress matches direct=, whatever address the controller sees.
+    - "direct=10.0.0.0/8 +*"
+  # If you add tokens, these rules hold for them too.
+  token_rights: narrow
 admin:
   address: ":9379"
   # Whoever may scrape the metrics can read the status page too.
@@ -31,7 +37,7 @@ admin:
   commands_allow: [127.0.0.1, "::1"]
 client:
   # From where anybody may connect at all: pods, the ingress controller's among them, and your private networks. Who comes by the ingress is
-  # judged by http.acl.
+  # judged by http.forwarded_allow.
   allow: [127.0.0.0/8, "::1/128", 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
   # One a line: with a second one, applications can change from one to the other.
   passwords: [file:/run/secrets/mastergate/clients]

@@ -20,7 +20,9 @@ settings:
   http:
     trusted_proxies: [10.0.0.0/8]
     forwarded_header: x-forwarded-for
-    acl: ["+* -@admin -flushall", "ip=10.0.0.0/8 +*"]
+    forwarded_allow: [192.0.2.0/24]
+    acl: ["+* -@admin -flushall -flushdb -swapdb", "direct=10.0.0.0/8 +*"]
+    token_rights: narrow
 autoscaling: {enabled: true}
 service:
   type: LoadBalancer
