@@ -253,7 +253,7 @@ pods: dependencies build hit-counter
 	python3 Tests/Tools/pods.py
 
 kubernetes: dependencies build
-	@$(call require,containerd runc conntrack podman buildah debootstrap nft ip,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark)
+	@$(call require,containerd runc conntrack podman buildah debootstrap nft ip curl,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark curl)
 	python3 Tests/Tools/kubernetes.py $(KUBERNETES)
 
 pods-tls: dependencies build

@@ -1,4 +1,4 @@
-"""The check of kubernetes.py and containers.py that a shipped set-up has no finding of warning or above."""
+"""The check of kubernetes.py and containers.py that a shipped set-up has no finding of warning or above, and no warning about its settings."""
 
 import json
 import subprocess
@@ -26,6 +26,8 @@ def _await_harmless(command: list[str]) -> set[str]:
         result = subprocess.run(command, capture_output=True, text=True, timeout=60)
         failure = f"{' '.join(command)} ended with {result.returncode}: {result.stderr}"
         assert result.stdout.startswith("{"), failure
+        # These are about the settings, so waiting does not end them.
+        assert not any(line.startswith("warning:") for line in result.stderr.splitlines()), failure
         findings = json.loads(result.stdout)["findings"]
         if result.returncode == 0 and all(finding["severity"] in HARMLESS for finding in findings):
             return {f"{finding['severity']}: {finding['problem']}" for finding in findings}

@@ -6,12 +6,12 @@ Neither `mastergate doctor` nor `mastergate status` may warn of anything in the 
     make kubernetes KUBERNETES=chart # only the scenarios that are named
     SHELL_AFTER=yes make kubernetes # keeps the cluster at the end, for kubectl by hand
 
-`make kubernetes` installs containerd, podman and the other packages of Debian. It needs micromamba for Kubernetes itself
-and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
+`make kubernetes` installs containerd, podman and the other packages of Debian. It needs micromamba for Kubernetes itself,
+Traefik and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
 """
 import collections, glob, json, os, re, shutil, subprocess, sys, tempfile, threading, time
 
-import containers, exhaustion, findings, image_contents, kubernetes_upgrade
+import containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
 from kubernetes_nodes import Kubernetes, enter, run, wait
 from network_policies import NetworkPolicies
@@ -19,7 +19,9 @@ from pod_logs import PodLogs
 
 ROOT = containers.ROOT
 IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.5.0',
-          'hit-counter': 'docker.io/library/hit-counter:1'}
+          'hit-counter': 'docker.io/library/hit-counter:1', 'traefik': kubernetes_ingress.IMAGE}
+# The images that only some scenarios need.
+NEEDED_BY = {'hit-counter': {'demonstration', 'redis_cluster', 'components'}, 'traefik': {'ingress'}}
 REDIS_PODS, ALL_SERVERS = 'app.kubernetes.io/name=redis', 'app.kubernetes.io/name in (redis,sentinel)'
 BEGAN = time.monotonic()
 
@@ -30,11 +32,14 @@ def tell(text):
 
 # MARK: images
 
-def make_images(folder):
-    """Archives of all images, for containerd."""
+def make_images(folder, scenarios):
+    """Archives of the images that the scenarios with these names need, for containerd."""
     containers.settings()
     containers.make_bases(folder, with_swift=False)
-    for name, build in {'pause': build_pause, 'redis': None, 'mastergate': build_mastergate, 'hit-counter': build_hit_counter}.items():
+    for name, build in {'pause': build_pause, 'redis': None, 'mastergate': build_mastergate, 'hit-counter': build_hit_counter,
+                        'traefik': kubernetes_ingress.build_image}.items():
+        if name in NEEDED_BY and NEEDED_BY[name].isdisjoint(scenarios):
+            continue
         place = os.path.join(folder, name)
         os.makedirs(place)
         if build:
@@ -416,7 +421,11 @@ def production_upgrade(cluster):
     kubernetes_upgrade.upgrade(cluster, IMAGES['mastergate'], Space(kubernetes_upgrade.NAMESPACE, kubernetes_upgrade.PASSWORD), Writers, tell)
 
 
-SCENARIOS = [demonstration, redis_cluster, chart, rules, components, production_upgrade]
+def ingress(cluster):
+    kubernetes_ingress.check(cluster, IMAGES, Space, tell)
+
+
+SCENARIOS = [demonstration, redis_cluster, chart, rules, components, production_upgrade, ingress]
 
 
 def main():
@@ -425,7 +434,7 @@ def main():
         folder = tempfile.mkdtemp(prefix='mastergate-kubernetes-')
         os.environ['IMAGES'] = folder
         try:
-            make_images(folder)
+            make_images(folder, [scenario.__name__ for scenario in chosen])
             enter()
         finally:
             shutil.rmtree(folder, ignore_errors=True)

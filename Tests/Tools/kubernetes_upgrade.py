@@ -43,16 +43,16 @@ spec:
 
 def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers], tell: Callable[[str], None]) -> None:
     """Upgrades twice: as somebody who reads the changelog first, and as somebody whose plain apply has been refused."""
-    _prepare_cluster(cluster)
+    prepare_cluster(cluster)
     for is_refused_first in (False, True):
         folder = Path(cluster.path(f"upgrade-{is_refused_first}"))
         before, after = _checkouts(folder)
         for checkout in (before, after):
-            _fill_in(checkout, cluster, image)
+            fill_in(checkout, cluster, image)
 
         run("kubectl", "apply", "-k", str(before / OVERLAY))
         space.kubectl("apply", "-f", "-", input=NAMES_POLICY)
-        _settle(space)
+        settle(space)
         client = space.client()
         for number in range(KEYS):
             assert client.command("SET", f"kept:{number}", number) == "OK"
@@ -65,7 +65,7 @@ def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers
             _see_refusal(after)
             tell("a plain apply is refused for both StatefulSets and RedisInsight's claim")
         run("sh", "-ec", _commands(), cwd=after, timeout=900)
-        _settle(space)
+        settle(space)
 
         assert _claims(space) == claims, f"the volumes were {claims}, and are {_claims(space)}"
         assert _sentinel_ids(space) == sentinels, "a sentinel has lost its file"
@@ -88,14 +88,18 @@ def _commands() -> str:
     return block[1]
 
 
-def _prepare_cluster(cluster: Kubernetes) -> None:
-    """Adds what the overlay expects: the storage class `fast` beside the default one, and the kinds of Prometheus Operator."""
+def prepare_cluster(cluster: Kubernetes) -> None:
+    """Adds what the overlay expects: the storage class `fast` beside the default one, and the kinds of Prometheus Operator.
+
+    Each call adds volumes, because one that was bound is never bound again.
+    """
     items: list[dict[str, object]] = [
         {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "fast"}, "provisioner": "kubernetes.io/no-provisioner"}
     ]
     anywhere = {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}
     # More than are needed, so that a claim that is made anew finds an empty volume, as it would in a cloud.
-    for number in range(16):
+    first = len(list(Path(cluster.path("volumes")).glob("fast-*")))
+    for number in range(first, first + 16):
         place = Path(cluster.path(f"volumes/fast-{number}"))
         place.mkdir()
         volume = {
@@ -130,7 +134,7 @@ def _checkouts(folder: Path) -> tuple[Path, Path]:
     return before, after
 
 
-def _fill_in(checkout: Path, cluster: Kubernetes, image: str) -> None:
+def fill_in(checkout: Path, cluster: Kubernetes, image: str) -> None:
     """Provides the passwords and the image, as a user does."""
     overlay = checkout / OVERLAY
     (overlay / "secrets").mkdir()
@@ -146,7 +150,7 @@ def _fill_in(checkout: Path, cluster: Kubernetes, image: str) -> None:
     kustomization.write_text(text + "replicas:\n  - {name: redisinsight, count: 0}\n")
 
 
-def _settle(space: Space) -> None:
+def settle(space: Space) -> None:
     # The autoscaler adds the second Mastergate.
     wait("two Mastergates", lambda: space.kubectl("get", "deployment/mastergate", "-o", "jsonpath={.spec.replicas}") == "2")
     space.roll_out(*WORKLOADS)
