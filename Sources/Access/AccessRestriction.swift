@@ -8,13 +8,15 @@ public struct AccessRestriction: Sendable, Equatable {
     public internal(set) var channelPatterns: [[UInt8]]?
     /// The allowed databases; nil for every database.
     public internal(set) var databases: [Int]?
+    /// Whether the database is only selected, as by a URL. Then only commands that name another one are refused, and no others that could reach one.
+    public internal(set) var onlySelectsDatabase = false
 
     public init() {}
 
     /// Whether there is no restriction.
-    public var isNone: Bool { !restrictsData && channelPatterns == nil }
-    /// Whether keys or databases are restricted.
-    public var restrictsData: Bool { keyPatterns != nil || databases != nil }
+    public var isNone: Bool { keyPatterns == nil && databases == nil && channelPatterns == nil }
+    /// Whether the client must be kept to its keys or databases.
+    public var restrictsData: Bool { keyPatterns != nil || databases != nil && !onlySelectsDatabase }
 
     public func allows(database: Int) -> Bool { databases.map { $0.contains(database) } ?? true }
 

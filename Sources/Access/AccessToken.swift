@@ -31,26 +31,14 @@ public struct AccessToken: Sendable, Equatable {
         if !others.isEmpty {
             do { rule = try CommandRule(parsing: others.joined(separator: " ")) } catch { throw Problem(message: error.message) }
         }
-        // The base rule overrides what other rules say for this login: it allows everything, or denies everything that is not
-        // allowed by name below.
-        let isAllowed = rule.allowed.isEmpty
-        let base = CommandRule(login: login, allowed: isAllowed ? [.every] : [], denied: isAllowed ? [] : [.every])
+        // The base rule overrides what other rules say for this login. Outside its address range, the token allows nothing.
+        let allowsOthers = rule.allowed.isEmpty
+        let base = CommandRule(login: login, denied: [.every])
         let own = CommandRule(
-            range: rule.range, login: login, allowed: rule.allowed, denied: rule.denied, keyPatterns: rule.keyPatterns,
-            channelPatterns: rule.channelPatterns, databases: rule.databases,
-            redisUser: rule.redisUser ?? redisUser)
-        if rule.range != nil, isAllowed {
-            // Outside its address range the token allows nothing.
-            rules = [
-                CommandRule(login: login, denied: [.every]),
-                CommandRule(
-                    range: rule.range, login: login, allowed: [.every], denied: rule.denied, keyPatterns: rule.keyPatterns,
-                    channelPatterns: rule.channelPatterns, databases: rule.databases,
-                    redisUser: own.redisUser),
-            ]
-        } else {
-            rules = [base, own]
-        }
+            range: rule.range, isDirect: rule.isDirect, login: login, allowed: allowsOthers ? [.every] : rule.allowed, denied: rule.denied,
+            keyPatterns: rule.keyPatterns, channelPatterns: rule.channelPatterns, databases: rule.databases ?? database.map { [$0] },
+            onlySelectsDatabase: rule.databases == nil, redisUser: rule.redisUser ?? redisUser)
+        rules = [base, own]
     }
 
     /// Returns the login by which the rules know a token. Logins of HTTP Basic have the form `user:password`, and none starts

@@ -9,6 +9,9 @@ public struct Allowlist: Hashable, Sendable {
     /// Whether the list is empty and so allows everyone.
     public var isEmpty: Bool { ranges.isEmpty }
 
+    /// Whether it keeps anybody out.
+    public var isLimiting: Bool { !isEmpty && !CIDRRange.everything.allSatisfy(ranges.contains) }
+
     /// Returns whether a peer with this address may connect. Takes time proportional to the length of the list.
     public func contains(_ address: IPAddress) -> Bool {
         ranges.isEmpty || ranges.contains { $0.contains(address) }

@@ -47,6 +47,27 @@ public struct CIDRRange: Hashable, Sendable, CustomStringConvertible {
         address.family == base.family && address.masked(toPrefix: prefixLength) == base
     }
 
+    /// Returns whether all addresses of `other` are in the range.
+    public func contains(_ other: CIDRRange) -> Bool { other.prefixLength >= prefixLength && contains(other.base) }
+
+    /// All addresses of IPv4 and of IPv6.
+    public static let everything: [CIDRRange] = ["0.0.0.0/0", "::/0"].compactMap { try? CIDRRange(parsing: $0) }
+    /// The addresses of this machine alone.
+    public static let loopback: [CIDRRange] = ["127.0.0.0/8", "::1"].compactMap { try? CIDRRange(parsing: $0) }
+
+    /// The first address behind the range; nil if there is none.
+    var nextAddress: IPAddress? {
+        guard prefixLength > 0 else { return nil }
+        var bytes: [UInt8] = base.bytes
+        var carry: Int = 0x80 >> ((prefixLength - 1) % 8)
+        for index in (0...((prefixLength - 1) / 8)).reversed() {
+            carry += Int(bytes[index])
+            bytes[index] = UInt8(truncatingIfNeeded: carry)
+            carry >>= 8
+        }
+        return carry == 0 ? IPAddress(bytes: bytes.span) : nil
+    }
+
     /// The range as `address/bits`, or just the address of a single one.
     public var description: String {
         prefixLength == base.family.bitCount ? base.description : "\(base)/\(prefixLength)"

@@ -29,10 +29,11 @@ public struct CommandAccess: Sendable, Equatable {
     /// Returns whether the command `name` with the first argument `second` may be run.
     ///
     /// - Parameters:
-    ///   - address: nil for a peer without one, over a Unix socket. Rules with an address range don't apply to it.
+    ///   - address: rules with an address range don't apply to a client without an IP address.
     ///   - login: `user:password` as shown by the client; empty if it has shown none.
     ///   - isAdministrative: whether the command is one of `@admin`.
-    public func allows(_ name: Span<UInt8>, _ second: Span<UInt8>, isAdministrative: Bool = false, to address: IPAddress?, login: Span<UInt8>) -> Bool
+    public func allows(_ name: Span<UInt8>, _ second: Span<UInt8>, isAdministrative: Bool = false, to address: SourceAddress, login: Span<UInt8>)
+        -> Bool
     {
         var isAllowed = allowsByDefault
         for rule in rules where rule.holds(for: address, login) {
@@ -50,29 +51,32 @@ public struct CommandAccess: Sendable, Equatable {
     }
 
     /// Returns whether a rule with a login applies to this client, so that the login is known.
-    public func knows(_ address: IPAddress?, login: Span<UInt8>) -> Bool { rules.contains { $0.login != nil && $0.holds(for: address, login) } }
+    public func knows(_ address: SourceAddress, login: Span<UInt8>) -> Bool { rules.contains { $0.login != nil && $0.holds(for: address, login) } }
 
     /// Returns the databases, keys and channels that a client may use. Of several applicable rules that restrict them, the last one counts.
-    public func restriction(of address: IPAddress?, login: Span<UInt8>) -> AccessRestriction {
+    public func restriction(of address: SourceAddress, login: Span<UInt8>) -> AccessRestriction {
         var restriction = AccessRestriction()
         for rule in rules where rule.holds(for: address, login) {
             if let patterns = rule.keyPatterns { restriction.keyPatterns = patterns }
             if let patterns = rule.channelPatterns { restriction.channelPatterns = patterns }
-            if let numbers = rule.databases { restriction.databases = numbers }
+            if let numbers = rule.databases {
+                restriction.databases = numbers
+                restriction.onlySelectsDatabase = rule.onlySelectsDatabase
+            }
         }
         return restriction
     }
 
     /// Returns the Redis user that runs a client's commands; nil for the proxy's own. Of several applicable rules that name one,
     /// the last counts.
-    public func redisUser(of address: IPAddress?, login: Span<UInt8>) -> RedisUser? {
+    public func redisUser(of address: SourceAddress, login: Span<UInt8>) -> RedisUser? {
         var user: RedisUser?
         for rule in rules where rule.redisUser != nil && rule.holds(for: address, login) { user = rule.redisUser }
         return user
     }
 
     /// Returns the commands that are denied to a client by name; nil if commands are denied unless a rule allows them.
-    public func denials(of address: IPAddress?, login: Span<UInt8>) -> [CommandRule.CommandName]? {
+    public func denials(of address: SourceAddress, login: Span<UInt8>) -> [CommandRule.CommandName]? {
         var allowsOthers = allowsByDefault
         var denied: [CommandRule.CommandName] = []
         for rule in rules where rule.holds(for: address, login) {
@@ -89,7 +93,7 @@ public struct CommandAccess: Sendable, Equatable {
     }
 
     /// Returns whether a rule that applies to the client allows the command `name` by its name, and not only through `*`.
-    public func allowsByName(_ name: Span<UInt8>, to address: IPAddress?, login: Span<UInt8>) -> Bool {
+    public func allowsByName(_ name: Span<UInt8>, to address: SourceAddress, login: Span<UInt8>) -> Bool {
         for rule in rules where rule.holds(for: address, login) {
             for case .named(let own, nil) in rule.allowed where ASCII.equalsIgnoringCase(own.span, name) { return true }
         }
@@ -106,8 +110,8 @@ public struct CommandAccess: Sendable, Equatable {
 }
 
 extension CommandRule {
-    fileprivate func holds(for address: IPAddress?, _ login: Span<UInt8>) -> Bool {
-        if let range { guard let address, range.contains(address) else { return false } }
+    fileprivate func holds(for address: SourceAddress, _ login: Span<UInt8>) -> Bool {
+        if let range { guard let ip = address.ip, range.contains(ip), !isDirect || !address.isForwarded else { return false } }
         guard let secret = self.login else { return true }
         return secret.matches(login)
     }

@@ -10,6 +10,7 @@ extension CommandRule {
     /// percent sign, `%2C` a comma.
     public init(parsing text: String) throws(Problem) {
         var range: CIDRRange?
+        var isDirect = false
         var login: Secret?
         var allowed: [CommandName] = []
         var denied: [CommandName] = []
@@ -30,9 +31,11 @@ extension CommandRule {
                 patterns = (patterns ?? []) + [Self.decoded(rest)]
             } else if word.hasPrefix("&") {
                 channels = (channels ?? []) + [Self.decoded(rest)]
-            } else if word.hasPrefix("ip=") {
+            } else if word.hasPrefix("ip=") || word.hasPrefix("direct=") {
                 guard range == nil else { throw Problem(message: "names two addresses") }
-                do { range = try CIDRRange(parsing: String(word.dropFirst(3))) } catch { throw Problem(message: "has an address that \(error)") }
+                isDirect = word.hasPrefix("direct=")
+                let address = String(word.drop { $0 != "=" }.dropFirst())
+                do { range = try CIDRRange(parsing: address) } catch { throw Problem(message: "has an address that \(error)") }
             } else if word.hasPrefix("auth=") {
                 let pair = Self.decoded(String(word.dropFirst(5)))
                 guard login == nil else { throw Problem(message: "names two logins") }
@@ -47,14 +50,15 @@ extension CommandRule {
                 }
                 databases = (databases ?? []) + [number]
             } else {
-                throw Problem(message: "holds a word that begins with none of + - ~ & ip= auth= user= db=")
+                throw Problem(message: "holds a word that begins with none of + - ~ & ip= direct= auth= user= db=")
             }
         }
         guard !allowed.isEmpty || !denied.isEmpty || patterns != nil || channels != nil || databases != nil || user != nil else {
             throw Problem(message: "allows and denies nothing")
         }
         self.init(
-            range: range, login: login, allowed: allowed, denied: denied, keyPatterns: patterns, channelPatterns: channels, databases: databases,
+            range: range, isDirect: isDirect, login: login, allowed: allowed, denied: denied, keyPatterns: patterns, channelPatterns: channels,
+            databases: databases,
             redisUser: try user.map { text throws(Problem) in try Self.redisUser(text, login) })
     }
 
@@ -99,7 +103,7 @@ extension CommandRule {
     /// - Parameter showsLogin: whether to show passwords; otherwise their mask is written.
     public func text(showsLogin: Bool) -> String {
         var words: [String] = []
-        if let range { words.append("ip=\(range)") }
+        if let range { words.append("\(isDirect ? "direct" : "ip")=\(range)") }
         if let login {
             let pair = login.revealedBytes
             let user = pair.prefix { $0 != UInt8(ascii: ":") }

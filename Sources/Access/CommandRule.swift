@@ -4,7 +4,7 @@ import Bytes
 ///
 ///     ip=10.0.0.0/8 auth=admin:secret +* -flushall -config|set ~cache:* db=0 db=3
 ///
-/// A rule applies to a client that matches both its `ip=` and its `auth=`. Rules are applied in order, each to the result of
+/// A rule applies to a client that matches both its `ip=` and its `auth=`; `direct=` is an `ip=` that no forwarded request matches. Rules are applied in order, each to the result of
 /// those before it. Within a rule, `+` allows commands first and `-` denies them afterwards, so a denial wins. `*` means every
 /// command, `config` means CONFIG with all its subcommands, and `config|set` just one of them. Names are compared in full,
 /// ignoring case. `@admin` means the administrative commands, as in Redis. A denial covers the command's other names, such as SLAVEOF
@@ -16,6 +16,8 @@ import Bytes
 public struct CommandRule: Sendable, Equatable {
     /// Range of the client's address; nil for any.
     public let range: CIDRRange?
+    /// Whether the client must connect from that range itself, and not through a trusted proxy.
+    public let isDirect: Bool
     /// `user:password` as in HTTP Basic; nil for any login.
     public let login: Secret?
     public let allowed: [CommandName]
@@ -28,15 +30,19 @@ public struct CommandRule: Sendable, Equatable {
     public let channelPatterns: [[UInt8]]?
     /// Nil if the rule does not restrict databases.
     public let databases: [Int]?
+    /// See ``AccessRestriction/onlySelectsDatabase``.
+    let onlySelectsDatabase: Bool
     /// Nil if the rule names no Redis user.
     public let redisUser: RedisUser?
 
     public init(
-        range: CIDRRange? = nil, login: Secret? = nil, allowed: [CommandName] = [], denied: [CommandName] = [],
-        keyPatterns: [[UInt8]]? = nil, channelPatterns: [[UInt8]]? = nil, databases: [Int]? = nil, redisUser: RedisUser? = nil
+        range: CIDRRange? = nil, isDirect: Bool = false, login: Secret? = nil, allowed: [CommandName] = [], denied: [CommandName] = [],
+        keyPatterns: [[UInt8]]? = nil, channelPatterns: [[UInt8]]? = nil, databases: [Int]? = nil, onlySelectsDatabase: Bool = false,
+        redisUser: RedisUser? = nil
     ) {
         self.redisUser = redisUser
         self.range = range
+        self.isDirect = isDirect
         self.login = login
         self.allowed = allowed
         self.denied = denied
@@ -44,6 +50,7 @@ public struct CommandRule: Sendable, Equatable {
         self.keyPatterns = keyPatterns
         self.channelPatterns = channelPatterns
         self.databases = databases
+        self.onlySelectsDatabase = onlySelectsDatabase
     }
 
     /// The commands that a word of a rule stands for.

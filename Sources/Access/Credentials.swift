@@ -17,6 +17,9 @@ public struct Credentials: Sendable, Equatable {
 
     private let userBytes: [UInt8]
 
+    /// All valid passwords.
+    public var passwords: [Secret] { [password] + more }
+
     /// The same credentials as those of a document.
     public var asDocumented: Self {
         var copy = self

@@ -66,4 +66,23 @@ public enum GlobPattern {
         let end = place < pattern.count ? place &+ 1 : place
         return isMember != isNegated ? end : nil
     }
+
+    /// Returns a text that `pattern` is likely to match, and that a narrower pattern is not.
+    public static func sample(of pattern: [UInt8]) -> [UInt8] {
+        let filler: UInt8 = UInt8(ascii: "^")
+        var sample: [UInt8] = []
+        var rest: ArraySlice<UInt8> = pattern[...]
+        while let byte = rest.popFirst() {
+            switch byte {
+            case UInt8(ascii: "*"), UInt8(ascii: "?"): sample.append(filler)
+            case UInt8(ascii: "\\"): sample.append(rest.popFirst() ?? byte)
+            case UInt8(ascii: "["):
+                // A negated class begins with the filler.
+                sample.append(rest.first ?? filler)
+                rest = rest.drop { $0 != UInt8(ascii: "]") }.dropFirst()
+            default: sample.append(byte)
+            }
+        }
+        return sample
+    }
 }

@@ -35,6 +35,19 @@ package struct TLSContexts: Sendable {
         return problems
     }
 
+    /// Returns an error for each folder of authorities without a certificate, so that every handshake fails. The start only warns of them.
+    package static func emptyFolders(of settings: Settings) -> [IOError] {
+        let ofServers: [String?] = upstreamLegs(settings).flatMap { [$0.redis, $0.sentinel] }.map {
+            $0?.verifiesPeer == true ? $0?.authorityPath : nil
+        }
+        let ofClients: [String?] = [settings.listen.tls, settings.http.tls].map {
+            $0?.requiresClientCertificate == true ? $0?.clientAuthorityPath : nil
+        }
+        return Set((ofServers + ofClients).compactMap(\.self)).sorted().filter { AuthorityFolder($0)?.isEmpty == true }.map {
+            IOError("TLS authority file \($0)", detail: "the folder holds no certificate; put the CA's certificate there as ca.crt, in PEM format")
+        }
+    }
+
     private init(_ settings: Settings, problems: inout [IOError]) {
         func attempt<Context>(_ read: () throws(IOError) -> Context?) -> Context? {
             do throws(IOError) {
@@ -168,6 +181,7 @@ package struct TLSContexts: Sendable {
         ] where tls != nil && addresses.isEmpty {
             log.warning("a certificate is set, but no tls_address", metadata: ["missing": "\(front).tls_address"])
         }
+        for problem in emptyFolders(of: settings) { log.warning("\(problem)") }
         warnOfReadableKeys(settings, log)
     }
 

@@ -7,6 +7,8 @@ final class StreamExtras {
     var isDrainReportDue = false
     var isWritingHeld = false
     var isLingering = false
+    /// How often lingering may be prolonged; 0 if it ends after a number of bytes too.
+    var lingerRoundsLeft: UInt8 = 0
     /// How many of the next reads take only a little, because input was spliced.
     var shortReadsLeft: UInt8 = 0
     var tls: TLSConnection?

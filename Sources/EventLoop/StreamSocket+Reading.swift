@@ -18,7 +18,7 @@ extension StreamSocket {
     func discard() {
         guard let count = readOnce() else { return }
         lingeredBytes += count
-        if count == 0 || lingeredBytes > Self.lingerBytesMax { close() }
+        if count == 0 || lingeredBytes > Self.lingerBytesMax && extras?.lingerRoundsLeft == 0 { close() }
     }
 
     /// Reads into the loop's buffer. Returns the number of bytes, 0 at the end of the stream, and nil if nothing is available.

@@ -16,6 +16,8 @@ public final class StreamSocket: SocketEventHandler {
     /// How long, and for how many bytes, to keep reading from a peer that still sends after our last byte.
     private static let lingerMilliseconds = 1000
     static let lingerBytesMax = 1 << 20
+    /// How many times that long after ``lingerWhileInputArrives()``.
+    private static let lingerRoundsMax: UInt8 = 30
     /// How long a finishing socket waits for a peer that takes none of the unsent bytes.
     private static let finishStallMilliseconds = 10_000
 
@@ -356,8 +358,20 @@ public final class StreamSocket: SocketEventHandler {
     private func linger() {
         phase = .lingering
         shutdown(fd, Int32(SHUT_WR))
-        deadline = LoopTimer(loop, milliseconds: Self.lingerMilliseconds) { [unowned self] in close() }
+        watchLingering()
         readEvent?.add()
+    }
+
+    /// Lets a lingering close take whatever the peer still sends, for up to half a minute. Most HTTP clients read only after their whole body.
+    public func lingerWhileInputArrives() { madeExtras.lingerRoundsLeft = Self.lingerRoundsMax }
+
+    private func watchLingering() {
+        let before = lingeredBytes
+        deadline = LoopTimer(loop, milliseconds: Self.lingerMilliseconds) { [unowned self] in
+            guard lingeredBytes > before, madeExtras.lingerRoundsLeft > 1 else { return close() }
+            madeExtras.lingerRoundsLeft -= 1
+            watchLingering()
+        }
     }
 
     /// Closes at once; buffered output is dropped.

@@ -55,8 +55,7 @@ struct TLSContext: Sendable {
 
     var pointer: OpaquePointer { handle.pointer }
 
-    /// Trusts certificates signed by the authorities in `file`: a PEM file, or a directory with names as made by `openssl
-    /// rehash`.
+    /// Trusts certificates signed by the authorities in `file`: a PEM file, or an ``AuthorityFolder``.
     func trust(authorityFile file: String) throws(IOError) {
         var status = stat()
         let isFolder = stat(file, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
@@ -64,6 +63,9 @@ struct TLSContext: Sendable {
             let error = TLSConnection.error("TLS authority file \(file)")
             throw IOError(error.operation, detail: "\(error.detail); name a readable file with the CA's certificate in PEM format")
         }
+        // A private key may stand beside the certificates.
+        for certificate in AuthorityFolder(file)?.files ?? [] { SSL_CTX_load_verify_locations(pointer, certificate, nil) }
+        ERR_clear_error()
         // What is in the file is trusted even if another authority has signed it, as in curl and Go.
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_PARTIAL_CHAIN))
     }

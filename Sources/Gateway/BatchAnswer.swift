@@ -34,6 +34,10 @@ public final class BatchAnswer: Equatable {
     /// The error of the first command of the transaction that was not queued.
     private var queueError: [UInt8] = []
     private var status = 200
+    /// Whether the head tells, or will tell, of bytes that are not UTF-8 and were replaced.
+    private var hasReplacements = false
+    /// The sum of the compressed parts; nil before the first.
+    private var gzipSum: (checksum: UInt32, byteCount: Int)?
 
     /// - Parameter bytesMax: approximate limit of the whole body. The errors for commands beyond it are added on top.
     init(count: Int, _ presentation: ReplyPresentation, _ look: UpstashRules, isTransaction: Bool, bytesMax: Int) {
@@ -89,8 +93,8 @@ public final class BatchAnswer: Equatable {
             appendSeparator()
             if isFull {
                 appendError(Self.tooLarge)
-            } else if UpstashRenderer.append(reply, rules: look, to: &body) == .unrenderable {
-                appendError("the reply cannot be shown")
+            } else {
+                note(UpstashRenderer.append(reply, rules: look, to: &body))
             }
             return finish()
         }
@@ -102,9 +106,21 @@ public final class BatchAnswer: Equatable {
             _ = UpstashRenderer.append(error.span, rules: look, to: &body)
         } else {
             if reply.count > 0, reply[0] == UInt8(ascii: "-") { status = 400 }
-            if UpstashRenderer.appendTransaction(reply, rules: look, to: &body) == .unrenderable { appendError("the reply cannot be shown") }
+            note(UpstashRenderer.appendTransaction(reply, rules: look, to: &body))
         }
         return remaining == 0
+    }
+
+    private func note(_ outcome: RenderOutcome) {
+        if outcome == .unrenderable { appendError("the reply cannot be shown") }
+        guard outcome == .renderedWithReplacements, !hasReplacements else { return }
+        guard hasBegun else {
+            hasReplacements = true
+            return
+        }
+        // The head is gone, so the result itself must tell.
+        body.removeLast()
+        body.append(",\"encoding\":\"utf-8-replaced\"}" as StaticString)
     }
 
     /// Adds the error of a command without a reply. Returns true if it was the last one.
@@ -149,15 +165,21 @@ public final class BatchAnswer: Equatable {
         let begins = !hasBegun
         if begins {
             appendHead(rules, to: &output)
+            if hasReplacements { output.append(GatewayResponse.replacementField) }
+            if compressor(rules) != nil { output.append("Content-Encoding: gzip\r\n" as StaticString) }
             presentation.framing.appendEndOfOpenHead(isWebdis: rules.isWebdis, to: &output)
             hasBegun = true
         }
-        appendChunk(to: &output)
+        appendChunk(rules, to: &output)
         return begins
     }
 
-    private func appendChunk(to output: inout [UInt8]) {
-        presentation.framing.append(part: body, to: &output)
+    /// Nil if the parts are sent as they are.
+    private func compressor(_ rules: GatewayRules) -> GatewayRules.CompressPart? { presentation.framing.takesGzip ? rules.compressPart : nil }
+
+    private func appendChunk(_ rules: GatewayRules, to output: inout [UInt8]) {
+        guard !body.isEmpty else { return }
+        presentation.framing.append(part: compressor(rules)?(body, &gzipSum) ?? body, to: &output)
         sentBytes += body.count
         body.removeAll(keepingCapacity: body.capacity <= 2 * Self.partBytes)
     }
@@ -171,7 +193,8 @@ public final class BatchAnswer: Equatable {
     /// Appends the response, or the rest of it, once all replies have arrived. Returns its status.
     public func append(_ rules: GatewayRules, to output: inout [UInt8]) -> Int {
         if hasBegun {
-            appendChunk(to: &output)
+            appendChunk(rules, to: &output)
+            if let compress = compressor(rules) { presentation.framing.append(part: compress([], &gzipSum), to: &output) }
             presentation.framing.appendEndOfParts(to: &output)
             return status
         }
@@ -179,8 +202,10 @@ public final class BatchAnswer: Equatable {
         appendHead(rules, to: &output)
         framing.appendConnection(isWebdis: rules.isWebdis, to: &output)
         let length = ContentLengthField(expecting: body.count, in: &output)
+        let bodyStart = output.count
         output.append(contentsOf: body)
-        length.close(keepingBody: !framing.omitsBody, in: &output)
+        let extra = GatewayResponse.encodeBody(from: bodyStart, hasReplacements: hasReplacements, presentation, rules, in: &output)
+        length.close(keepingBody: !framing.omitsBody, extra: extra, in: &output)
         return status
     }
 

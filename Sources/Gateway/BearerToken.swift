@@ -24,6 +24,18 @@ enum BearerToken {
         return nil
     }
 
+    /// Calls `body` with the token at `place`. In a query it may be percent-encoded, or stand as it is.
+    static func withToken<Result>(
+        at place: Range<Int>, of head: RequestHead, in bytes: Span<UInt8>, _ rules: GatewayRules, _ body: (Span<UInt8>) -> Result
+    ) -> Result {
+        let written: Span<UInt8> = bytes.extracting(place)
+        guard head.authorization == nil, PercentDecoding.changes(written), rights(of: written, rules) == .none else { return body(written) }
+        var decoded: [UInt8] = []
+        PercentDecoding.append(written, plusIsSpace: false, to: &decoded)
+        if rights(of: decoded.span, rules) == .none { decoded = QueryText.decoded(written) }
+        return body(decoded.span)
+    }
+
     /// Returns a token with the same rights as `user` and `password`; nil if these are not valid. This is the reply to `ACL
     /// RESTTOKEN`.
     static func token(user: Span<UInt8>, password: Span<UInt8>, _ rules: GatewayRules) -> [UInt8]? {
@@ -40,11 +52,7 @@ enum BearerToken {
     /// The rights of a token.
     enum Rights { case all, readOnly, none }
 
-    /// Returns the rights of the token at `place`. Every secret is compared, so the time taken does not reveal which one was
-    /// close.
-    static func rights(_ place: Range<Int>, in bytes: Span<UInt8>, _ rules: GatewayRules) -> Rights { rights(of: bytes.extracting(place), rules) }
-
-    /// Returns the rights of `token`.
+    /// Returns the rights of `token`. Every secret is compared, so the time taken does not reveal which one was close.
     static func rights(of token: Span<UInt8>, _ rules: GatewayRules) -> Rights {
         if let credentials = rules.credentials, let shown = BasicCredentials(encoded: token),
             credentials.verify(user: shown.user.span, password: shown.password.span)

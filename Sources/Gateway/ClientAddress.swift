@@ -13,15 +13,35 @@ public enum ForwardedHeader: String, Sendable, CaseIterable {
     case xForwardedFor = "x-forwarded-for"
 }
 
-/// The client of a request that came through proxies. It is the nearest address that is not a trusted proxy, as named by the
+/// The real address of a request's client. Behind proxies, it is the nearest address that is not a trusted proxy, as named by the
 /// trusted ones (RFC 7239; `X-Forwarded-For`).
-enum ClientAddress {
-    /// Returns the client's address, and the other possible one if the two fields disagree. An address is nil if it is hidden.
+public struct ClientAddress: Sendable {
+    let source: SourceAddress
+    /// Further addresses that the client may have, as when two header fields disagree. It has only the rights that all of them have.
+    let others: [SourceAddress]
+
+    /// The address of a client that has connected by itself; `peer` is nil over a Unix socket.
+    public init(peer: IPAddress?) {
+        source = SourceAddress(peer)
+        others = []
+    }
+
+    /// The address of a client that a trusted proxy has named.
     ///
+    /// - Parameter isOverUnixSocket: whether the proxy has no address. It cannot be among the trusted ones, so its word only takes rights away.
+    public init(named: [IPAddress?], isOverUnixSocket: Bool = false) {
+        let sources: [SourceAddress] = (isOverUnixSocket ? [SourceAddress(nil)] : []) + named.map { SourceAddress($0, isForwarded: true) }
+        source = sources.first ?? SourceAddress(nil, isForwarded: true)
+        others = Array(sources.dropFirst())
+    }
+
     /// - Parameter peer: the address that connected.
-    static func of(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules) -> (IPAddress?, other: IPAddress??) {
+    init(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules) {
         let trusted = rules.trustedProxies
-        guard let peer, isTrusted(peer, trusted) else { return (peer, nil) }
+        guard peer.map({ Self.isTrusted($0, trusted) }) ?? rules.limitsForwarded else {
+            self.init(peer: peer)
+            return
+        }
         var modern: [IPAddress?] = []
         var usual: [IPAddress?] = []
         if rules.forwardedHeader != .xForwardedFor {
@@ -30,15 +50,31 @@ enum ClientAddress {
         if rules.forwardedHeader != .forwarded {
             head.forEachField("x-forwarded-for", in: bytes) { ForwardedElements.append(list: bytes.extracting($0), to: &usual) }
         }
-        guard !modern.isEmpty, !usual.isEmpty else { return (nearest(in: modern.isEmpty ? usual : modern, peer, trusted), nil) }
-        let (one, other) = (nearest(in: modern, peer, trusted), nearest(in: usual, peer, trusted))
-        return (one, one == other ? nil : .some(other))
+        let named: [IPAddress?] = [modern, usual].filter { !$0.isEmpty }.map { Self.nearest(in: $0, trusted) }
+        if named.isEmpty { self.init(peer: peer) } else { self.init(named: named, isOverUnixSocket: peer == nil) }
     }
 
-    /// Returns the nearest address that is not trusted. The last entry of `chain` was written by `peer`, each earlier one by the
+    /// The addresses that a proxy has named, for the log; nil if the client has connected by itself.
+    public var forwardedText: String? {
+        var texts: [String] = []
+        for source in [source] + others where source.isForwarded {
+            let text: String = source.ip?.description ?? "hidden"
+            if !texts.contains(text) { texts.append(text) }
+        }
+        return texts.isEmpty ? nil : texts.joined(separator: ",")
+    }
+
+    func allSatisfy(_ holds: (SourceAddress) -> Bool) -> Bool { holds(source) && others.allSatisfy(holds) }
+
+    /// Returns whether `http.forwarded_allow` admits the client. It admits nobody whose address is hidden.
+    public func isAdmitted(by rules: GatewayRules) -> Bool {
+        !rules.limitsForwarded || allSatisfy { !$0.isForwarded || $0.ip.map(rules.forwardedAllowlist.contains) == true }
+    }
+
+    /// Returns the nearest address that is not trusted. The last entry of `chain` was written by the peer, each earlier one by the
     /// host named after it.
-    private static func nearest(in chain: [IPAddress?], _ peer: IPAddress, _ trusted: [CIDRRange]) -> IPAddress? {
-        var nearest = peer
+    private static func nearest(in chain: [IPAddress?], _ trusted: [CIDRRange]) -> IPAddress? {
+        var nearest: IPAddress?
         for address in chain.reversed() {
             // A trusted proxy wrote this entry, so it deliberately hides the client.
             guard let address else { return nil }

@@ -3,7 +3,11 @@ import Bytes
 import HTTP1
 import RESP
 
-/// Decides which commands the rules allow a client to run.
+/// Decides what an HTTP client may do, from its real address and its login.
+///
+///     http.forwarded_allow ─▶ a read-only token ─▶ http.acl with the token's rights ─▶ http.acl alone, with `http.token_rights: narrow`
+///
+/// Each layer can only refuse. The rules must allow a command from every address that the client may have.
 public struct CommandGate {
     private let rules: GatewayRules
     private let client: GatewayClient
@@ -21,6 +25,7 @@ public struct CommandGate {
     public func refusal(
         _ request: Span<UInt8>, name: Range<Int>, firstArgument: Range<Int>?, database: Int, offersStreams: Bool = false
     ) -> GatewayAnswer? {
+        guard client.address.isAdmitted(by: rules) else { return .addressNotAllowed }
         if let answer = Self.refusalOfAnybody(request, name: name, firstArgument: firstArgument, rules, offersStreams: offersStreams) {
             return answer
         }
@@ -31,13 +36,19 @@ public struct CommandGate {
         let (word, second) = (request.extracting(name), request.extracting(firstArgument ?? 0..<0))
         if let answer = client.writeRefusal, !ReadingCommand.isNamed(word, second) { return answer }
         if client.hasReadOnlyToken, ListingCommand.isNamed(word), !isAllowedByName(word) { return ListingCommand.refusal }
-        guard !rules.access.isOpen else { return nil }
-        if let answer = refusal(of: client.address, request, name, second, database) { return answer }
-        guard case .some(let other) = client.otherAddress else { return nil }
-        if rules.access.redisUser(of: client.address, login: client.login.span) != rules.access.redisUser(of: other, login: client.login.span) {
-            return .forbidden
-        }
-        return refusal(of: other, request, name, second, database)
+        if let answer = refusal(by: rules.access, request, name, second, database) { return answer }
+        guard let tokenLimit else { return nil }
+        return refusal(by: tokenLimit, request, name, second, database)
+    }
+
+    /// The rules that hold for the client's token whatever its own rights are; nil for none.
+    private var tokenLimit: CommandAccess? { AccessToken.isToken(client.login) ? rules.tokenLimit : nil }
+
+    /// The keys, channels and databases to which any layer restricts the client.
+    var restrictions: [AccessRestriction] {
+        let layers: [CommandAccess] = [rules.access, tokenLimit].compactMap(\.self)
+        let sources: [SourceAddress] = [client.address.source] + client.address.others
+        return layers.flatMap { layer in sources.map { layer.restriction(of: $0, login: client.login.span) } }.filter { !$0.isNone }
     }
 
     /// Returns why a command is refused to every client; nil if it is not.
@@ -54,21 +65,34 @@ public struct CommandGate {
 
     /// The Redis user that runs the client's commands; nil for the proxy's own.
     public var redisUser: RedisUser? {
-        rules.access.mapsUsers ? rules.access.redisUser(of: client.address, login: client.login.span) : nil
+        rules.access.mapsUsers ? rules.access.redisUser(of: client.address.source, login: client.login.span) : nil
+    }
+
+    private func refusal(by access: CommandAccess, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>, _ database: Int)
+        -> GatewayAnswer?
+    {
+        guard !access.isOpen else { return nil }
+        if let answer = refusal(by: access, of: client.address.source, request, name, second, database) { return answer }
+        for other in client.address.others {
+            if rules.access.redisUser(of: other, login: client.login.span) != redisUser { return .forbidden }
+            if let answer = refusal(by: access, of: other, request, name, second, database) { return answer }
+        }
+        return nil
     }
 
     private func refusal(
-        of address: IPAddress?, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>, _ database: Int
+        by access: CommandAccess, of address: SourceAddress, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>, _ database: Int
     ) -> GatewayAnswer? {
         let word = request.extracting(name)
-        let access = rules.access
         let login = client.login.span
         let isAdministrative: Bool = access.namesAdministrative && AdministrativeCommand.isNamed(word, second)
         guard access.allows(word, second, isAdministrative: isAdministrative, to: address, login: login) else {
             return isKnown(address) ? .forbidden : .unauthorized
         }
+        // A command runs as one Redis user, so it cannot be kept to the rights of two.
+        if access.mapsUsers, let user = access.redisUser(of: address, login: login), user != redisUser { return .forbidden }
         // Webdis's dialect answers 403 to a missing login too.
-        if isScriptBeyondRules(word, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : .unauthorized }
+        if isScript(word, beyond: access, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : .unauthorized }
         guard access.hasRestrictions else { return nil }
         let restriction = access.restriction(of: address, login: login)
         if restriction.isNone || ConfinedCommand.isWithin(restriction, request, name: name, database: database) { return nil }
@@ -77,14 +101,13 @@ public struct CommandGate {
 
     /// Returns whether a rule allows the command by its name, from each address that the client may have.
     private func isAllowedByName(_ word: Span<UInt8>) -> Bool {
-        guard rules.access.allowsByName(word, to: client.address, login: client.login.span) else { return false }
-        guard case .some(let other) = client.otherAddress else { return true }
-        return rules.access.allowsByName(word, to: other, login: client.login.span)
+        let name: [UInt8] = [UInt8](word)
+        return client.address.allSatisfy { rules.access.allowsByName(name.span, to: $0, login: client.login.span) }
     }
 
     /// Returns whether the client is identified. If so, a refusal is final; otherwise the client may still log in. If a password
     /// is required, every client has already shown a valid one.
-    private func isKnown(_ address: IPAddress?) -> Bool {
+    private func isKnown(_ address: SourceAddress) -> Bool {
         // A wrong token was refused before, but only a gateway that has tokens checks them.
         if !rules.isWebdis, rules.asksForToken, AccessToken.isToken(client.login) { return true }
         let access = rules.access
@@ -94,12 +117,11 @@ public struct CommandGate {
     /// Returns whether the command runs a script that might run what the client may not. A rule may still allow the script
     /// command by name if the client has its own Redis user, whose rights also apply within the script. In Webdis's dialect,
     /// whose rules are only about names, the name is always enough.
-    private func isScriptBeyondRules(_ word: Span<UInt8>, _ address: IPAddress?) -> Bool {
+    private func isScript(_ word: Span<UInt8>, beyond access: CommandAccess, _ address: SourceAddress) -> Bool {
         guard ScriptCommand.isNamed(word) else { return false }
-        let access = rules.access
         let login = client.login.span
         guard ScriptCommand.couldRun(access.denials(of: address, login: login)) else { return false }
         guard access.allowsByName(word, to: address, login: login) else { return true }
-        return !rules.isWebdis && access.redisUser(of: address, login: login) == nil
+        return !rules.isWebdis && redisUser == nil
     }
 }

@@ -11,6 +11,8 @@ import RESP
 /// | PUBLISH, SPUBLISH, SUBSCRIBE, PSUBSCRIBE | if all their channels are allowed, and do not report on keys |
 /// | COPY with DB, MOVE | no |
 /// | everything else: scripts, functions, KEYS, SCAN, FLUSHALL, SORT, MIGRATE, unknown commands | no |
+///
+/// A client whose database is only selected may run all but ``OtherDatabases``.
 enum ConfinedCommand {
     private static let harmless: [StaticString] = ["PING", "ECHO", "TIME", "LASTSAVE", "LOLWUT", "COMMAND"]
 
@@ -20,6 +22,10 @@ enum ConfinedCommand {
         guard restriction.allows(database: database) else { return false }
         let word = request.extracting(name)
         if harmless.contains(where: { ASCII.equalsIgnoringCase(word, $0) }) { return true }
+        if restriction.onlySelectsDatabase, restriction.databases != nil {
+            if OtherDatabases.areReached(by: request, name: name, from: database) { return false }
+            if restriction.keyPatterns == nil, restriction.channelPatterns == nil { return true }
+        }
         if ASCII.equalsIgnoringCase(word, "SCRIPT") { return isOnlyKept(request) }
         if ASCII.equalsIgnoringCase(word, "PUBLISH") || ASCII.equalsIgnoringCase(word, "SPUBLISH") {
             return RequestArguments.all(of: request).dropFirst().prefix(1).allSatisfy { restriction.allows(channel: $0.span, isPattern: false) }
@@ -55,7 +61,7 @@ enum ConfinedCommand {
     /// Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
     private static let keyChannels = Array("__key".utf8)
 
-    private static func tellsOfKeys(_ subscription: SubscriptionCommand, _ names: ArraySlice<[UInt8]>) -> Bool {
+    static func tellsOfKeys(_ subscription: SubscriptionCommand, _ names: ArraySlice<[UInt8]>) -> Bool {
         guard subscription.isSubscribe else { return false }
         return names.contains { name in
             guard subscription.isPattern else { return name.starts(with: keyChannels) }

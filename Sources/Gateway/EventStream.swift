@@ -67,12 +67,19 @@ public struct EventStream: Equatable {
         shown.framing.append(part: event, to: &output)
     }
 
+    /// Upstash's JavaScript SDK ends lines at LF alone, and takes each one that begins with `data: ` for a message of its own. So a further line
+    /// lacks the space. If its text begins with a space, which a browser would drop then, it follows a CR instead.
     private static func joinedLines(_ event: [UInt8]) -> [UInt8] {
         guard event.contains(where: { $0 == ASCII.lineFeed || $0 == ASCII.carriageReturn }) else { return event }
         var joined: [UInt8] = []
         for (index, byte) in event.enumerated() {
-            if byte == ASCII.lineFeed, index > 0, event[index - 1] == ASCII.carriageReturn { continue }
-            if byte == ASCII.lineFeed || byte == ASCII.carriageReturn { joined.append("\ndata: " as StaticString) } else { joined.append(byte) }
+            let next: UInt8? = index + 1 < event.count ? event[index + 1] : nil
+            if byte == ASCII.carriageReturn, next == ASCII.lineFeed { continue }
+            if byte == ASCII.lineFeed || byte == ASCII.carriageReturn {
+                joined.append(next == ASCII.space ? "\rdata: " : "\ndata:" as StaticString)
+            } else {
+                joined.append(byte)
+            }
         }
         return joined
     }

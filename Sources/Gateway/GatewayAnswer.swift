@@ -62,6 +62,9 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// The user name that the refused client has shown, for the log; nil if it has shown none. Untrusted text.
     public private(set) var user: [UInt8]?
 
+    /// The address of the refused client, for the log; nil unless a proxy has named it.
+    public private(set) var forwardedAddress: String?
+
     /// Returns this response with the name that the client has shown.
     func naming(_ user: [UInt8]?) -> GatewayAnswer {
         guard refusesClient else { return self }
@@ -70,10 +73,17 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
         return answer
     }
 
-    /// Returns this response with the name in the request's credentials.
-    func naming(_ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer {
-        guard refusesClient, user == nil, let value = head.authorization else { return self }
-        return naming(BasicCredentials(authorization: bytes.extracting(value)).map { Array($0.user) })
+    /// Returns this response with the name and the address of `client`.
+    func naming(_ client: GatewayClient) -> GatewayAnswer {
+        guard refusesClient else { return self }
+        var answer = naming(user ?? client.user)
+        answer.forwardedAddress = client.address.forwardedText
+        return answer
+    }
+
+    /// Returns this response with the name and the address of the request's client.
+    func naming(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules) -> GatewayAnswer {
+        refusesClient ? naming(GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)) : self
     }
 
     /// 200: the response to OPTIONS on any target, which a browser requests before the actual request.
@@ -141,6 +151,14 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
         fields: "WWW-Authenticate: Basic realm=\"mastergate\", charset=\"UTF-8\"\r\n")
     /// 403: the client may not run this command, or may not connect at all.
     public static let forbidden = GatewayAnswer(status: 403, message: "this is not allowed here; see http.acl")
+    /// 403: a trusted proxy has named a client that may not connect.
+    public static let addressNotAllowed = GatewayAnswer(status: 403, message: "the client's address is not allowed here; see http.forwarded_allow")
+    /// 400, as from Upstash: JavaScript writes `undefined` so.
+    static let nullArgument = GatewayAnswer(status: 400, message: "ERR null args are not supported; send the text null in quotes if it is meant")
+    /// 400: see ``QueryOptions``.
+    static let strayExpiry = GatewayAnswer(
+        status: 400, message: "an expiry in the query works only for SET and GETEX in the path; make it a part of the command", fields: "",
+        isOurs: true)
     /// 403: see ``ScriptCommand``.
     static let scriptBeyondRules = GatewayAnswer(
         status: 403, message: "scripts are refused, because they could run a command that the rules deny; see http.acl", fields: "", isOurs: true)

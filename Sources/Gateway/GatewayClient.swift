@@ -5,15 +5,15 @@ import RESP
 
 /// The client that sends commands, as far as the rules depend on it.
 public struct GatewayClient: Sendable {
-    /// Nil over a Unix socket, if no rule needs the address, or if the proxies hide it.
-    public private(set) var address: IPAddress?
+    /// It has no IP address over a Unix socket, if no rule needs one, or if the proxies hide it.
+    public private(set) var address: ClientAddress
     private let isAddressKnown: Bool
-    /// A second possible address, if two header fields disagree. The client then has only the rights that both addresses have.
-    private(set) var otherAddress: IPAddress??
-    /// `user:password` as shown by the client, or a token of `http.tokens` (``AccessToken``); empty if it has shown none.
+    /// `user:password`, or a token (``AccessToken``); empty if the client has shown none.
     let login: [UInt8]
     /// A hash of it.
     public var loginHash: UInt64 { login.withUnsafeBytes { SipHash.hash($0).0 } }
+    /// The address to which a rate applies.
+    public var ip: IPAddress? { address.source.ip }
     /// The user name in ``login``, valid or not; nil if there is none.
     var user: [UInt8]? { AccessToken.isToken(login) ? nil : login.firstIndex(of: UInt8(ascii: ":")).map { Array(login[..<$0]) } }
     /// The refusal of commands that may change something; nil if they are allowed.
@@ -23,40 +23,49 @@ public struct GatewayClient: Sendable {
     /// - Parameters:
     ///   - peer: the address that connected; nil over a Unix socket, or if no rule needs it.
     ///   - keepsLogin: whether to keep the login even if no rule needs it at present.
-    init(
-        _ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules, rights: BearerToken.Rights = .all,
-        isMethodBound: Bool = true, keepsLogin: Bool = false
-    ) {
-        (address, otherAddress) = (peer, nil)
-        isAddressKnown = rules.asksForPeer
-        hasReadOnlyToken = rights == .readOnly
-        if !rules.trustedProxies.isEmpty { (address, otherAddress) = ClientAddress.of(head, in: bytes, peer: peer, rules) }
-        login =
+    init(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules, isMethodBound: Bool = true, keepsLogin: Bool = false) {
+        let login: [UInt8] =
             if !keepsLogin, !rules.access.asksForLogins, rules.tokens.isEmpty {
                 []
             } else if let value = head.authorization, let basic = BasicCredentials(authorization: bytes.extracting(value)) {
                 basic.pair
             } else if let place = BearerToken.place(head, in: bytes) {
-                AccessToken.login(of: bytes.extracting(place))
+                BearerToken.withToken(at: place, of: head, in: bytes, rules) { AccessToken.login(of: $0) }
             } else {
                 []
             }
-        if isMethodBound, rules.isReadOnlyGet, head.method == .get || head.method == .head { writeRefusal = .readOnlyMethod }
-        if rights == .readOnly { writeRefusal = .readOnlyToken }
+        self.init(login: login, from: ClientAddress(head, in: bytes, peer: peer, rules), rules)
+        if isMethodBound, writeRefusal == nil, rules.isReadOnlyGet, head.method == .get || head.method == .head { writeRefusal = .readOnlyMethod }
     }
 
-    /// Returns whether a new request with this login would be accepted. After a change of passwords or tokens, it may not be.
+    /// - Parameter login: `user:password`, the login of a token, or empty.
+    public init(login: [UInt8], from address: ClientAddress, _ rules: GatewayRules) {
+        self.address = address
+        isAddressKnown = rules.asksForPeer
+        self.login = PasswordLogin.asNamed(login, by: rules)
+        hasReadOnlyToken = AccessToken.isToken(login) && BearerToken.rights(of: login.span.extracting(droppingFirst: 1), rules) == .readOnly
+        if hasReadOnlyToken { writeRefusal = .readOnlyToken }
+    }
+
+    /// Returns whether a new request of this client would be accepted. After a change of passwords, tokens or allowlists, it may not be.
     public func isAccepted(by rules: GatewayRules) -> Bool {
+        guard address.isAdmitted(by: rules) else { return false }
         guard rules.credentials != nil || rules.asksForToken else { return true }
         if AccessToken.isToken(login) { return BearerToken.rights(of: login.span.extracting(droppingFirst: 1), rules) != .none }
         return BasicCredentials(pair: login)?.isAccepted(by: rules) ?? false
+    }
+
+    /// Returns the database of the commands that name none.
+    public func database(under rules: GatewayRules) -> Int {
+        guard !rules.tokens.isEmpty, AccessToken.isToken(login) else { return rules.database }
+        return BearerToken.named(login.span.extracting(droppingFirst: 1), rules)?.database ?? rules.database
     }
 
     /// Returns this client with the address `peer`, if no rule needed its address when it connected.
     public func connected(from peer: IPAddress?) -> GatewayClient {
         guard !isAddressKnown else { return self }
         var client = self
-        client.address = peer
+        client.address = ClientAddress(peer: peer)
         return client
     }
 }

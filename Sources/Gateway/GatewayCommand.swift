@@ -50,7 +50,14 @@ public struct GatewayCommand: Equatable {
     public func refusal(of client: GatewayClient, _ rules: GatewayRules) -> GatewayAnswer? {
         CommandGate(client, rules)
             .refusal(arguments.span, name: name, firstArgument: firstArgument, database: database, offersStreams: kind == .monitoring)?
-            .naming(client.user)
+            .naming(client)
+    }
+
+    /// Adds arguments at the end.
+    mutating func append(_ more: [[UInt8]]) {
+        var written: [UInt8] = []
+        CommandWriter.append(RequestArguments.all(of: arguments.span) + more, to: &written)
+        self = GatewayCommand(again: written, database: database, presentation)
     }
 
     /// Marks the response as the last one on its connection.

@@ -103,7 +103,7 @@ public enum GatewayResponse {
                 }
             }
             var extra: [StaticString] = []
-            if outcome != .rendered, !rules.isWebdis { extra.append("X-Mastergate-Encoding: utf-8-replaced\r\n") }
+            if outcome != .rendered, !rules.isWebdis { extra.append(replacementField) }
             if rules.fields.varies(output.count - bodyStart, shown.format, rules) { extra.append("Vary: Accept-Encoding\r\n") }
             if framing.takesGzip, compress(from: bodyStart, shown, rules, in: &output) {
                 extra.append(rules.isWebdis ? "Content-Encoding: gzip\r\nVary: Accept-Encoding\r\n" : "Content-Encoding: gzip\r\n")
@@ -140,18 +140,35 @@ public enum GatewayResponse {
     ) -> Int {
         let start = output.count
         let status = ErrorReply.isError(reply) && !look.isRESP2 ? 400 : 200
-        rules.fields.appendStart(status, shown.framing, shown.caching(rules), to: &output)
+        rules.fields.appendStart(status, shown.framing, shown.caching(rules), varies: true, to: &output)
         ResponseHead.appendField("Content-Type", look.isRESP2 ? "application/octet-stream" : "application/json", to: &output)
         rules.appendSyncToken(to: &output)
         shown.framing.appendConnection(isWebdis: rules.isWebdis, to: &output)
         let length = ContentLengthField(expecting: reply.count + 8, in: &output)
-        guard UpstashRenderer.append(reply, rules: look, to: &output) != .unrenderable else {
+        let bodyStart = output.count
+        let outcome = UpstashRenderer.append(reply, rules: look, to: &output)
+        guard outcome != .unrenderable else {
             output.removeSubrange(start...)
             GatewayAnswer.unrenderable.append(shown.framing, rules, to: &output)
             return 502
         }
-        length.close(keepingBody: !shown.framing.omitsBody, in: &output)
+        let extra = encodeBody(from: bodyStart, hasReplacements: outcome == .renderedWithReplacements, shown, rules, in: &output)
+        length.close(keepingBody: !shown.framing.omitsBody, extra: extra, in: &output)
         return status
+    }
+
+    /// Tells that bytes which are not UTF-8 have been replaced.
+    static let replacementField: StaticString = "X-Mastergate-Encoding: utf-8-replaced\r\n"
+
+    /// Compresses a whole body in Upstash's dialect if that is worthwhile. Returns the fields that tell how it is encoded.
+    static func encodeBody(from start: Int, hasReplacements: Bool, _ shown: ReplyPresentation, _ rules: GatewayRules, in output: inout [UInt8])
+        -> [StaticString]
+    {
+        var fields: [StaticString] = []
+        if hasReplacements { fields.append(replacementField) }
+        if rules.fields.varies(output.count - start, shown.format, rules) { fields.append("Vary: Accept-Encoding\r\n") }
+        if shown.framing.takesGzip, compress(from: start, shown, rules, in: &output) { fields.append("Content-Encoding: gzip\r\n") }
+        return fields
     }
 
     /// Compresses the body if that is worthwhile. Images are already compressed.

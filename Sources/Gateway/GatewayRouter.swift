@@ -46,7 +46,7 @@ public struct GatewayRouter {
     public func plan(_ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
         let plan = decide(head, in: bytes, body: body, into: &command)
         guard case .respond(let answer, let framing) = plan else { return plan }
-        return .respond(answer.naming(head, in: bytes), framing)
+        return .respond(answer.naming(head, in: bytes, peer: peer, rules), framing)
     }
 
     private func decide(_ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
@@ -63,9 +63,7 @@ public struct GatewayRouter {
         } catch let answer {
             return .respond(answer, answer.endsConnection(rules) ? framing.closing : framing)
         }
-        if rules.compressionBytesMin > 0, let value = head.acceptEncoding, AcceptedCodings.takeGzip(bytes.extracting(value)) {
-            command.presentation.framing.takesGzip = true
-        }
+        command.presentation.framing.noteCodings(head, in: bytes, rules)
         return .run
     }
 
@@ -91,7 +89,7 @@ public struct GatewayRouter {
         if !rules.defaultRoot.isEmpty, head.method != .post, BasePath.isRoot(path, rules) {
             try readDefaultRoot(head, in: bytes, body: body, into: &command)
         } else {
-            try readPath(path, head, in: bytes, body: body, into: &command)
+            try readPath(path, query: targetBytes.extracting(target.query), head, in: bytes, body: body, into: &command)
         }
         if !target.query.isEmpty {
             let parameters = QueryParameters(target.query, in: targetBytes)
@@ -107,23 +105,24 @@ public struct GatewayRouter {
         throws(GatewayAnswer)
     {
         let root = rules.defaultRoot
-        try readPath(root.span, head, in: bytes, body: body, into: &command)
+        try readPath(root.span, query: Span(), head, in: bytes, body: body, into: &command)
     }
 
     @inline(always) private func readPath(
-        _ path: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
+        _ path: Span<UInt8>, query: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand
     ) throws(GatewayAnswer) {
         switch head.method {
-        // A question mark ends the path in the body too, but the text after it is ignored.
+        // A question mark ends the path in the body too. Of the text after it, only the options of SET count.
         case .post where rules.isWebdis || path.count < 2 || PostedCommand.isBody(body, besides: path):
-            try CommandPath.read(
-                body.extracting(first: ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count),
-                body: nil, plusIsSpace: rules.isWebdis, into: &command)
+            let end = ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count
+            try CommandPath.read(body.extracting(first: end), body: nil, plusIsSpace: rules.isWebdis, into: &command)
+            if end < body.count { try QueryOptions(body.extracting((end + 1)..<body.count)).apply(to: &command) }
         case .post: try CommandPath.read(path, body: body.count > 0 && !Self.isSubscription(path) ? body : nil, into: &command)
         // Without a declared body there is nothing to store; a declared empty body is the empty string.
         case .put: try CommandPath.read(path, body: head.declaresBody ? body : nil, plusIsSpace: rules.isWebdis, into: &command)
         default: try CommandPath.read(path, body: nil, plusIsSpace: rules.isWebdis, into: &command)
         }
+        if query.count > 0 { try QueryOptions(query).apply(to: &command) }
         if let answer = refusal(of: &command, head, in: bytes) { throw answer }
         if command.argumentCount > 1, let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name)),
             subscription.isSubscribe

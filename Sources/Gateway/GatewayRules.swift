@@ -13,6 +13,8 @@ public final class GatewayRules: Sendable {
     public typealias SHA1 = @Sendable (Span<UInt8>) -> [UInt8]
     /// Returns a body compressed with gzip; nil if it would not be shorter.
     public typealias Compress = @Sendable (UnsafeRawBufferPointer) -> [UInt8]?
+    /// Returns a part of a body in gzip, and updates `sum`, which begins as nil. An empty part ends the body.
+    public typealias CompressPart = @Sendable (_ part: [UInt8], _ sum: inout (checksum: UInt32, byteCount: Int)?) -> [UInt8]
 
     /// Whether responses match Webdis's to the byte: its header fields, empty bodies for errors, and 403 for 401.
     public let isWebdis: Bool
@@ -61,6 +63,10 @@ public final class GatewayRules: Sendable {
     /// The longest body with an ETag; 0 for none.
     public let etagBytesMax: Int
     public let access: CommandAccess
+    /// The rules that every token must obey besides ``access``; nil for none.
+    let tokenLimit: CommandAccess?
+    /// See ``PasswordLogin``.
+    let passwordLogins: [BasicCredentials]
     /// Whether the client's address matters.
     public let asksForPeer: Bool
     /// Whether clients may log in with a name.
@@ -70,6 +76,9 @@ public final class GatewayRules: Sendable {
     /// The proxies whose `Forwarded` and `X-Forwarded-For` are trusted.
     public let trustedProxies: [CIDRRange]
     public let forwardedHeader: ForwardedHeader
+    /// The clients that those proxies may name, and whether that keeps anybody out.
+    let forwardedAllowlist: Allowlist
+    let limitsForwarded: Bool
     /// The path below which everything is served, without a final slash; empty for `/`.
     let basePath: [UInt8]
     /// Whether `/livez` and `/readyz` are available.
@@ -88,6 +97,8 @@ public final class GatewayRules: Sendable {
     let digest: Digest
     let sha1: SHA1
     let compress: Compress
+    /// Nil to compress no body that is sent in parts.
+    let compressPart: CompressPart?
     /// Most commands in a batch or in a message of a WebSocket client.
     public let batchCommandsMax: Int
     /// Approximate maximum length of the response to a batch.
@@ -101,10 +112,12 @@ public final class GatewayRules: Sendable {
         readOnlyToken: Secret? = nil, tokens: [AccessToken] = [], database: Int = 0, defaultRoot: [UInt8] = [],
         hasWebSockets: Bool = false, origins: OriginRules = OriginRules([]), hosts: [[UInt8]] = [], localNames: LocalNames = .unchecked,
         allowsJSONP: Bool = true, isReadOnlyGet: Bool = false,
-        etagBytesMax: Int = 0, access: CommandAccess = CommandAccess(), trustedProxies: [CIDRRange] = [], forwardedHeader: ForwardedHeader = .both,
+        etagBytesMax: Int = 0, access: CommandAccess = CommandAccess(), tokenLimit: CommandAccess? = nil, trustedProxies: [CIDRRange] = [],
+        forwardedHeader: ForwardedHeader = .both, forwardedAllowlist: Allowlist = Allowlist(),
         compressionBytesMin: Int = 0, basePath: [UInt8] = [], hasHealth: Bool = false, mapsErrors: Bool = false, hasCacheTTL: Bool = false,
         batchCommandsMax: Int = 10_000, replyBytesMax: Int = 512 << 20, webSocketMessageBytesMax: Int = 1 << 24,
-        digest: @escaping Digest = { _ in (0, 0) }, sha1: @escaping SHA1 = { _ in [] }, compress: @escaping Compress = { _ in nil }
+        digest: @escaping Digest = { _ in (0, 0) }, sha1: @escaping SHA1 = { _ in [] }, compress: @escaping Compress = { _ in nil },
+        compressPart: CompressPart? = nil
     ) {
         (self.serviceNames, self.service) = (serviceNames?.isEmpty == true ? nil : serviceNames, service)
         self.notesSender = notesSender
@@ -128,8 +141,12 @@ public final class GatewayRules: Sendable {
         self.isReadOnlyGet = isReadOnlyGet
         self.etagBytesMax = etagBytesMax
         self.access = access
+        self.tokenLimit = tokenLimit
+        passwordLogins = PasswordLogin.named(in: access, credentials)
+        self.forwardedAllowlist = forwardedAllowlist
+        limitsForwarded = forwardedAllowlist.isLimiting
         namesUsers = self.credentials != nil || self.access.asksForLogins
-        asksForPeer = notesSender || !access.isOpen || !trustedProxies.isEmpty || self.localNames == .checkedOnLoopback
+        asksForPeer = notesSender || !access.isOpen || !trustedProxies.isEmpty || limitsForwarded || self.localNames == .checkedOnLoopback
         isOpen = access.isOpen && !isReadOnlyGet
         self.trustedProxies = trustedProxies
         self.forwardedHeader = forwardedHeader
@@ -144,6 +161,7 @@ public final class GatewayRules: Sendable {
         self.replyBytesMax = replyBytesMax
         self.webSocketMessageBytesMax = webSocketMessageBytesMax
         self.compress = compress
+        self.compressPart = compressPart
         fields = ResponseFields(isWebdis: isWebdis, origins: origins, mayCompress: compressionBytesMin > 0)
         heads = ResponseHeadTemplate.all(fields, hasTag: etagBytesMax > 0)
     }
@@ -151,7 +169,7 @@ public final class GatewayRules: Sendable {
     /// Returns whether every login has the same rights under both rules.
     public func hasSameRights(as other: GatewayRules) -> Bool {
         access == other.access && credentials == other.credentials && token == other.token && readOnlyToken == other.readOnlyToken
-            && tokens == other.tokens
+            && tokens == other.tokens && tokenLimit == other.tokenLimit && forwardedAllowlist == other.forwardedAllowlist
     }
 
     /// Whether two clients may get different responses to the same request.

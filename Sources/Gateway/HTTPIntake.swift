@@ -148,17 +148,27 @@ public struct HTTPIntake {
             memo.user = shown.isAccepted(by: rules) ? Array(shown.pair.prefix { $0 != UInt8(ascii: ":") }) : nil
         }
         if rules.notesSender { memo.sender = Self.sender(head, in: headSpan, peer, rules) }
+        if rules.limitsForwarded, !ClientAddress(head, in: headSpan, peer: peer, rules).isAdmitted(by: rules) {
+            return (refuse(head, headSpan, .addressNotAllowed, rules, peer, command), headBytes)
+        }
         if rules.hasHealth, !head.declaresBody, let asksForMaster = HealthQuestion.asksForMaster(head, in: headSpan, rules) {
             return (planned(.health(asksForMaster: asksForMaster, ResponseFraming(head, in: headSpan, rules)), command), headBytes)
         }
-        if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo)?.naming(head, in: headSpan) {
-            // Don't read the body of a client that was refused. The connection cannot continue then.
-            let framing = ResponseFraming.ofRefusal(head, in: headSpan, rules)
-            guard !head.declaresBody else { return (end(refusal, framing), headBytes) }
-            return (planned(.respond(refusal, framing), command), headBytes)
+        if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo) {
+            return (refuse(head, headSpan, refusal, rules, peer, command), headBytes)
         }
         guard rules.basePath.isEmpty else { return readBelowBasePath(head, headSpan, bytes, rules, peer, memo.sender, &command) }
         return read(head, headSpan, bytes, rules, peer, memo.sender, &command)
+    }
+
+    /// Refuses a request without reading its body. If it has one, the connection cannot continue.
+    @inline(never) private mutating func refuse(
+        _ head: RequestHead, _ bytes: Span<UInt8>, _ refusal: GatewayAnswer, _ rules: GatewayRules, _ peer: IPAddress?,
+        _ command: borrowing GatewayCommand
+    ) -> Step {
+        let answer = refusal.naming(head, in: bytes, peer: peer, rules)
+        let framing = ResponseFraming.ofRefusal(head, in: bytes, rules)
+        return head.declaresBody ? end(answer, framing) : planned(.respond(answer, framing), command)
     }
 
     @inline(never) private mutating func readBelowBasePath(
@@ -167,8 +177,7 @@ public struct HTTPIntake {
     ) -> (Step, used: Int) {
         var below = head
         if BasePath.take(off: &below, in: headSpan, rules) { return read(below, headSpan, bytes, rules, peer, sender, &command) }
-        let framing = ResponseFraming.ofRefusal(head, in: headSpan, rules)
-        return (head.declaresBody ? end(.notBelowBasePath, framing) : planned(.respond(.notBelowBasePath, framing), command), headSpan.count)
+        return (refuse(head, headSpan, .notBelowBasePath, rules, peer, command), headSpan.count)
     }
 
     /// Plans an accepted request, or starts reading its body.
@@ -297,16 +306,15 @@ public struct HTTPIntake {
     @inline(never) private static func sender(_ head: RequestHead, in bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules)
         -> FieldMemo.Sender
     {
-        let address = rules.trustedProxies.isEmpty ? peer : ClientAddress.of(head, in: bytes, peer: peer, rules).0
-        guard let place = BearerToken.place(head, in: bytes) ?? head.authorization else { return FieldMemo.Sender(address: address) }
-        return FieldMemo.Sender(login: bytes.extracting(place).withUnsafeBytes { SipHash.hash($0).0 }, address: address)
+        let client = GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)
+        return FieldMemo.Sender(login: client.login.isEmpty ? 0 : client.loginHash, address: client.ip, forwardedText: client.address.forwardedText)
     }
 
     private static func refusalOfCredentials(_ head: RequestHead, _ bytes: Span<UInt8>, _ rules: GatewayRules) -> GatewayAnswer? {
         // A browser sends OPTIONS before it knows about any password. The response reveals nothing.
         guard rules.asksForLogin, head.method != .options else { return nil }
         if !rules.isWebdis, let token = BearerToken.place(head, in: bytes) {
-            return BearerToken.rights(token, in: bytes, rules) == .none ? .wrongToken : nil
+            return BearerToken.withToken(at: token, of: head, in: bytes, rules) { BearerToken.rights(of: $0, rules) == .none ? .wrongToken : nil }
         }
         guard let value = head.authorization, BasicCredentials(authorization: bytes.extracting(value))?.isAccepted(by: rules) == true else {
             return rules.credentials == nil ? .wrongToken : .unauthorized

@@ -38,6 +38,11 @@ public struct ResponseFraming: Equatable, Sendable {
         if let origin = head.origin, !rules.isWebdis { originNumber = rules.origins.number(of: bytes.extracting(origin)) }
     }
 
+    /// Notes whether the client accepts a compressed body.
+    @inline(always) mutating func noteCodings(_ head: borrowing RequestHead, in bytes: Span<UInt8>, _ rules: borrowing GatewayRules) {
+        if rules.compressionBytesMin > 0, let value = head.acceptEncoding { takesGzip = AcceptedCodings.takeGzip(bytes.extracting(value)) }
+    }
+
     /// Returns the framing for a request refused before its body is read, in the dialect that its head suggests.
     static func ofRefusal(_ head: RequestHead, in bytes: Span<UInt8>, _ rules: GatewayRules) -> ResponseFraming {
         var framing = ResponseFraming(head, in: bytes, rules)

@@ -39,10 +39,16 @@ struct UpstashDialect {
         let targetBytes = bytes.extracting(head.target)
         guard head.method != .options, let target = RequestTarget(targetBytes) else { return nil }
         let token = BearerToken.place(head, in: bytes)
-        guard let form = form(head, path: targetBytes.extracting(target.path), body: body, bytes, hasToken: token != nil, rules) else { return nil }
-        let rights = token.map { BearerToken.rights($0, in: bytes, rules) } ?? .all
-        var dialect = UpstashDialect(head, bytes, GatewayClient(head, in: bytes, peer: peer, rules, rights: rights, keepsLogin: true), rules, framing)
-        return dialect.plan(form, bytes, targetBytes, target, body, into: &command)
+        let path = path(targetBytes, target)
+        guard let form = form(head, path: targetBytes.extracting(path), body: body, bytes, hasToken: token != nil, rules) else { return nil }
+        let query = targetBytes.extracting(target.query)
+        let dialect = UpstashDialect(head, bytes, query: query, GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true), rules, framing)
+        return dialect.plan(form, bytes, path: targetBytes.extracting(path), query: query, body, into: &command)
+    }
+
+    /// Returns the path without a doubled first slash, which an SDK makes of a URL that ends with one.
+    private static func path(_ target: Span<UInt8>, _ parts: RequestTarget) -> Range<Int> {
+        target.extracting(parts.path).begins(with: "//") ? parts.path.dropFirst() : parts.path
     }
 
     private static func form(_ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules)
@@ -59,10 +65,14 @@ struct UpstashDialect {
     private static func formOfJSON(
         _ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules
     ) -> Form? {
-        if path.spells("/pipeline") { return .pipeline }
-        if path.spells("/multi-exec") { return .transaction }
+        if let form = formOfBatch(path) { return form }
         guard BasePath.isRoot(path, rules) else { return nil }
         return isJSON(head, bytes) || firstByte(body) == UInt8(ascii: "[") ? .command : nil
+    }
+
+    private static func formOfBatch(_ path: Span<UInt8>) -> Form? {
+        if path.spells("/pipeline") || path.spells("/pipeline/") { return .pipeline }
+        return path.spells("/multi-exec") || path.spells("/multi-exec/") ? .transaction : nil
     }
 
     /// Returns whether errors of a request should be in this dialect, judging by its head.
@@ -71,8 +81,8 @@ struct UpstashDialect {
         if BearerToken.place(head, in: bytes) != nil || (rules.asksForToken && rules.credentials == nil) { return true }
         let target = bytes.extracting(head.target)
         guard head.method == .post, let parts = RequestTarget(target) else { return false }
-        let path = target.extracting(parts.path)
-        return path.spells("/pipeline") || path.spells("/multi-exec") || (BasePath.isRoot(path, rules) && isJSON(head, bytes))
+        let path = target.extracting(Self.path(target, parts))
+        return formOfBatch(path) != nil || (BasePath.isRoot(path, rules) && isJSON(head, bytes))
     }
 
     private static func isJSON(_ head: RequestHead, _ bytes: Span<UInt8>) -> Bool {
@@ -86,15 +96,16 @@ struct UpstashDialect {
     }
 
     private init(
-        _ head: RequestHead, _ bytes: Span<UInt8>, _ client: GatewayClient, _ rules: GatewayRules, _ framing: ResponseFraming
+        _ head: RequestHead, _ bytes: Span<UInt8>, query: Span<UInt8>, _ client: GatewayClient, _ rules: GatewayRules, _ framing: ResponseFraming
     ) {
         self.head = head
         self.rules = rules
         self.client = client
         gate = CommandGate(client, rules)
-        database = BearerToken.place(head, in: bytes).flatMap { BearerToken.named(bytes.extracting($0), rules)?.database } ?? rules.database
+        database = client.database(under: rules)
         look = UpstashRules(
-            isBase64: bytes.extracting(head.field("upstash-encoding", in: bytes) ?? 0..<0).spells("base64"),
+            isBase64: bytes.extracting(head.field("upstash-encoding", in: bytes) ?? 0..<0).spells("base64")
+                || QueryParameters(0..<query.count, in: query).isBase64,
             isRESP2: bytes.extracting(head.field("upstash-response-format", in: bytes) ?? 0..<0).spells("resp2"))
         syncToken = head.field("upstash-sync-token", in: bytes).flatMap { value in
             guard !value.isEmpty, value.count <= Self.syncTokenBytesMax else { return nil }
@@ -104,6 +115,7 @@ struct UpstashDialect {
         }
         var framing = framing
         framing.isUpstash = true
+        framing.noteCodings(head, in: bytes, rules)
         self.framing = framing
     }
 
@@ -118,15 +130,16 @@ struct UpstashDialect {
         return shown
     }
 
-    private mutating func plan(
-        _ form: Form, _ bytes: Span<UInt8>, _ target: Span<UInt8>, _ parts: RequestTarget, _ body: Span<UInt8>, into command: inout GatewayCommand
+    private func plan(
+        _ form: Form, _ bytes: Span<UInt8>, path: Span<UInt8>, query: Span<UInt8>, _ body: Span<UInt8>, into command: inout GatewayCommand
     ) -> GatewayPlan {
+        if form != .path, QueryOptions(query).hasExpiry { return refuse(.strayExpiry) }
         switch form {
         case .command:
             return single(body, into: &command)
         case .path:
             guard head.method == .get || head.method == .post || head.method == .head || head.method == .put else { return refuse(.methodNotAllowed) }
-            return path(bytes, target, parts, body, into: &command)
+            return inPath(bytes, path, query, body, into: &command)
         case .pipeline, .transaction:
             return batch(body, isTransaction: form == .transaction)
         }
@@ -143,6 +156,7 @@ struct UpstashDialect {
     private func single(_ body: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
         do throws(JSONProblem) {
             let read = try JSONReader.appendCommand(body, rules: commandRules, to: &command.arguments)
+            guard !read.hasNull else { return refuse(.nullArgument) }
             command.name = read.name
             command.firstArgument = read.firstArgument
             command.argumentCount = read.argumentCount
@@ -186,11 +200,10 @@ struct UpstashDialect {
 
     // MARK: Commands in the path
 
-    private func path(_ bytes: Span<UInt8>, _ target: Span<UInt8>, _ parts: RequestTarget, _ body: Span<UInt8>, into command: inout GatewayCommand)
+    private func inPath(_ bytes: Span<UInt8>, _ path: Span<UInt8>, _ query: Span<UInt8>, _ body: Span<UInt8>, into command: inout GatewayCommand)
         -> GatewayPlan
     {
         var arguments: [[UInt8]] = []
-        let path = target.extracting(parts.path)
         forEachPart(path, from: path.count > 0 && path[0] == UInt8(ascii: "/") ? 1 : 0, UInt8(ascii: "/")) { arguments.append(Self.decoded($0)) }
         guard arguments.first?.isEmpty == false else {
             return refuse(GatewayAnswer(status: 400, message: "the request names no command; try /SET/hello/world, then /GET/hello"))
@@ -205,9 +218,8 @@ struct UpstashDialect {
             let copy = [UInt8](body)
             arguments.append(copy)
         }
-        let query = target.extracting(parts.query)
         forEachPart(query, from: 0, UInt8(ascii: "&")) { part in
-            guard part.count > 0, !part.begins(with: "_token=") else { return }
+            guard part.count > 0, !part.begins(with: "_token="), !part.spells("encoding=base64") else { return }
             let equals = ByteSearch.firstIndex(of: UInt8(ascii: "="), in: part) ?? part.count
             arguments.append(Self.decoded(part.extracting(0..<equals)))
             if equals < part.count, equals + 1 < part.count { arguments.append(Self.decoded(part.extracting((equals + 1)..<part.count))) }
@@ -269,13 +281,13 @@ struct UpstashDialect {
         for (index, one) in read.enumerated() {
             if isTransaction, WithheldCommand.leavesTransaction(written.span.extracting(one.name)) { return refuse(WithheldCommand.notInTransaction) }
             let command = GatewayCommand(again: Array(written[one.bytes]), database: database, shown)
-            guard let refusal = refusal(command) else {
+            guard let refusal = one.hasNull ? .nullArgument : refusal(command) else {
                 if let arguments = UpstashCommand.translated(command, sha1: rules.sha1) { translations[index] = arguments }
                 continue
             }
             // A transaction runs completely or not at all.
             if isTransaction { return refuse(refusal) }
-            refusals[index] = refusal.naming(client.user)
+            refusals[index] = refusal.naming(client)
         }
         var ends = read.map(\.bytes.upperBound)
         if !translations.isEmpty { (written, ends) = Self.translate(written, first: first, ends, translations) }

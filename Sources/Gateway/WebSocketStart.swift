@@ -52,11 +52,8 @@ public struct WebSocketStart: Sendable {
             response.append("\r\n" as StaticString)
         }
         response.append("\r\n" as StaticString)
-        let token = rules.isWebdis ? nil : BearerToken.place(head, in: bytes)
         // Keep the login, because later rules may need it.
-        let client = GatewayClient(
-            head, in: bytes, peer: peer, rules, rights: token.map { BearerToken.rights($0, in: bytes, rules) } ?? .all, isMethodBound: false,
-            keepsLogin: true)
+        let client = GatewayClient(head, in: bytes, peer: peer, rules, isMethodBound: false, keepsLogin: true)
         return .upgrade(WebSocketStart(dialect: dialect, client: client, response: response))
     }
 }

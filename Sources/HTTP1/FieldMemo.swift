@@ -27,8 +27,14 @@ public struct FieldMemo: Sendable {
         public var login: UInt64 = 0
         /// The client's address, as named by a trusted proxy; nil if it is unknown.
         public var address: IPAddress?
+        /// What the log shows of that; nil unless a proxy has named it.
+        public var forwardedText: String?
 
-        public init(login: UInt64 = 0, address: IPAddress? = nil) { (self.login, self.address) = (login, address) }
+        public init(login: UInt64 = 0, address: IPAddress? = nil, forwardedText: String? = nil) {
+            self.login = login
+            self.address = address
+            self.forwardedText = forwardedText
+        }
     }
 
     public struct Findings: OptionSet, Sendable {

@@ -13,7 +13,7 @@ extension GatewayRules {
     ///   - credentials: those that clients need; nil for the ones in `settings`.
     ///   - names: the services that requests may name; nil for none.
     ///   - service: the number of the rules' own service in `names`.
-    ///   - notesSender: whether the rate of clients is limited.
+    ///   - notesSender: whether the rate of clients is limited, or their requests are logged.
     package convenience init(
         _ settings: Settings.HTTP, credentials: Credentials? = nil, names: ServiceNames? = nil, service: Int? = nil, notesSender: Bool = false
     ) {
@@ -34,11 +34,13 @@ extension GatewayRules {
             hosts: gateway.hosts.map { Array($0.utf8) },
             localNames: Self.localNames(settings.loopbackListeners), allowsJSONP: gateway.allowsJSONP, isReadOnlyGet: gateway.isReadOnlyGet,
             etagBytesMax: gateway.etagBytesMax,
-            access: gateway.access, trustedProxies: gateway.trustedProxies,
-            forwardedHeader: ForwardedHeader(rawValue: gateway.forwardedHeader) ?? .both, compressionBytesMin: gateway.compressionBytesMin,
+            access: gateway.access, tokenLimit: gateway.tokenRights == .narrow ? gateway.acl : nil, trustedProxies: gateway.trustedProxies,
+            forwardedHeader: ForwardedHeader(rawValue: gateway.forwardedHeader) ?? .both, forwardedAllowlist: gateway.forwardedAllowlist,
+            compressionBytesMin: gateway.compressionBytesMin,
             basePath: Array(gateway.basePath.utf8), hasHealth: gateway.hasHealth, mapsErrors: gateway.mapsErrors, hasCacheTTL: gateway.hasCacheTTL,
             batchCommandsMax: gateway.batchCommandsMax, replyBytesMax: settings.maxReplyBytes,
-            webSocketMessageBytesMax: gateway.webSocketMessageBytesMax, digest: digest, sha1: { Digests.sha1($0) }, compress: { Gzip.compress($0) })
+            webSocketMessageBytesMax: gateway.webSocketMessageBytesMax, digest: digest, sha1: { Digests.sha1($0) }, compress: { Gzip.compress($0) },
+            compressPart: { Gzip.compress(part: $0, &$1) })
     }
 
     /// - Parameter isLoopback: for each listener, whether it is on loopback.

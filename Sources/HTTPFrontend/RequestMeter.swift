@@ -14,8 +14,9 @@ package final class RequestMeter {
     package let latencies = DurationHistogram()
     /// One request at a time is timed: the key of its client, 0 for none, and when it was read.
     private var timed: (owner: UInt64, since: Int) = (0, 0)
-    /// The requests that are unanswered, if requests are logged, by the key of their client: the words to log, and when each was read.
-    private var logged: [UInt64: [(words: [String], since: Int)]] = [:]
+    /// The requests that are unanswered, if requests are logged, by the key of their client: the words to log, when each was read, and
+    /// the address that a proxy has named.
+    private var logged: [UInt64: [(words: [String], since: Int, forwarded: String?)]] = [:]
 
     init(_ context: LoopContext) { self.context = context }
 
@@ -56,7 +57,9 @@ package final class RequestMeter {
         case .needInput, .bodyBegins, .elsewhere: return step
         }
         let refusal = charged.flatMap { self.refusal(of: $0.count, by: client.owner, sender.address, login: sender.login) }
-        if context.accessLog != nil { logged[client.owner.key, default: []].append((refusal == nil ? words : ["-"], context.loop.turnStamp)) }
+        if context.accessLog != nil {
+            logged[client.owner.key, default: []].append((refusal == nil ? words : ["-"], context.loop.turnStamp, sender.forwardedText))
+        }
         guard let refusal, let charged else { return step }
         return .plan(.respond(refusal, charged.framing))
     }
@@ -88,9 +91,9 @@ package final class RequestMeter {
 
     private func log(_ status: Int, _ client: HTTPConnection) {
         guard var waiting = logged.removeValue(forKey: client.owner.key), !waiting.isEmpty else { return }
-        let (words, since) = waiting.removeFirst()
+        let (words, since, forwarded) = waiting.removeFirst()
         if !waiting.isEmpty { logged[client.owner.key] = waiting }
         guard context.accessLog != nil, let facts = client.facts(now: context.loop.nowMilliseconds) else { return }
-        context.logAccess(facts, words, context.loop.turnStamp &- since, status: status)
+        context.logAccess(facts, words, context.loop.turnStamp &- since, status: status, forwarded: forwarded)
     }
 }

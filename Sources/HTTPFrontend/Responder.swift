@@ -113,13 +113,15 @@ struct Responder {
             return answer.status
         }
         // The client may still be sending its body.
-        if !framing.keepAlive { client.leaveAfterResponse(lingering: true) }
+        guard !framing.keepAlive else { return }
+        client.socket?.lingerWhileInputArrives()
+        client.leaveAfterResponse(lingering: true)
     }
 
     private func noteRefusal(_ answer: GatewayAnswer) {
         guard answer.refusesClient else { return }
         if answer.status == 401 { context.counters.authenticationFailures += 1 }
-        context.refusedClient(client.socket, .http, user: answer.user, "\(answer)")
+        context.refusedClient(client.socket, .http, user: answer.user, forwarded: answer.forwardedAddress, "\(answer)")
     }
 
     // MARK: Sending

@@ -11,8 +11,8 @@ public struct JSONCommandRules: Equatable, Sendable {
     public var nestingDepthMax: Int
     /// Whether `true` and `false` are accepted as arguments, spelled like that.
     public var acceptsBooleans: Bool
-    /// Whether `null` is accepted as an argument, spelled like that. Refused by default, because it is usually a value that the
-    /// client lost by mistake.
+    /// Whether `null` is accepted as an argument, so that the caller can refuse that command alone (``JSONCommand/hasNull``).
+    /// It is usually a value that the client lost by mistake.
     public var acceptsNull: Bool
     /// Whether an array or object is accepted as an argument, which is then its JSON text as written.
     public var acceptsNested: Bool
@@ -43,6 +43,8 @@ public struct JSONCommand: Equatable, Sendable {
     public internal(set) var firstArgument: Range<Int>?
     /// Number of strings in the array, including the name.
     public internal(set) var argumentCount: Int
+    /// Whether an argument was `null`.
+    public internal(set) var hasNull = false
 }
 
 /// Converts commands from JSON, such as `["SET","k",1]`, to RESP.
@@ -127,6 +129,7 @@ private struct JSONCommandReader {
         var command = JSONCommand(bytes: start..<start, name: start..<start, argumentCount: 0)
         repeat {
             guard command.argumentCount < rules.argumentCountMax else { throw problem("the command has too many arguments") }
+            if scanner.peek(in: text) == UInt8(ascii: "n") { command.hasNull = true }
             let argument = try argument(in: text, to: &output)
             switch command.argumentCount {
             case 0: command.name = argument

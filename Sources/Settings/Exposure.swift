@@ -23,6 +23,9 @@ extension Settings.Listen {
     package var guardsNamedServices: Bool {
         credentials != nil || !allowlist.isEmpty || tls?.requiresClientCertificate == true || effectiveTLSAddresses.allSatisfy(\.isLocal)
     }
+
+    /// Returns whether clients may choose `service` by its name.
+    package func mayChoose(_ service: Settings.Service) -> Bool { service.credentials != nil || guardsNamedServices }
 }
 
 extension Settings.HTTP {
@@ -30,6 +33,9 @@ extension Settings.HTTP {
     package var guardsNamedServices: Bool {
         anyCredentials != nil || !allowlist.isEmpty || (effectiveAddresses + effectiveTLSAddresses).allSatisfy(\.isLocal)
     }
+
+    /// Returns whether clients may choose `service` by its name.
+    package func mayChoose(_ service: Settings.Service) -> Bool { service.credentials != nil || guardsNamedServices }
 }
 
 extension LoadedSettings {

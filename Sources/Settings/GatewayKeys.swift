@@ -62,7 +62,7 @@ extension SettingKey {
         "Maximum memory for the kept messages of all channels, for each master and user")
     package static let httpACL = SettingKey(
         "http.acl", .rules, default: "", isReloadable: true,
-        "Who may run what, as rules of the words ip=RANGE auth=USER:PASSWORD +command -command|subcommand ~keypattern &channelpattern db=N user=REDISUSER; later rules win"
+        "Who may run what, as rules of the words ip=RANGE direct=RANGE auth=USER:PASSWORD +command -command|subcommand ~keypattern &channelpattern db=N user=REDISUSER; later rules win"
     )
     package static let httpACLDefault = SettingKey(
         "http.acl_default", .choice(["allow", "deny"]), default: "allow", isReloadable: true,
@@ -71,12 +71,18 @@ extension SettingKey {
         "http.token", .secret, default: "", isReloadable: true, "The token that clients of Upstash's REST API send as Authorization: Bearer")
     package static let httpReadOnlyToken = SettingKey(
         "http.read_only_token", .secret, default: "", isReloadable: true, "A Bearer token for clients that may only read")
+    package static let httpTokenRights = SettingKey(
+        "http.token_rights", .choice(["replace", "narrow"]), default: "replace", isReloadable: true,
+        "With narrow, http.acl holds for every token, and a token's rights only narrow it; with replace, a token can lift what http.acl denies")
     package static let httpHeartbeat = SettingKey(
         "http.heartbeat", .duration(SettingBounds.optionalWait), default: "15s", isReloadable: true,
         "How long an event stream may be silent before a heartbeat is sent; 0 for none")
     package static let httpTrustedProxies = SettingKey(
         "http.trusted_proxies", .ranges, default: "", isReloadable: true,
         "The networks of HTTP proxies whose Forwarded and X-Forwarded-For headers are trusted")
+    package static let httpForwardedAllow = SettingKey(
+        "http.forwarded_allow", .ranges, default: "", isReloadable: true,
+        "The networks of the clients that a trusted proxy may name; client.allow judges only the proxy; 0.0.0.0/0,::/0 for everyone")
     package static let httpForwardedHeader = SettingKey(
         "http.forwarded_header", .choice(["both", "forwarded", "x-forwarded-for"]), default: "both", isReloadable: true,
         "Whether the trusted proxies write Forwarded or X-Forwarded-For; with both, a client may do only what both addresses allow")
@@ -107,7 +113,7 @@ extension SettingKey {
         httpDialect, httpDatabase, httpDefaultRoot, httpWebSockets, httpWebSocketMaxMessage, httpMaxBatch, httpCORSOrigins, httpJSONP, httpHosts,
         httpReadOnlyGet,
         httpETagMax, httpCompressionMin, httpChannelHistoryMemory, httpChannelHistoryTime, httpChannelHistory, httpHealth, httpBasePath, httpTokens,
-        httpCacheTTL, httpErrorStatus, httpACL, httpACLDefault, httpToken, httpReadOnlyToken, httpHeartbeat, httpSubscriptionLinks,
-        httpTrustedProxies, httpForwardedHeader, httpProxyProtocol, httpProxyProtocolFrom,
+        httpCacheTTL, httpErrorStatus, httpACL, httpACLDefault, httpToken, httpReadOnlyToken, httpTokenRights, httpHeartbeat, httpSubscriptionLinks,
+        httpTrustedProxies, httpForwardedAllow, httpForwardedHeader, httpProxyProtocol, httpProxyProtocolFrom,
     ]
 }

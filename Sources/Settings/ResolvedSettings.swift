@@ -45,6 +45,9 @@ package struct ResolvedSettings: Sendable {
                     let found = try reference.resolve(isList: key.type == .secrets, environment: input.environment, readFile: input.readFile)
                     self[entryOf: key]?.secrets += found.secrets
                     errors += found.doubts.map { .warning(source(of: key), key: key.path, $0) }
+                    if case .value(let text) = reference, let doubt = SecretCheck.doubtAsPath(text, of: key.path, isFile: input.isFile) {
+                        errors.append(.warning(source(of: key), key: key.path, doubt))
+                    }
                 } catch {
                     errors.append(SettingsError(source(of: key), key: key.path, error.message))
                 }
@@ -137,7 +140,7 @@ package struct ResolvedSettings: Sendable {
     func hasImplicitDefault(_ key: SettingKey) -> Bool {
         guard !isSet(key) else { return false }
         if key.path == SettingKey.httpHTTP2.path { return self[.httpDialect].text == "webdis" }
-        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster].contains { $0.path == key.path }
+        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .httpTokenRights].contains { $0.path == key.path }
     }
 
     /// Returns the secret that `key` contains or refers to; nil if there is none.

@@ -37,6 +37,21 @@ enum SecretCheck {
         return bare == text ? nil : "begins or ends with a blank or a line break, which is a part of the secret; remove it"
     }
 
+    /// Returns whether `text` is written like the path of a file. Random text in base64 can begin with a slash, but hardly with a word.
+    static func isPath(_ text: String) -> Bool {
+        if ["./", "../", "~/"].contains(where: text.hasPrefix) { return true }
+        let folder: Substring = text.dropFirst().prefix { $0 != "/" }
+        return text.hasPrefix("/") && folder.count > 2 && folder.allSatisfy { $0.isLowercase || "._-".contains($0) }
+    }
+
+    /// Returns why the value that a setting gives as its secret may be the path of the secret; nil if nothing speaks for that.
+    static func doubtAsPath(_ secret: Secret, of key: String, isFile: (String) -> Bool) -> String? {
+        let text: String = String(decoding: secret.revealedBytes, as: UTF8.self)
+        guard isPath(text) || text.contains(where: { $0 == "/" || $0 == "." }) && isFile(text) else { return nil }
+        return "looks like the path of a file, but is the secret as it stands, and anybody can guess a path. To read the file, write "
+            + "`\(key): file:PATH`; if the text itself is the secret, write `\(key): value:TEXT`"
+    }
+
     /// Returns the secrets of a list with one in each line, and what is doubtful about them.
     static func lines(of list: Secret) throws(SettingFault) -> (secrets: [Secret], doubts: [String]) {
         var (secrets, doubts): ([Secret], [String]) = ([], [])

@@ -311,16 +311,32 @@ package struct Settings: Sendable, Equatable {
         package var channelHistoryCount: Int
         package var channelHistoryMilliseconds: Int
         package var channelHistoryBytes: Int
-        package var access: CommandAccess
+        /// `http.acl` and `http.acl_default`.
+        package var acl: CommandAccess
         package var token: Secret?
         package var readOnlyToken: Secret?
+        /// Nil if nobody has said how a token's rights combine with ``acl``. They replace it then.
+        package var tokenRights: TokenRights?
         /// 0 for none.
         package var heartbeatMilliseconds: Int
         /// Per loop and master.
         package var subscriptionLinks: Int
         package var trustedProxies: [CIDRRange]
+        package var forwardedAllowlist: Allowlist
         /// `both`, `forwarded` or `x-forwarded-for`.
         package var forwardedHeader: String
+
+        package enum TokenRights: String, Sendable { case replace, narrow }
+
+        /// The rules with each token as a login. The tokens without rights of their own may run everything that no rule denies.
+        package var access: CommandAccess {
+            let plain: [Secret] = acl.allowsByDefault ? [] : [token, readOnlyToken].compactMap(\.self)
+            let base: [CommandRule] = plain.map { CommandRule(login: Secret(AccessToken.login(of: $0.revealedBytes.span)), allowed: [.every]) }
+            return CommandAccess(rules: base + acl.rules + tokens.flatMap(\.rules), allowsByDefault: acl.allowsByDefault)
+        }
+
+        /// The tokens that the file names. An empty file has a stand-in.
+        package var writtenTokens: [AccessToken] { tokens == TokenFile.unknownTokens ? [] : tokens }
     }
 
     /// The port for metrics, health and status.

@@ -14,6 +14,8 @@ package struct SettingsInput {
     package var documents = RuleDocuments()
     /// Returns the names of the files in a folder; nil if the path leads to a file.
     package var listFolder: (String) throws -> [String]? = { _ in nil }
+    /// Returns whether a path leads to a regular file.
+    package var isFile: (String) -> Bool = { _ in false }
     /// Returns the bytes of a file. The descriptions of its errors are shown as they are.
     package var readFile: (String) throws -> [UInt8]
 

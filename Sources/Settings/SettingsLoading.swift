@@ -66,8 +66,6 @@ extension Settings {
             let file = TokenFile(name: path, bytes: try input.readFile(path))
             errors += file.errors
             http.gateway.tokens = file.tokens.isEmpty ? TokenFile.unknownTokens : file.tokens
-            let access = http.gateway.access
-            http.gateway.access = CommandAccess(rules: access.rules + http.gateway.tokens.flatMap(\.rules), allowsByDefault: access.allowsByDefault)
         } catch {
             errors.append(SettingsError(values.source(of: .httpTokens), key: SettingKey.httpTokens.path, "cannot be read: \(error)"))
         }
@@ -322,20 +320,14 @@ extension Settings.Gateway {
             channelHistoryCount: values[.httpChannelHistory].number,
             channelHistoryMilliseconds: values[.httpChannelHistoryTime].number,
             channelHistoryBytes: values[.httpChannelHistoryMemory].number,
-            access: Self.access(values),
+            acl: CommandAccess(rules: values[.httpACL].rules, allowsByDefault: values[.httpACLDefault].text == "allow"),
             token: values.secret(.httpToken),
             readOnlyToken: values.secret(.httpReadOnlyToken),
+            tokenRights: values.isSet(.httpTokenRights) ? TokenRights(rawValue: values[.httpTokenRights].text) : nil,
             heartbeatMilliseconds: values[.httpHeartbeat].number,
             subscriptionLinks: values[.httpSubscriptionLinks].number,
             trustedProxies: values[.httpTrustedProxies].ranges,
+            forwardedAllowlist: Allowlist(values[.httpForwardedAllow].ranges),
             forwardedHeader: values[.httpForwardedHeader].text)
-    }
-
-    /// Returns the rules for commands. The tokens without rights of their own may run everything that no rule denies.
-    private static func access(_ values: ResolvedSettings) -> CommandAccess {
-        let allowsByDefault = values[.httpACLDefault].text == "allow"
-        let tokens = allowsByDefault ? [] : [values.secret(.httpToken), values.secret(.httpReadOnlyToken)].compactMap(\.self)
-        let base = tokens.map { CommandRule(login: Secret(AccessToken.login(of: $0.revealedBytes.span)), allowed: [.every]) }
-        return CommandAccess(rules: base + values[.httpACL].rules, allowsByDefault: allowsByDefault)
     }
 }

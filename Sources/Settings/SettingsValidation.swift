@@ -25,6 +25,8 @@ struct SettingsValidation {
         checkServices()
         checkListeners()
         checkBasePath()
+        checkForwardedAllowlist()
+        checkRulePasswords()
     }
 
     private mutating func add(_ key: SettingKey, _ message: String) { add(key, message, in: resolved) }
@@ -251,6 +253,23 @@ struct SettingsValidation {
         let isPlain = path.allSatisfy { $0 > 0x20 && $0 < 0x7F && !"?#%".utf8.contains($0) }
         guard path.isEmpty || (path.first == UInt8(ascii: "/") && path.last != UInt8(ascii: "/") && isPlain) else {
             return add(.httpBasePath, "expected a path such as /redis: a slash at its beginning, none at its end, and no ? # %")
+        }
+    }
+
+    private mutating func checkForwardedAllowlist() {
+        let http: Settings.HTTP = settings.http
+        guard http.gateway.forwardedAllowlist.isLimiting, http.gateway.trustedProxies.isEmpty else { return }
+        guard http.addresses.isEmpty || http.addresses.contains(where: { $0.endpoint.unixPath == nil }) else { return }
+        add(.httpForwardedAllow, "judges the clients that a trusted proxy names, but no proxy is trusted; set http.trusted_proxies too")
+    }
+
+    private mutating func checkRulePasswords() {
+        for (index, rule) in settings.http.gateway.acl.rules.enumerated() {
+            guard let pair = rule.login?.revealedBytes, let colon = pair.firstIndex(of: UInt8(ascii: ":")) else { continue }
+            let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
+            guard SecretCheck.isPath(password) || password.hasPrefix("file:") || password.hasPrefix("env:") else { continue }
+            let message = "the password of rule \(index + 1) looks like a path or a reference, but a rule reads no file; write the password itself"
+            errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
         }
     }
 

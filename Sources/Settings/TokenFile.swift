@@ -110,7 +110,6 @@ struct TokenFile {
             default: add(member.keyPlace, "unknown key of a token; known are rights, connection_string, srh_id and max_connections")
             }
         }
-        if let database, !rights.contains("db=") { rights += " db=\(database)" }
         tokens.append(try AccessToken(token, rights: rights, database: database, redisUser: user))
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Certificates
 import Diagnosis
 import EventLoop
 import Glibc
@@ -67,6 +68,7 @@ struct DoctorCommand: ParsableCommand, SettingsOptions {
             return
         }
         loaded.printWarnings()
+        for problem in TLSContexts.emptyFolders(of: loaded.settings) { StandardStreams.writeError("warning: \(problem)\n") }
         loaded.printConfinements()
         try Examination().run(loaded.settings) { evidence in
             let report = DoctorReport(evidence, loaded.settings)

@@ -12,6 +12,9 @@ enum FlagCheck {
 
     private static let tlsSwitches: Set<String> = ["--tls", "--redis-tls", "--sentinel-tls"]
 
+    /// The commands that take settings, with their own flags, which have no value.
+    private static let flagsOfCommands: [String: [String]] = ["run": [], "check-config": ["access"], "doctor": ["json", "acl"]]
+
     /// What redis-cli calls our flags. They are suggested but not accepted.
     private static let synonyms: [String: String] = [
         "cacert": "tls-ca", "cacertdir": "tls-ca", "cert": "tls-cert", "key": "tls-key", "sni": "tls-server-name",
@@ -31,16 +34,14 @@ enum FlagCheck {
     /// command parses the flags.
     static func problem(_ arguments: [String]) -> String? {
         var rest = arguments[...]
+        let ownFlags: [String] = rest.first.flatMap { flagsOfCommands[$0] } ?? []
         if let first = rest.first, !first.hasPrefix("-") {
-            if first == "run" || first == "check-config" {
-                rest = rest.dropFirst()
-            } else if first == "doctor" {
-                rest = rest.dropFirst().filter { $0 != "--json" && $0 != "--acl" }[...]
+            if flagsOfCommands[first] != nil {
+                rest = rest.dropFirst().filter { argument in !ownFlags.contains { argument == "--\($0)" } }[...]
             } else if !SettingsSource.isOfWebdis(first) {
                 return nil
             }
         }
-        let ownFlags: [String] = arguments.first == "doctor" ? ["json", "acl"] : []
         let keys = SettingsSource.settingFlags
         while let argument = rest.popFirst(), argument != "--" {
             guard argument.hasPrefix("--") else { continue }

@@ -29,9 +29,11 @@ struct GatewayOptions: ParsableArguments {
     @Option(.httpACLDefault) var httpACLDefault: GivenFlag?
     @Option(.httpToken) var httpToken: GivenFlag?
     @Option(.httpReadOnlyToken) var httpReadOnlyToken: GivenFlag?
+    @Option(.httpTokenRights) var httpTokenRights: GivenFlag?
     @Option(.httpHeartbeat) var httpHeartbeat: GivenFlag?
     @Option(.httpSubscriptionLinks) var httpSubscriptionLinks: GivenFlag?
     @Option(.httpTrustedProxies) var httpTrustedProxies: [GivenFlag]
+    @Option(.httpForwardedAllow) var httpForwardedAllow: [GivenFlag]
     @Option(.httpForwardedHeader) var httpForwardedHeader: GivenFlag?
     @Option(.httpProxyProtocol) var httpProxyProtocol: GivenFlag?
     @Option(.httpProxyProtocolFrom) var httpProxyProtocolFrom: [GivenFlag]

@@ -61,6 +61,7 @@ struct SettingsSource {
             readFile: { path in try BoundedFile.read(path) })
         input.documents = documents
         input.listFolder = { path in try BoundedFile.names(in: path) }
+        input.isFile = BoundedFile.isRegular
         return try Settings.load(input)
     }
 

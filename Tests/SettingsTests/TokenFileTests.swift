@@ -48,7 +48,7 @@ import Testing
             ("", "tokens.json: http.tokens: expected a mapping of tokens to their rights"),
             (
                 #"{"hush": "get"}"#,
-                "tokens.json:1:10: http.tokens: the rights of a token: a rule holds a word that begins with none of + - ~ & ip= auth= user= db="
+                "tokens.json:1:10: http.tokens: the rights of a token: a rule holds a word that begins with none of + - ~ & ip= direct= auth= user= db="
             ),
             (#"{"hush": "", "hush": ""}"#, "tokens.json:1:14: http.tokens: a token is given twice"),
             (#"{"hush": ["+get"]}"#, "tokens.json:1:10: http.tokens: expected the rights of a token, found a list"),

@@ -13,6 +13,9 @@ PROGRAM = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', '
 FOLDER = tempfile.mkdtemp(prefix='front-ends')
 os.chmod(FOLDER, 0o755)
 PROCESSES = []
+LOGIN = 'Basic ' + base64.b64encode(b':s3cret').decode()
+# The one address that http.forwarded_allow admits, and another. The web servers have 127.0.0.1.
+CLIENT, STRANGER = ('127.0.0.2', 0), ('127.0.0.3', 0)
 
 NGINX = """
 daemon off; pid %(folder)s/nginx.pid; error_log %(folder)s/nginx.log; worker_processes 1; %(user)s
@@ -100,8 +103,9 @@ def expect(name, found, wanted):
     print('ok  ' + name)
 
 
-def ask(port, method, path, body=None, **fields):
-    connection = http.client.HTTPConnection('127.0.0.1', port, timeout=10)
+def ask(port, method, path, body=None, source=CLIENT, **fields):
+    connection = http.client.HTTPConnection('127.0.0.1', port, timeout=10, source_address=source)
+    fields.setdefault('Authorization', LOGIN)
     connection.request(method, path, body, {name.replace('_', '-'): value for name, value in fields.items()})
     response = connection.getresponse()
     return response.status, response.read().decode()
@@ -127,16 +131,19 @@ def check(name, port, direct):
     expect(name + ': %2F stays in a key', ask(direct, 'GET', '/redis/KEYS/*')[1], '{"KEYS":["a/b c"]}')
     expect(name + ': what writes runs each time', [ask(port, 'GET', '/redis/INCR/n')[1] for _ in range(3)], ['{"INCR":%d}' % number for number in (1, 2, 3)])
     expect(name + ': a read is never stale', [ask(direct, 'GET', '/redis/SET/v/%d' % number) and ask(port, 'GET', '/redis/GET/v')[1] for number in (1, 2)], ['{"GET":"1"}', '{"GET":"2"}'])
+    expect(name + ': a wrong password is refused', ask(port, 'GET', '/redis/GET/v', Authorization='Basic Ong=')[0], 401)
+    forged = {'X_Forwarded_For': CLIENT[0], 'Forwarded': 'for=' + CLIENT[0]}
+    expect(name + ': a stranger is refused', [ask(port, 'GET', '/redis/GET/v', source=STRANGER, **fields)[0] for fields in ({}, forged)], [403, 403])
     status, body = ask(port, 'POST', '/redis/pipeline', '[["GET","v"]]', Content_Type='application/json')
     expect(name + ': a pipeline', (status, json.loads(body)), (200, [{'result': '2'}]))
-    with socket.create_connection(('127.0.0.1', port)) as link:
-        link.sendall(b'GET /redis/XREAD/STREAMS/s/$ HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n')
+    with socket.create_connection(('127.0.0.1', port), source_address=CLIENT) as link:
+        link.sendall(b'GET /redis/XREAD/STREAMS/s/$ HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nAccept: text/event-stream\r\n\r\n' % LOGIN.encode())
         expect(name + ': the head of a stream comes at once', b'id: 0-0' in receive(link, b'id: 0-0'), True)
         ask(direct, 'GET', '/redis/XADD/s/5-1/f/hello')
         expect(name + ': so does an event', b'data: {"f":"hello"}' in receive(link, b'hello', 3), True)
-    with socket.create_connection(('127.0.0.1', port)) as link:
+    with socket.create_connection(('127.0.0.1', port), source_address=CLIENT) as link:
         key = base64.b64encode(os.urandom(16)).decode()
-        link.sendall(('GET /redis/.json HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s\r\n\r\n' % key).encode())
+        link.sendall(('GET /redis/.json HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s\r\nAuthorization: %s\r\n\r\n' % (key, LOGIN)).encode())
         expect(name + ': a WebSocket', b' 101 ' in receive(link, b'\r\n\r\n'), True)
         message = b'["GET","v"]'
         link.sendall(bytes([0x81, 0x80 | len(message), 0, 0, 0, 0]) + message)
@@ -147,7 +154,8 @@ def check(name, port, direct):
 def main():
     redis, gateway = free_port(), free_port()
     start(['redis-server', '--port', str(redis), '--save', '', '--dir', FOLDER], redis)
-    start([PROGRAM, '--upstream', '127.0.0.1:%d' % redis, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % gateway, '--http-base-path', '/redis'], gateway)
+    start([PROGRAM, '--upstream', '127.0.0.1:%d' % redis, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % gateway, '--http-base-path', '/redis',
+           '--http-password', 's3cret', '--http-trusted-proxies', '127.0.0.1', '--http-forwarded-header', 'x-forwarded-for', '--http-forwarded-allow', CLIENT[0]], gateway)
     time.sleep(.5)
     user = 'user %s;' if os.getuid() == 0 else ''
     fronts = {

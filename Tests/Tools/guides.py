@@ -296,7 +296,7 @@ class Surroundings:
             return
         has_source = re.search(r'(?m)^(upstream|cluster|sentinel|pools):', block.text)
         status, output = self.run('mastergate check-config %s %s' % (path, '' if has_source else '--upstream 127.0.0.1:6379'))
-        if status:
+        if status or 'warning: ' in output:
             raise Failure(output)
 
     def program_block(self, block):

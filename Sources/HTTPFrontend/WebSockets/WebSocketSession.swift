@@ -26,7 +26,7 @@ final class WebSocketSession {
         let rules = connection.rules
         (self.connection, dialect, lastActivity) = (connection, start.dialect, connection.context.loop.nowMilliseconds)
         client = start.client.connected(from: connection.socket?.peer?.ip)
-        commands = WebSocketCommands(isRaw: start.dialect == .raw, database: rules.database, commandsMax: rules.batchCommandsMax)
+        commands = WebSocketCommands(isRaw: start.dialect == .raw, database: client.database(under: rules), commandsMax: rules.batchCommandsMax)
         frames = WebSocketFrameReader(messageBytesMax: rules.webSocketMessageBytesMax, checksText: start.dialect != .raw)
     }
 
@@ -80,7 +80,7 @@ final class WebSocketSession {
 
     private func step(for command: GatewayCommand) -> UnfinishedWork.Step {
         let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name))
-        if let refusal = connection.http.meter.refusal(of: 1, by: connection.owner, client.address, login: client.loginHash) {
+        if let refusal = connection.http.meter.refusal(of: 1, by: connection.owner, client.ip, login: client.loginHash) {
             return .respond(refusal, ResponseFraming())
         }
         if command.name.isEmpty { return .respond(.forbidden, ResponseFraming()) }

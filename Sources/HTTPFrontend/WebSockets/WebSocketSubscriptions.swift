@@ -70,7 +70,7 @@ final class WebSocketSubscriptions: ChannelListener {
         for isPattern in [false, true] {
             let names = all.filter { $0.isPattern == isPattern }.map(\.name)
             guard !names.isEmpty else { continue }
-            let command = WebSocketCommands.subscription(names, isPattern: isPattern, database: rules.database)
+            let command = WebSocketCommands.subscription(names, isPattern: isPattern, database: session.client.database(under: rules))
             guard command.refusal(of: session.client, rules) == nil else { return false }
         }
         return true

@@ -11,10 +11,9 @@ extension LoopPlan.NamedServices {
     init(_ settings: Settings, former: Set<String>, _ planned: (Settings.Service) -> LoopPlan.Service) {
         var (http, resp): ([(String, Int)], [(String, Int)]) = ([], [])
         for (index, service) in settings.services.enumerated() {
-            let hasPassword = service.credentials != nil
             for name in service.names where index > 0 {
-                http.append((name, hasPassword || settings.http.guardsNamedServices ? all.count : Self.closed))
-                resp.append((name, hasPassword || settings.listen.guardsNamedServices ? all.count : Self.closed))
+                http.append((name, settings.http.mayChoose(service) ? all.count : Self.closed))
+                resp.append((name, settings.listen.mayChoose(service) ? all.count : Self.closed))
             }
             // A port without a name leads to the first service anyway.
             if index > 0 { all.append((service.name, planned(service))) }

@@ -159,7 +159,9 @@ final class Worker {
     private func makeService(_ service: LoopPlan.Service, names: ServiceNames?, number: Int? = nil, chosenName: String? = nil) -> LoopService {
         let (settings, credentials) = (context.settings, service.credentials)
         http.rules.append(
-            GatewayRules(settings.http, credentials: credentials, names: names, service: number, notesSender: settings.client.limitsRates))
+            GatewayRules(
+                settings.http, credentials: credentials, names: names, service: number,
+                notesSender: settings.client.limitsRates || settings.log.requestsMax > 0))
         let server = context.pools[service.pool].server
         return LoopService(
             pool: context.pools[service.pool],

@@ -14,7 +14,8 @@ extension LoopContext {
     /// - Parameters:
     ///   - words: the command's name and its key, if any. The key is shortened or hidden.
     ///   - status: of an HTTP response.
-    package func logAccess(_ client: ClientFacts, _ words: [String], _ microseconds: Int, status: Int? = nil) {
+    ///   - forwarded: the client's address, if a proxy has named it.
+    package func logAccess(_ client: ClientFacts, _ words: [String], _ microseconds: Int, status: Int? = nil, forwarded: String? = nil) {
         guard accessLog?.takes(now: loop.nowMilliseconds) == true else { return }
         let name = words.first?.uppercased() ?? ""
         let command = words.count > 1 && !settings.admin.hidesKeys ? name + " " + ShownKey.beginning(words[1]) : name
@@ -22,6 +23,7 @@ extension LoopContext {
             "front": "\(client.front)", "peer": "\(client.address)", "command": "\(command)", "us": "\(microseconds)",
         ]
         if !client.user.isEmpty { metadata["user"] = "\(client.user)" }
+        metadata.name(forwarded: forwarded)
         if let status { metadata["status"] = "\(status)" }
         log.notice("request", metadata: metadata)
     }

@@ -28,7 +28,7 @@ public struct LoopNotices {
     private static func subject(_ message: Logger.Message, _ metadata: Logger.Metadata) -> String {
         let values = metadata.map { key, value in
             let text = value.description
-            return key + text[..<((key == "peer" ? text.lastIndex(of: ":") : nil) ?? text.endIndex)]
+            return key + text[..<((key == (metadata["proxy"] == nil ? "peer" : "proxy") ? text.lastIndex(of: ":") : nil) ?? text.endIndex)]
         }
         return message.description + values.sorted().joined()
     }
@@ -67,14 +67,16 @@ extension LoopContext {
 
     /// Logs that a client was refused, for example because of a wrong password or a forbidden command.
     ///
-    /// - Parameter user: the user name that the client sent; nil if none.
-    package func refusedClient(_ socket: StreamSocket?, _ front: Front, user: [UInt8]?, _ reason: String) {
+    /// - Parameters:
+    ///   - user: the user name that the client sent; nil if none.
+    ///   - forwarded: the client's address, if a proxy has named it.
+    package func refusedClient(_ socket: StreamSocket?, _ front: Front, user: [UInt8]?, forwarded: String? = nil, _ reason: String) {
         let name = user.map { String(decoding: $0.prefix(Self.userBytesMax), as: UTF8.self) }
-        notice(
-            "client refused",
-            [
-                "front": "\(front.name)", "peer": "\(socket?.peer.map { "\($0)" } ?? "unknown")", "user": "\(name ?? "none")", "reason": "\(reason)",
-            ])
+        var metadata: Logger.Metadata = [
+            "front": "\(front.name)", "peer": "\(socket?.peer.map { "\($0)" } ?? "unknown")", "user": "\(name ?? "none")", "reason": "\(reason)",
+        ]
+        metadata.name(forwarded: forwarded)
+        notice("client refused", metadata)
     }
 
     /// Counts and logs a failed TLS handshake.
@@ -106,5 +108,14 @@ extension LoopContext {
         boundReached(
             memory.isShort ? "memory.max" : "client.output_limit", "client disconnected: it does not read its replies",
             ["peer": "\(socket.peer.map { "\($0)" } ?? "unknown")", "unsent_bytes": "\(socket.unsentBytes)"])
+    }
+}
+
+extension Logger.Metadata {
+    /// Makes `peer` the client that a proxy has named, and `proxy` the one that has connected.
+    mutating func name(forwarded: String?) {
+        guard let forwarded else { return }
+        self["proxy"] = self["peer"]
+        self["peer"] = "\(forwarded)"
     }
 }

@@ -1,0 +1,40 @@
+import Bytes
+import RESP
+
+/// The options of SET in a query, as in `PUT /SET/session?EX=100`. Unknown parameters are ignored, but a key that loses its expiry that way would
+/// stay for ever. So the options become a part of the command, or the command is refused.
+struct QueryOptions {
+    private static let expiries: [StaticString] = ["EX", "PX", "EXAT", "PXAT", "KEEPTTL"]
+    private static let conditions: [StaticString] = ["NX", "XX"]
+
+    /// Names and values, decoded.
+    private var arguments: [[UInt8]] = []
+    private(set) var hasExpiry: Bool = false
+
+    init(_ query: Span<UInt8>) {
+        var start: Int = 0
+        while start < query.count {
+            let end: Int = ByteSearch.firstIndex(of: UInt8(ascii: "&"), in: query, from: start) ?? query.count
+            take(query.extracting(start..<end))
+            start = end + 1
+        }
+    }
+
+    private mutating func take(_ parameter: Span<UInt8>) {
+        let equals: Int = ByteSearch.firstIndex(of: UInt8(ascii: "="), in: parameter) ?? parameter.count
+        let name: Span<UInt8> = parameter.extracting(first: equals)
+        let isExpiry: Bool = Self.expiries.contains { ASCII.equalsIgnoringCase(name, $0) }
+        guard isExpiry || Self.conditions.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return }
+        hasExpiry = hasExpiry || isExpiry
+        arguments.append([UInt8](name))
+        if equals + 1 < parameter.count { arguments.append(QueryText.decoded(parameter.extracting((equals + 1)..<parameter.count))) }
+    }
+
+    /// Adds the options to a command that takes them. A read is left alone, because its URL may have such a parameter for other reasons.
+    func apply(to command: inout GatewayCommand) throws(GatewayAnswer) {
+        guard !arguments.isEmpty else { return }
+        let name: [UInt8] = Array(command.arguments[command.name])
+        if ASCII.equalsIgnoringCase(name, "SET") || ASCII.equalsIgnoringCase(name, "GETEX") { return command.append(arguments) }
+        if hasExpiry, !ReadingCommand.isNamed(name.span, Span()) { throw .strayExpiry }
+    }
+}

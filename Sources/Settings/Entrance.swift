@@ -1,0 +1,46 @@
+import Access
+
+/// One port for clients, with one service that can be reached there.
+package struct Entrance {
+    /// The bound addresses. They differ only in their hosts.
+    package let addresses: [ListenAddress]
+    /// Nil without TLS.
+    package let tls: Settings.FrontTLS?
+    package let service: Settings.Service
+    /// Whether the client must name the service, by `Host` or in the handshake of TLS.
+    package let isChosenByName: Bool
+
+    package var isUnixSocket: Bool { addresses.contains { $0.endpoint.unixPath != nil } }
+    package var isLoopback: Bool { addresses.allSatisfy { $0.endpoint.address?.isLoopback == true } }
+}
+
+extension Settings {
+    package var respEntrances: [Entrance] {
+        entrances(at: listen.effectiveAddresses, tls: nil) { _ in false }
+            + entrances(at: listen.effectiveTLSAddresses, tls: listen.tls, mayChoose: listen.mayChoose)
+    }
+
+    package var httpEntrances: [Entrance] {
+        entrances(at: http.effectiveAddresses, tls: nil, mayChoose: http.mayChoose)
+            + entrances(at: http.effectiveTLSAddresses, tls: http.tls, mayChoose: http.mayChoose)
+    }
+
+    private func entrances(at addresses: [ListenAddress], tls: FrontTLS?, mayChoose: (Service) -> Bool) -> [Entrance] {
+        var ports: [[ListenAddress]] = []
+        for address in addresses {
+            let isTwin: Bool = ports.last?.last.map { Self.areLoopbackTwins($0, address) } ?? false
+            if isTwin { ports[ports.count - 1].append(address) } else { ports.append([address]) }
+        }
+        return ports.flatMap { port -> [Entrance] in
+            guard let own = service(named: port[0].masterName) else { return [] }
+            let others: [Service] = port[0].masterName == nil ? services.dropFirst().filter(mayChoose) : []
+            return [Entrance(addresses: port, tls: tls, service: services[own], isChosenByName: false)]
+                + others.map { Entrance(addresses: port, tls: tls, service: $0, isChosenByName: true) }
+        }
+    }
+
+    private static func areLoopbackTwins(_ one: ListenAddress, _ other: ListenAddress) -> Bool {
+        one.masterName == other.masterName && one.endpoint.port == other.endpoint.port
+            && [one, other].allSatisfy { $0.endpoint.address?.isLoopback == true }
+    }
+}

@@ -1,0 +1,171 @@
+"""The allowlist and the password hold for every way in, and Mastergate says where settings admit more than they appear to."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import random
+import re
+import subprocess
+
+from access_model import CLIENTS, COMMANDS, NEIGHBOUR, PROXY, Origin, Policy, Table
+from clients import path_of
+from clinic import Clinic, alone
+from matrix import expect, expect_equal, server_lacks
+from processes import HOST, PATIENCE, eventually, wait_until
+from servers import Server
+
+BEHIND_A_PROXY = {"http.trusted_proxies": [PROXY], "http.token": "full-secret"}
+BEARER = {"Authorization": "Bearer full-secret"}
+EVERYBODY = ["0.0.0.0/0", "::/0"]
+ONE_NETWORK = {"http.acl": ["ip=10.0.0.0/8 +*"], "http.acl_default": "deny"}
+UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
+
+
+def status_of(gate, path, headers, body=None, source=PROXY):
+    with contextlib.closing(http.client.HTTPConnection(HOST, gate.http_port, timeout=PATIENCE, source_address=(source, 0))) as connection:
+        connection.request("POST" if body else "GET", path, body, headers)
+        return connection.getresponse().status
+
+
+def tokens_file(cell, tokens):
+    file = cell.scene.workspace.folder / f"tokens-{os.urandom(8).hex()}.json"
+    file.write_text(json.dumps(tokens))
+    file.chmod(0o600)
+    return str(file)
+
+
+def check_config(cell, settings, *flags):
+    file = cell.scene.workspace.folder / f"settings-{os.urandom(8).hex()}.yaml"
+    file.write_text(json.dumps({"upstream": f"{HOST}:1"} | settings))
+    file.chmod(0o600)
+    return subprocess.run([cell.scene.program, "check-config", "--config", file, *flags], capture_output=True, text=True, timeout=PATIENCE)
+
+
+def drawn_route(dice):
+    """Returns the address that connects, its header fields, and every origin that the client may have."""
+    peer = dice.choice([PROXY, PROXY, PROXY, NEIGHBOUR])
+    fields, named = {}, []
+    for name, form in [("X-Forwarded-For", "{}"), ("Forwarded", 'for="{}"')]:
+        if dice.random() < 0.55:
+            # A client can write what stands before its own address.
+            chain = dice.sample(CLIENTS, dice.randint(1, 2))
+            fields[name] = ", ".join(form.format(f"[{each}]" if ":" in each and name == "Forwarded" else each) for each in chain)
+            named.append(Origin(chain[-1], is_forwarded=True))
+    return peer, fields, named if named and peer == PROXY else [Origin(peer, is_forwarded=False)]
+
+
+def is_served(gate, dice, login, peer, fields, command):
+    words = COMMANDS[command][0]
+    path, body = dice.choice([(path_of(*words), None), ("/", json.dumps(words)), ("/multi-exec", json.dumps([words]))])
+    return status_of(gate, path, fields | {"Authorization": login.authorization()}, body, peer) == 200
+
+
+@alone()
+def test_every_layer_must_allow_and_the_table_agrees(cell):
+    first = int(os.environ.get("SEED", "1"))
+    verdicts = set()
+    for seed in range(first, first + int(os.environ.get("POLICIES", "12"))):
+        dice = random.Random(seed)
+        policy = Policy(dice)
+        settings = policy.settings() | {"http.tokens": tokens_file(cell, policy.tokens())}
+        gate = cell.own_gate(settings)
+        printed = check_config(cell, gate.settings, "--access").stdout
+        expect("secret" not in printed, f"the table shows a secret:\n{printed}")
+        table = Table(printed)
+        for _ in range(150):
+            login, command = dice.choice(policy.logins), dice.choice([*COMMANDS])
+            peer, fields, origins = drawn_route(dice)
+            served = is_served(gate, dice, login, peer, fields, command)
+            extents = {table.extent(login, origin, command) for origin in origins}
+            about = f"seed {seed}: {command} by {login.name} from {peer} with {fields}, under {settings} and {policy.tokens()}"
+            expect_equal(served, all(policy.allows(login, origin, command) for origin in origins), about)
+            expect("no" not in extents if served else extents != {"yes"}, f"{about}: served is {served}, but the table says\n{printed}")
+            verdicts.add(served)
+    expect_equal(verdicts, {True, False}, "the verdicts")
+
+
+@alone()
+def test_forwarded_allowlist_holds_for_streams_and_is_logged(cell):
+    gate = cell.own_gate(BEHIND_A_PROXY | {"http.forwarded_allow": ["10.0.0.0/8"]})
+    ways = [("/PING", {}, 200), ("/subscribe/news", {"Accept": "text/event-stream"}, 200), ("/.json", UPGRADE, 101)]
+    for path, fields, served in ways:
+        statuses = [status_of(gate, path, BEARER | fields | {"X-Forwarded-For": client}) for client in ("10.1.0.5", "203.0.113.9", "unknown")]
+        expect_equal(statuses, [served, 403, 403], f"the statuses of {path}")
+    expect(eventually(lambda: "peer=203.0.113.9" in gate.log()), "the log does not name the client")
+
+
+@alone()
+def test_reload_of_the_forwarded_allowlist_ends_a_stream(cell):
+    gate = cell.own_gate(BEHIND_A_PROXY | {"http.forwarded_allow": ["10.0.0.0/8"]})
+    with contextlib.closing(http.client.HTTPConnection(HOST, gate.http_port, timeout=PATIENCE)) as connection:
+        connection.request("GET", "/subscribe/news", None, BEARER | {"Accept": "text/event-stream", "X-Forwarded-For": "10.1.0.5"})
+        stream = connection.getresponse()
+        expect_equal(stream.readline(), b"data: subscribe,news,1\n", "the first line")
+        gate.reload({"http.forwarded_allow": ["10.2.0.0/16"]})
+        expect(not all(stream.readline() for _ in range(4)), "the stream goes on")
+
+
+@alone()
+def test_rule_holds_for_every_spelling_of_the_password(cell):
+    gate = cell.own_gate({"http.password": "gate-secret", "http.acl": ["auth=default:gate-secret -del"]})
+    basic = ["Basic " + base64.b64encode(pair).decode() for pair in (b"default:gate-secret", b":gate-secret")]
+    for authorization in [*basic, "Bearer gate-secret"]:
+        statuses = [status_of(gate, f"/{command}/{cell.name}", {"Authorization": authorization}) for command in ("GET", "DEL")]
+        expect(statuses[0] == 200 and statuses[1] in (400, 403), f"{authorization} gets {statuses}")
+
+
+# The settings, and the lines of which each ends the warning. The warning quotes the first one's setting.
+GAPS = {
+    "allowlist": (
+        BEHIND_A_PROXY | {"client.allow": [PROXY, "10.0.0.0/8"]},
+        [{"http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
+    ),
+    "no password": ({"http.base_path": "/redis"}, [{"http.password": "gate-secret"}, {"http.forwarded_allow": EVERYBODY}]),
+    "token": (ONE_NETWORK | {"http.token": "full-secret"}, [{"http.token_rights": "narrow"}, {"http.token_rights": "replace"}]),
+    "file of tokens": ({"http.acl": ["-config"], "http.tokens": {"file-secret": "-del"}}, [{"http.token_rights": "narrow"}]),
+    "path": ({"client.password": "/run/secrets/clients"}, [{"client.password": "value:/run/secrets/clients"}]),
+}
+
+
+@alone(gap=list(GAPS))
+def test_gap_is_named_until_a_line_closes_it(cell, gap):
+    settings, cures = GAPS[gap]
+    settings = {name: tokens_file(cell, value) if name == "http.tokens" else value for name, value in settings.items()}
+    quote = f"`{next(iter(cures[0]))}: "
+    gate = cell.own_gate(settings)
+    doctor = subprocess.run([cell.scene.program, "doctor", "--config", gate.file], capture_output=True, text=True, timeout=PATIENCE)
+    check = check_config(cell, settings)
+    expect(check.returncode == 0 and quote in check.stderr and quote in doctor.stderr, (check, doctor))
+    expect(eventually(lambda: quote in gate.log()), "the start does not warn")
+    for cure in cures:
+        cured = check_config(cell, settings | cure)
+        expect(cured.returncode == 0 and "warning" not in cured.stderr, cured)
+
+
+@alone()
+def test_token_lifts_a_rule_as_released_until_it_is_narrowed(cell):
+    gate = cell.own_gate(BEHIND_A_PROXY | ONE_NETWORK)
+    outsider = BEARER | {"X-Forwarded-For": "203.0.113.9"}
+    expect_equal(status_of(gate, "/PING", outsider), 200, "the status without the new line")
+    gate.reload({"http.token_rights": "narrow"})
+    wait_until(lambda: status_of(gate, "/PING", outsider) != 200, "the outsider is refused")
+    expect_equal(status_of(gate, "/PING", BEARER | {"X-Forwarded-For": "10.1.0.5"}), 200, "the status of an insider")
+
+
+@alone()
+def test_folder_of_authorities_needs_a_certificate_and_trusts_it(cell):
+    with Clinic(cell) as clinic:
+        folder, key, port = clinic.workspace.subfolder("authorities"), clinic.workspace.folder / "key", clinic.workspace.port()
+        clinic.settings = {"upstream": f"{HOST}:{port}", "tls_ca": str(folder)}
+        empty = check_config(cell, clinic.settings)
+        expect(empty.returncode == 78 and "holds no certificate" in empty.stderr and "holds no certificate" in clinic.doctor().stderr, empty)
+        request = f"openssl req -x509 -newkey ed25519 -nodes -days 99 -subj /CN=test -addext subjectAltName=IP:{HOST}".split()
+        subprocess.run([*request, "-keyout", key, "-out", folder / "ca.crt"], capture_output=True, check=True)
+        tls = [f"tls-port {port}", f"tls-cert-file {folder / 'ca.crt'}", f"tls-key-file {key}", "tls-auth-clients no"]
+        server = Server(clinic.workspace, configuration=tls)
+        server.start()
+        if not eventually(lambda: re.search("Ready to accept|FATAL", server.process.log.read_text()))[0].startswith("Ready"):
+            server_lacks("TLS")
+        expect(eventually(lambda: all(each["severity"] != "critical" for each in clinic.findings())), clinic.last)
