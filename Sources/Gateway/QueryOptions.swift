@@ -5,6 +5,7 @@ import RESP
 /// stay for ever. So the options become a part of the command, or the command is refused.
 struct QueryOptions {
     private static let expiries: [StaticString] = ["EX", "PX", "EXAT", "PXAT", "KEEPTTL"]
+    private static let expiringCommands: [StaticString] = ["SET", "GETEX", "HSETEX", "HGETEX", "MSETEX"]
     private static let conditions: [StaticString] = ["NX", "XX"]
 
     /// Names and values, decoded.
@@ -28,6 +29,11 @@ struct QueryOptions {
         hasExpiry = hasExpiry || isExpiry
         arguments.append([UInt8](name))
         if equals + 1 < parameter.count { arguments.append(QueryText.decoded(parameter.extracting((equals + 1)..<parameter.count))) }
+    }
+
+    /// Returns whether the command `name` would take the expiry for data, if the whole query became its last arguments.
+    func isMistakenForData(by name: Span<UInt8>) -> Bool {
+        hasExpiry && !ReadingCommand.isNamed(name, Span()) && !Self.expiringCommands.contains { ASCII.equalsIgnoringCase(name, $0) }
     }
 
     /// Adds the options to a command that takes them. A read is left alone, because its URL may have such a parameter for other reasons.

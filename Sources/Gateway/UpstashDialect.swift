@@ -209,6 +209,7 @@ struct UpstashDialect {
             return refuse(GatewayAnswer(status: 400, message: "the request names no command; try /SET/hello/world, then /GET/hello"))
         }
         let name = arguments[0]
+        guard !QueryOptions(query).isMistakenForData(by: name.span) else { return refuse(.strayExpiry) }
         let subscription = SubscriptionCommand(name.span)
         // A POST without a body arrives with an empty one from fetch(), so only PUT can store an empty value. @upstash/redis
         // sends a meaningless body with subscriptions.

@@ -122,6 +122,10 @@ GAPS = {
         BEHIND_A_PROXY | {"client.allow": [PROXY, "10.0.0.0/8"]},
         [{"http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
     ),
+    "untrusted web server": (
+        {"http.token": "full-secret", "http.base_path": "/redis", "client.allow": [PROXY]},
+        [{"http.trusted_proxies": [PROXY], "http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
+    ),
     "no password": ({"http.base_path": "/redis"}, [{"http.password": "gate-secret"}, {"http.forwarded_allow": EVERYBODY}]),
     "token": (ONE_NETWORK | {"http.token": "full-secret"}, [{"http.token_rights": "narrow"}, {"http.token_rights": "replace"}]),
     "file of tokens": ({"http.acl": ["-config"], "http.tokens": {"file-secret": "-del"}}, [{"http.token_rights": "narrow"}]),

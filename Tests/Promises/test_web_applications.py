@@ -57,8 +57,9 @@ def test_expiry_in_the_query_is_never_dropped(cell):
     key, plain = cell.key(), {"gate": cell.gate(), "token": None}
     ask(cell, f"/SET/{key}?EX=100", b"value", **plain)
     expect(0 < cell.home.master.direct.must("TTL", key) <= 100, "the key does not expire")
-    refused = [ask(cell, f"/HSET/{key}:hash/field/1?EX=100", **plain), ask(cell, "/?EX=100", ["SET", f"{key}:json", "1"])]
-    expect_equal([response.status for response in refused], [400, 400], "the statuses")
+    refused = [ask(cell, f"/HSET/{key}:hash/field/1?EX=100", **plain), ask(cell, f"/hset/{key}:hash/field/1?EX=100")]
+    refused.append(ask(cell, "/?EX=100", ["SET", f"{key}:json", "1"]))
+    expect_equal([response.status for response in refused], [400, 400, 400], "the statuses")
     expect_equal(cell.home.master.direct.must("EXISTS", f"{key}:hash", f"{key}:json"), 0, "the number of keys without an expiry")
 
 

@@ -18,7 +18,7 @@ package struct AccessGaps {
         entrances = settings.httpEntrances.filter { kinds.insert("\($0.isUnixSocket) \($0.isLoopback) \($0.service.credentials == nil)").inserted }
     }
 
-    package var warnings: [String] { [unjudgedClients ?? missingPassword, liftedRule].compactMap(\.self) }
+    package var warnings: [String] { [unjudgedClients ?? missingPassword ?? unseenClients, liftedRule].compactMap(\.self) }
 
     /// The allowlist judges whoever connects, and that is the web server.
     private var unjudgedClients: String? {
@@ -33,13 +33,28 @@ package struct AccessGaps {
             + "To judge those clients too, add `http.forwarded_allow: [\(list)]`. To admit them all on purpose, add \(Self.everybody)"
     }
 
+    /// The same, where the web server is not even asked for its clients.
+    private var unseenClients: String? {
+        let gateway: Settings.Gateway = http.gateway
+        guard gateway.forwardedAllowlist.isEmpty, gateway.trustedProxies.isEmpty, http.allowlist.isLimiting else { return nil }
+        guard entrances.contains(where: isBehindWebServer), !http.expectsProxyHeader else { return nil }
+        return "http.trusted_proxies: the HTTP port is set up for a web server, and the allowlist judges only that server. To judge its clients too, "
+            + "add `http.trusted_proxies: [ITS ADDRESS]` and `http.forwarded_allow: [THEIR NETWORKS]`. To admit them all on purpose, add "
+            + Self.everybody
+    }
+
+    private func isBehindWebServer(_ entrance: Entrance) -> Bool {
+        let gateway: Settings.Gateway = http.gateway
+        let isLocal: Bool = entrance.isLoopback || entrance.isUnixSocket
+        return !gateway.trustedProxies.isEmpty || !gateway.basePath.isEmpty || !gateway.hosts.isEmpty && isLocal
+    }
+
     /// A port without a password is safe on loopback, until a web server leads there.
     private var missingPassword: String? {
         let gateway: Settings.Gateway = http.gateway
         guard gateway.forwardedAllowlist.isEmpty, http.allowlist.isEmpty || http.allowlist.isLimiting, gateway.acl.allowsByDefault else { return nil }
         let isOpen: Bool = entrances.contains { entrance in
-            let isLocal: Bool = entrance.isLoopback || entrance.isUnixSocket
-            guard !gateway.trustedProxies.isEmpty || !gateway.basePath.isEmpty || !gateway.hosts.isEmpty && isLocal else { return false }
+            guard isBehindWebServer(entrance) else { return false }
             let audience = GatewayAudience(at: entrance, http)
             guard let nobody = audience.logins.first(where: \.secret.isEmpty), let anywhere = audience.classes.all.first else { return false }
             return mayRun(as: nobody, from: audience.believesProxy ? [audience.forwarded(anywhere.sample)] : audience.addresses, audience)

@@ -41,7 +41,7 @@ package struct AccessTable {
 
     private func httpRows(_ entrance: Entrance) -> [[String]] {
         let audience = GatewayAudience(at: entrance, settings.http)
-        return audience.logins.flatMap { login -> [[String]] in
+        let rows: [[String]] = audience.logins.flatMap { login -> [[String]] in
             let rights: (ClientAddress) -> ClientRights? = audience.rights(of: login)
             var groups: [(addresses: String, rights: ClientRights)] = []
             if entrance.isUnixSocket, let local = rights(ClientAddress(peer: nil)) { groups.append(("the socket's file mode", local)) }
@@ -55,6 +55,7 @@ package struct AccessTable {
                 return [port("http", entrance), Self.login(login.name, entrance), addresses] + extents + [limits]
             }
         }
+        return rows.isEmpty ? [[port("http", entrance), "no login works", "nobody", "no", "no", "no", "-"]] : rows
     }
 
     private var sentinelRows: [[String]] {
