@@ -238,7 +238,9 @@ def _check_pod(application: Space, space: Space) -> None:
         request = f"GET {path} HTTP/1.1\r\nHost: {host}\r\nAuthorization: Basic {login}\r\nConnection: close\r\n\r\n"
         script = f'exec 3<>/dev/tcp/{host}/7379 && printf %s "$0" >&3 && cat <&3'
         response: str = application.kubectl("exec", "application", "--", "timeout", "30", "bash", "-c", script, request)
-        return Answer(int(response.split()[1]), response)
+        # kubectl may write lines of its own before the response.
+        status = re.search(r"^HTTP/1\.1 (\d+)", response, re.M)
+        return Answer(int(status[1]) if status else 0, response)
 
     # The refused commands have left the value.
     ask(READ).expect(200, "hello", "a pod that reads")
