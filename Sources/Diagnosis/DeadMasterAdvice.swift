@@ -46,9 +46,9 @@ struct DeadMasterAdvice {
     /// For an instance that has found no majority of the sentinels, and so trusts none of them.
     var cureWithoutMajority: String {
         let cure = "make a majority of the sentinels answer" + (list.has(.sentinelDown) ? "; see [sentinel-down]" : "")
-        guard let witness = pool.sentinels.first(where: { $0.report?.flags.contains("s_down") == true }), let master = witness.report?.monitored,
+        guard let witness = pool.sentinels.first(where: { $0.report?.callsMasterDown == true }), let master = witness.report?.monitored,
             let promotion = pool.forcedPromotion, promotion.staleFavourite == nil
-        else { return pool.reports.isEmpty || pool.reports.contains { $0.flags.contains("s_down") } ? "\(cure); \(Caution.deadMaster)" : cure }
+        else { return pool.reports.isEmpty || pool.reports.contains { $0.callsMasterDown } ? "\(cure); \(Caution.deadMaster)" : cure }
         return
             "\(cure); the sentinel \(witness.address) has lost the master \(master): if that is dead, `SENTINEL FAILOVER \(pool.settings.masterName)` "
             + "there promotes the best replica, \(promotion.heirs[0]); \(Caution.deadMaster)"

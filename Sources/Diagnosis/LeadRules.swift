@@ -20,6 +20,14 @@ struct LeadRules {
             cure: "make the script act in the role observer too, or set `failover.leader: redis`")
     }
 
+    /// - Parameter caution: what to do before the master is restarted.
+    func noteForgottenRoles(of servers: [String], caution: String) {
+        guard pool.settings.redis.leadsFailovers else { return }
+        list.add(
+            .cannotLead, .warning, "Mastergate cannot lead a failover: \(LeadObstacle.rolesForgotten): \(servers.joined(separator: ", "))",
+            cure: "set `failover.leader: redis`, or start each server from a file that it may write" + caution)
+    }
+
     private func note(_ cause: String, cure: String) {
         list.add(.cannotLead, .warning, "Mastergate cannot lead a failover: \(cause)", cure: "\(cure), or set `failover.leader: redis`")
     }

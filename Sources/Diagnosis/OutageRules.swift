@@ -65,7 +65,7 @@ struct OutageRules {
     }
 
     private var cureOfAnsweringServers: String {
-        let isUnderWay = pool.reports.contains { $0.flags.contains("failover_in_progress") }
+        let isUnderWay = pool.reports.contains { $0.isFailingOver }
         if pool.settings.source == .sentinels, !isUnderWay, let named = servers.first, let master = named.vitals?.master {
             let name = pool.settings.masterName
             let monitor = "SENTINEL MONITOR \(name) \(master.host) \(master.port) \(pool.reports.first?.quorum ?? pool.topology.majority)"

@@ -28,7 +28,7 @@ package struct RequiredRights: Equatable {
         guard pool.source == .sentinels else { return }
         watch += Self.optional("monitoring", "subscribe __sentinel__:hello")
         watch += Self.optional("mastergate doctor", "client|list", "command|list")
-        watch += Self.optional("planned failovers", "client|pause 0", "client|unpause", "replicaof no one", "config|rewrite")
+        watch += Self.optional("planned failovers", "client|pause 0", "client|unpause", "replicaof no one", "config|rewrite", "client|kill id 0")
     }
 
     private mutating func addWrites(_ writes: Settings.Writes, isCluster: Bool) {

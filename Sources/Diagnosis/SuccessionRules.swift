@@ -29,6 +29,7 @@ struct SuccessionRules {
             "no configuration file keeps the role of \(forgetful.joined(separator: ", ")), so a restart after a failover brings the old role back",
             cure: "start each server from a file that it may write, with replicaof in that file, or let its start script ask the sentinels"
                 + Caution.beforeRestart(of: master, in: pool))
+        LeadRules(pool: pool, list: list).noteForgottenRoles(of: forgetful, caution: Caution.beforeRestart(of: master, in: pool))
     }
 
     private func check(_ replica: ServerEvidence) {

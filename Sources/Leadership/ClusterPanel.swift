@@ -1,3 +1,4 @@
+import Bytes
 import Cluster
 
 /// What the masters of a Redis Cluster say of one among them.
@@ -6,6 +7,15 @@ package struct ClusterPanel: Sendable {
     private let ownerIDs: Set<String>
     private let isElectionUnderWay: Bool
     package var reports: [ClusterReport] = []
+    /// Whether the master has lost an earlier mastership within ``memoryNodeTimeouts``, and the replicas that have.
+    package var wasMasterDeposed = false
+    package var deposedReplicas: Set<Endpoint> = []
+
+    /// The masters vote on a node only once in two node timeouts, and a replica stands only once in four. The cluster's own election begins one
+    /// node timeout after a death, so after three, no led failover can be in its way.
+    ///
+    /// Source: `clusterSendFailoverAuthIfNeeded` and `clusterHandleSlaveFailover` in Redis's cluster.c.
+    package static let memoryNodeTimeouts = 3
 
     /// - Parameters:
     ///   - ownerIDs: the masters with slots, which vote.
@@ -32,6 +42,12 @@ package struct ClusterPanel: Sendable {
         }
         guard cause == .processEnded, entries.contains(where: \.isConnected) else { return nil }
         return LeadObstacle(.masterReached, "a node of the cluster is connected to the master")
+    }
+
+    /// Returns why the election of `successor` would be refused, or would have the cluster's own next one refused.
+    func obstacle(toElectionOf successor: Endpoint) -> LeadObstacle? {
+        guard wasMasterDeposed || deposedReplicas.contains(successor) else { return nil }
+        return LeadObstacle(.recentFailover, "the master or its successor was replaced within the last \(Self.memoryNodeTimeouts) node timeouts")
     }
 
     private func entries(of id: String) -> [ClusterReport.Node] { reports.compactMap { $0.nodes.first { $0.id == id } } }

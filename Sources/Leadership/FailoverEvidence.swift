@@ -19,6 +19,8 @@ package struct FailoverEvidence: Sendable {
         /// In a cluster every instance must choose the same replica, so none may be passed over.
         func miss(_ replica: Endpoint) -> Bool { if case .sentinels(let panel) = self { panel.misses(replica) } else { false } }
 
+        func wouldDepose(_ replica: Endpoint) -> Bool { if case .sentinels(let panel) = self { panel.wouldDepose(replica) } else { false } }
+
         func obstacle(to cause: FailoverCause) -> LeadObstacle? {
             switch self {
             case .sentinels(let panel): panel.obstacle(to: cause)
@@ -36,6 +38,10 @@ package struct FailoverEvidence: Sendable {
     package var awaitedReplicas: Set<Endpoint> = []
     /// Whether an operator has paused this instance.
     package var isPaused = false
+    /// Whether the master has had the key that allows the restoration of a backup; nil if it was not asked.
+    package var masterAllowedRestore: Bool?
+    /// Whether the master has a file that would keep its role as a replica.
+    package var masterKeepsRole = true
 
     package init(_ deciders: Deciders) { self.deciders = deciders }
 
@@ -45,14 +51,26 @@ package struct FailoverEvidence: Sendable {
     /// Whether the missing answers can be done without.
     package var isSufficient: Bool { master != .awaited && deciders.hasMajority && awaitedReplicas.allSatisfy(deciders.miss) }
 
+    /// What speaks against a failover that nobody has asked for, and that the sentinels might never begin.
+    private var obstacleToOwnInitiative: LeadObstacle? {
+        // An operator who restarts the master on purpose may want it back as the master.
+        let words = replicas.compactMap(\.allowsRestore)
+        let allowsRestore = words.isEmpty && !replicas.isEmpty ? masterAllowedRestore : words.contains(true)
+        guard let allowsRestore else {
+            return LeadObstacle(.replicaSilent, "no replica tells whether a restoration is allowed (replica-serve-stale-data no)")
+        }
+        if isPaused || allowsRestore {
+            return LeadObstacle(.heldByOperator, "an operator has paused Mastergate, or has allowed the restoration of a backup")
+        }
+        guard case .sentinels = deciders, !masterKeepsRole || replicas.contains(where: { !$0.keepsRole }) else { return nil }
+        return .rolesForgotten
+    }
+
     /// Returns what speaks against any promotion.
     ///
     /// - Parameter historyID: that of the master; nil for a rescue.
     func obstacle(to cause: FailoverCause, historyID: String?) -> LeadObstacle? {
-        // An operator who restarts the master on purpose may want it back as the master.
-        if cause == .processEnded || cause == .shutdown, isPaused || replicas.contains(where: \.allowsRestore) {
-            return LeadObstacle(.heldByOperator, "an operator has paused Mastergate, or has allowed the restoration of a backup")
-        }
+        if cause == .processEnded || cause == .shutdown, let obstacle = obstacleToOwnInitiative { return obstacle }
         if cause == .processEnded, master != .refuses { return LeadObstacle(.masterReached, "the master does not refuse connections") }
         // This stays the reason when the sentinels begin their own failover.
         if let replica = replicas.first(where: { $0.refusal != nil }), let refusal = replica.refusal {

@@ -34,9 +34,8 @@ package struct FailoverLead: ~Copyable {
     package struct Announcement: Sendable {
         package let claim: MasterClaim
         package let panel: SentinelPanel
-        /// The followers that have their order, and those that wait for it.
-        package let syncing: [Endpoint]
-        package let waiting: [Endpoint]
+        /// The followers whose turn it is. A ``Convergence`` takes care of the others.
+        package let next: [Endpoint]
         /// What is left of the lease.
         package let limitMilliseconds: Int
     }
@@ -157,10 +156,9 @@ package struct FailoverLead: ~Copyable {
         guard areObeyed else { return retry(LeadObstacle(.tooSlow, "a replica has not changed its role"), now: now) }
         guard now < mandate.expiresAt else { return retry(Self.leaseIsOver, now: now) }
         state = .idle
-        return .announce(
-            Announcement(
-                claim: MasterClaim(succession.successor, epoch: mandate.epoch), panel: mandate.panel,
-                syncing: ordered, waiting: succession.followers.filter { !ordered.contains($0) }, limitMilliseconds: mandate.expiresAt - now))
+        let claim = MasterClaim(succession.successor, epoch: mandate.epoch)
+        let next = succession.followers.filter { !ordered.contains($0) }.prefix(max(0, mandate.panel.parallelSyncs - ordered.count))
+        return .announce(Announcement(claim: claim, panel: mandate.panel, next: Array(next), limitMilliseconds: mandate.expiresAt - now))
     }
 
     // MARK: Steps
@@ -182,10 +180,15 @@ package struct FailoverLead: ~Copyable {
 
     private func succession(on evidence: FailoverEvidence) throws(LeadObstacle) -> Succession {
         if let obstacle = evidence.obstacle(to: cause, historyID: position?.historyID) { throw obstacle }
-        if case .rescue(let holders) = cause { return try Succession(among: evidence.replicas, .mostOf(holders)) }
+        let succession = try Succession(among: evidence.replicas, demand(), isOutOfReach: evidence.deciders.wouldDepose)
+        if case .cluster(let panel) = evidence.deciders, let obstacle = panel.obstacle(toElectionOf: succession.successor) { throw obstacle }
+        return succession
+    }
+
+    private func demand() throws(LeadObstacle) -> Succession.Demand {
+        if case .rescue(let holders) = cause { return .mostOf(holders) }
         guard let position else { throw .noPosition }
-        let isFinal = cause == .processEnded || areWritesStopped
-        return try Succession(among: evidence.replicas, isFinal ? .position(position) : .history(position.historyID))
+        return cause == .processEnded || areWritesStopped ? .position(position) : .history(position.historyID)
     }
 
     private mutating func stand(on evidence: FailoverEvidence, now: Int) -> Action {

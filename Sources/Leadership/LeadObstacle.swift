@@ -15,11 +15,15 @@ package struct LeadObstacle: Error, Sendable, Equatable, CustomStringConvertible
         case noReplica = "no_replica"
         case replicasBehind = "replicas_behind"
         case tooSlow = "too_slow"
+        case rolesForgotten = "roles_forgotten"
+        case recentFailover = "recent_failover"
     }
 
     package static let noSign = LeadObstacle(.noSign, "the master's process was not seen to end")
     package static let otherLeader = LeadObstacle(.otherLeader, "another instance or a sentinel was quicker")
     package static let unknownStep = LeadObstacle(.unknownKind, "a step was asked for that does not exist for this kind of master")
+    package static let rolesForgotten = LeadObstacle(
+        .rolesForgotten, "a server has no configuration file, so its next restart would undo its new role")
     static let masterLives = LeadObstacle(.masterReached, "the master answers")
     static let noPosition = LeadObstacle(.commandRefused, "the master has not answered INFO with its offset, or has refused CLIENT PAUSE")
 

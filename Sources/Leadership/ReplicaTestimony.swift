@@ -7,8 +7,6 @@ package struct ReplicaTestimony: Sendable, Equatable {
     /// Its run id. Every instance breaks a tie by it, as the sentinels do.
     let id: String
     package let replication: ReplicationReport
-    /// The master that it is told to follow, as it spells that; nil for a master.
-    package var master: String?
     /// The last offset of ``ReplicationReport/formerHistoryID``.
     package var formerOffset: UInt64?
     /// The lowest is preferred; 0 is never promoted.
@@ -17,8 +15,11 @@ package struct ReplicaTestimony: Sendable, Equatable {
     package var isLoading = false
     /// Why it would not change its role; nil if it would.
     package var refusal: ServerFailure?
-    /// Whether it has the key by which an operator announces the restoration of a backup.
-    package var allowsRestore = false
+    /// Whether it has the key by which an operator announces the restoration of a backup; nil if it answers no reads.
+    package var allowsRestore: Bool? = false
+    /// Whether it has a file that keeps its role over a restart.
+    package var keepsRole = true
+    package var isShuttingDown = false
 
     package init(_ endpoint: Endpoint, id: String, _ replication: ReplicationReport) {
         self.endpoint = endpoint
@@ -31,9 +32,9 @@ package struct ReplicaTestimony: Sendable, Equatable {
         replication.historyID == historyID ? replication.offset : replication.formerHistoryID == historyID ? formerOffset : nil
     }
 
-    /// Returns whether nobody has given it a role since `former`. Behind a demoted master, it continues with the successor's history.
-    package func hasKeptRole(of former: ReplicaTestimony) -> Bool {
-        master == former.master && [replication.historyID, replication.formerHistoryID].contains(former.replication.historyID)
+    /// - Parameter offset: how much it has of what counts; nil if it must not take over.
+    func rank(having offset: UInt64?) -> ReplicaRank {
+        ReplicaRank(priority: offset == nil || isLoading ? 0 : priority, offset: offset ?? 0, runID: id)
     }
 
     func follows(_ historyID: String) -> Bool { !replication.isMaster && replication.isConnected && replication.historyID == historyID }

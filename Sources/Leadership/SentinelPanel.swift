@@ -14,7 +14,7 @@ package struct SentinelPanel: Sendable {
     }
 
     /// Those that another one knows. A stray sentinel has no say.
-    private var members: [SentinelTestimony] {
+    package var members: [SentinelTestimony] {
         testimonies.filter { one in testimonies.contains { $0.report.peers.contains { $0.id == one.id } } }
     }
 
@@ -30,11 +30,15 @@ package struct SentinelPanel: Sendable {
     var hasMajority: Bool { voters.count >= votesNeeded }
     var configEpoch: UInt64 { members.reduce(master.epoch) { max($0, $1.report.claim?.epoch ?? 0) } }
     var voteEpoch: UInt64 { informed.map(\.voteEpoch).max() ?? 0 }
-    package var parallelSyncs: Int { informed.map(\.parallelSyncs).min() ?? 1 }
-    package var failoverTimeoutMilliseconds: Int { informed.map(\.failoverTimeoutMilliseconds).max() ?? 0 }
+    var parallelSyncs: Int { informed.map(\.report.parallelSyncs).min() ?? 1 }
 
     /// Returns whether most sentinels cannot reach `replica`, and so would pass it over.
     func misses(_ replica: Endpoint) -> Bool { informed.count { $0.misses(replica) } >= majority }
+
+    /// Returns whether so many sentinels cannot reach `replica` that they would replace it as their master.
+    func wouldDepose(_ replica: Endpoint) -> Bool {
+        informed.count { $0.doubts(replica) } >= informed.reduce(majority) { min($0, max(1, $1.report.quorum)) }
+    }
 
     /// What stands in the way whatever becomes of the master.
     package var standingObstacle: LeadObstacle? {
@@ -51,7 +55,7 @@ package struct SentinelPanel: Sendable {
         if let busy = members.first(where: { $0.isBusy && $0.report.claim?.endpoint == master.endpoint }) {
             return LeadObstacle(.decidersBusy, "the sentinel \(busy.address) is at work on a failover, or about to be")
         }
-        guard cause == .processEnded, let connected = informed.first(where: { !$0.missesMaster }) else { return nil }
+        guard cause == .processEnded, let connected = informed.first(where: { !$0.report.missesMaster }) else { return nil }
         return LeadObstacle(.masterReached, "the sentinel \(connected.address) is connected to the master")
     }
 }

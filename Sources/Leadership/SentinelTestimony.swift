@@ -6,6 +6,7 @@ import Sentinel
 package struct SentinelTestimony: Sendable {
     /// A sentinel that is about to call the master down would begin its own failover beside Mastergate's.
     private static let downMarginMilliseconds = 250
+    private static let pingMillisecondsMax = 500
 
     package let id: SentinelID
     package let address: Endpoint
@@ -18,8 +19,6 @@ package struct SentinelTestimony: Sendable {
     private(set) var obstacle: LeadObstacle?
     /// Whether it knows replicas that it does not list, as with `replica-announced no`.
     let hidesReplicas: Bool
-    let parallelSyncs: Int
-    let failoverTimeoutMilliseconds: Int
     package let hasReconfigurationScript: Bool
     private let runID: String
     private let masterName: String
@@ -48,8 +47,6 @@ package struct SentinelTestimony: Sendable {
         voteEpoch = SentinelProtocol.voteEpoch(in: replies[5]) ?? 0
         isInTilt = information["sentinel_tilt"] != "0"
         hidesReplicas = fields["num-slaves"].flatMap(Int.init) ?? 0 > replies[2].elements?.count ?? 0
-        parallelSyncs = max(1, fields["parallel-syncs"].flatMap(Int.init) ?? 1)
-        failoverTimeoutMilliseconds = fields["failover-timeout"].flatMap(Int.init) ?? 0
         hasReconfigurationScript = fields["client-reconfig-script"] != nil
         report.claim = report.claim.map { MasterClaim(spelling($0.endpoint), epoch: $0.epoch) }
         report.monitored = spelling(master)
@@ -61,17 +58,17 @@ package struct SentinelTestimony: Sendable {
         }
     }
 
-    /// Whether it has lost its connection to the master.
-    var missesMaster: Bool { report.flags.contains("disconnected") }
-
     /// Whether it has begun to replace the master, or is about to.
     var isBusy: Bool {
         let unanswered = report.unansweredMilliseconds[master] ?? 0
         let isNearlyDown = unanswered > max(report.downAfterMilliseconds ?? .max, 2 * Self.downMarginMilliseconds) - Self.downMarginMilliseconds
-        return isNearlyDown || report.flags.contains { $0 == "s_down" || $0 == "failover_in_progress" }
+        return isNearlyDown || report.callsMasterDown || report.isFailingOver
     }
 
     func misses(_ replica: Endpoint) -> Bool { !report.replicas.contains { $0.endpoint == replica && $0.isAnswering } }
+
+    /// Returns whether it misses `replica`, or will once its PING has stayed unanswered for long enough.
+    func doubts(_ replica: Endpoint) -> Bool { misses(replica) || report.unansweredMilliseconds[replica] ?? 0 > Self.pingMillisecondsMax }
 
     /// Returns the commands that take its vote in `epoch`. The first one shows whether somebody else has been quicker.
     package func voteRequest(in epoch: UInt64) -> [[String]] { [0, epoch].map { SentinelProtocol.vote(in: $0, of: runID, on: master) } }

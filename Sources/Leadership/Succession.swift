@@ -1,4 +1,5 @@
 import Bytes
+import Sentinel
 
 /// Who takes over from a master, and who follows. The choice is that of the sentinels, but by fresh offsets.
 package struct Succession: Sendable, Equatable {
@@ -30,13 +31,13 @@ package struct Succession: Sendable, Equatable {
     /// Those of them that the sentinels could promote although they have less.
     let laggards: [Endpoint]
 
-    init(among servers: [ReplicaTestimony], _ demand: Demand) throws(LeadObstacle) {
-        func rank(_ server: ReplicaTestimony) -> (Int, UInt64, String) {
-            let offset = server.isLoading || server.priority == 0 ? nil : demand.offset(of: server)
-            return (offset == nil ? .max : server.priority, .max - (offset ?? 0), server.id)
-        }
-        let ranked = servers.sorted { rank($0) < rank($1) }
-        let fit = ranked.filter { rank($0).0 != .max }
+    /// - Parameter isOutOfReach: whether those who decide on failovers cannot reach a server.
+    init(among servers: [ReplicaTestimony], _ demand: Demand, isOutOfReach: (Endpoint) -> Bool = { _ in false }) throws(LeadObstacle) {
+        // A promotion ends the sentinels' connections to that server too.
+        let ranks = servers.map { $0.rank(having: !$0.replication.isMaster && isOutOfReach($0.endpoint) ? nil : demand.offset(of: $0)) }
+        let order = zip(servers, ranks).sorted { $0.1 < $1.1 }
+        let ranked = order.map(\.0)
+        let fit = order.filter(\.1.mayTakeOver).map(\.0)
         let promoted = fit.filter(\.replication.isMaster)
         guard promoted.count < 2 else { throw LeadObstacle(.decidersBusy, "two replicas have been promoted") }
         guard let best = promoted.first ?? fit.first else { throw LeadObstacle(.noReplica, "no replica with the master's data may be promoted") }

@@ -32,8 +32,13 @@ final class KeyCopier {
     /// - Parameter unreported: streams of which only the groups may have changed.
     func update(_ keys: [Key], in database: Int, unreported: Set<Key>) throws {
         let sized = try prepare(keys, in: database)
-        try noteChanges(sized, in: database)
-        try write(sized, in: database, unreported: unreported)
+        // The entries of a stream that nobody has written to need no second copy, however large it is.
+        let large = sized.filter { unreported.contains($0.key) && $0.bytes > budget.hotKeyBytesMax }
+        let quiet = try PagedStream.separate(large, in: database, source).long
+        try align(quiet, in: database, unreported: unreported)
+        let changed = sized.filter { key in !quiet.contains { $0.key == key.key } }
+        try noteChanges(changed, in: database)
+        try write(changed, in: database, unreported: unreported)
     }
 
     private func prepare(_ keys: [Key], in database: Int) throws -> [SizedKey] {

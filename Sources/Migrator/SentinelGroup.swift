@@ -4,8 +4,14 @@ import RESP
 import Sentinel
 import Settings
 
-/// The sentinels of one master: the configured ones, and those that they know.
+/// The sentinels of one master. As for the proxy, an ``Electorate`` says which of the configured ones, and of those that they know, belong to it.
 final class SentinelGroup {
+    private struct Answer {
+        let link: ServerLink
+        let report: SentinelReport
+        let processID: String
+    }
+
     private static let sentinelsMax = 64
 
     private let name: String
@@ -21,27 +27,43 @@ final class SentinelGroup {
     init?(_ connector: PoolConnector) throws {
         guard connector.pool.source == .sentinels else { return nil }
         name = connector.pool.masterName
-        var endpoints = connector.pool.sentinel.addresses.map { (endpoint: $0, id: "") }
-        var ids: Set<String> = []
-        var views: [ReplyValue] = []
-        for index in 0..<Self.sentinelsMax where index < endpoints.count && !ids.contains(endpoints[index].id) {
+        var electorate = Electorate(startWaitMilliseconds: 0, silenceMilliseconds: 1)
+        var seeds = Electorate.Seeds()
+        var endpoints = connector.pool.sentinel.addresses
+        var answers: [SentinelID: Answer] = [:]
+        seeds.count = endpoints.count
+        for index in 0..<Self.sentinelsMax where index < endpoints.count {
             do {
-                let link = try connector.sentinel(endpoints[index].endpoint)
-                guard let id = try link.call("SENTINEL", "MYID").text, ids.insert(id).inserted else { continue }
-                views.append(try link.call("SENTINEL", "MASTER", name))
-                for peer in try link.call("SENTINEL", "SENTINELS", name).items {
-                    let endpoint = Self.endpoint(peer)
-                    if !endpoints.contains(where: { $0.endpoint == endpoint }) { endpoints.append((endpoint, peer["runid"].text ?? "")) }
-                }
-                links.append(link)
+                let (id, answer) = try Self.ask(connector.sentinel(endpoints[index]), about: name)
+                answers[id] = answers[id] ?? answer
+                if index < seeds.count { seeds.sentinels.insert(id) }
+                electorate.reported(answer.report, by: id, now: 0)
             } catch {
                 absences.append("\(error)")
             }
+            guard index == endpoints.count - 1 else { continue }
+            electorate.review(seeds, isMasterServing: false, now: 0)
+            let unasked = electorate.peers.filter { answers[$0.id] == nil && !endpoints.contains($0.endpoint) }
+            endpoints += Set(unasked.map(\.endpoint)).sorted { $0.description < $1.description }
         }
-        let newest = views.max { $0["config-epoch"].wholeNumber ?? 0 < $1["config-epoch"].wholeNumber ?? 0 }
-        guard let newest else { throw Obstacle(absences.joined(separator: "; ")) }
-        master = Self.endpoint(newest)
-        processID = newest["runid"].text ?? ""
+        let members = electorate.voters.filter(electorate.isKnownToOthers)
+        let group = (members.isEmpty ? electorate.voters : members).sorted().compactMap { answers[$0] }
+        let newest = group.max { $0.report.claim?.epoch ?? 0 < $1.report.claim?.epoch ?? 0 }
+        guard let newest, let named = newest.report.monitored else { throw Obstacle(absences.joined(separator: "; ")) }
+        if members.isEmpty, let other = group.first(where: { $0.report.monitored != named }) {
+            throw Obstacle("\(newest.link.title) and \(other.link.title) name different masters, and do not know each other; see `mastergate doctor`")
+        }
+        links = group.map(\.link)
+        master = named
+        processID = newest.processID
+    }
+
+    private static func ask(_ link: ServerLink, about name: String) throws -> (SentinelID, Answer) {
+        let id = SentinelID(try link.call("SENTINEL", "MYID").text ?? "")
+        let replies = try ["MASTER", "GET-MASTER-ADDR-BY-NAME", "REPLICAS", "SENTINELS"].map { try link.call("SENTINEL", $0, name) }
+        let report = SentinelReport(master: replies[0], address: replies[1], replicas: replies[2], sentinels: replies[3])
+        guard report.monitored != nil else { throw Obstacle("\(link.title) names no master") }
+        return (id, Answer(link: link, report: report, processID: replies[0]["runid"].text ?? ""))
     }
 
     var addresses: String { links.map(\.endpoint.description).joined(separator: ", ") }

@@ -9,10 +9,8 @@ package struct ForcedPromotion: Sendable {
 
     /// Returns nil if no replica may be promoted.
     package init?(_ report: SentinelReport) {
-        func rank(_ replica: ReplicaState) -> (Int, UInt64, String) {
-            (replica.priority, .max - (replica.offset ?? 0), report.runIDs[replica.endpoint] ?? "")
-        }
-        let allowed = report.replicas.filter { $0.isAnswering && $0.mayBePromoted && $0.isIdentified }.sorted { rank($0) < rank($1) }
+        let usable = report.replicas.filter { $0.isAnswering && $0.mayBePromoted && $0.isIdentified }
+        let allowed = usable.sorted { report.rank(of: $0) < report.rank(of: $1) }
         guard let most = allowed.map({ $0.offset ?? 0 }).max() else { return nil }
         heirs = allowed.filter { $0.offset ?? 0 == most }.map(\.endpoint)
         staleFavourite = allowed.first { !report.isTooOld($0) }.flatMap { $0.offset ?? 0 < most ? $0.endpoint : nil }

@@ -17,10 +17,10 @@ package struct MasterSightings: Sendable {
 
     /// - Parameter askedAt: in monotonic milliseconds.
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int) {
-        let seesTrouble = report.flags.contains { $0 == "s_down" || $0 == "o_down" || $0 == "failover_in_progress" }
+        let seesTrouble = report.seesTrouble
         all[sentinel] = Sighting(
             master: report.claim?.endpoint, reachedAt: report.reachedAgoMilliseconds.map { askedAt - $0 }, seesTrouble: seesTrouble,
-            isDown: report.flags.contains("s_down"), failoverObstacle: report.failoverObstacle, askedAt: askedAt)
+            isDown: report.callsMasterDown, failoverObstacle: report.failoverObstacle, askedAt: askedAt)
     }
 
     /// Returns whether `majority` sentinels take `master` for dead.

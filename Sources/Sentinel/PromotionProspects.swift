@@ -49,7 +49,24 @@ package struct PromotionProspects: Sendable {
     }
 
     /// Whether a sentinel is still at work on a failover.
-    package var isFailoverUnderWay: Bool { reports.values.contains { $0.report.flags.contains("failover_in_progress") } }
+    package var isFailoverUnderWay: Bool { reports.values.contains { $0.report.isFailingOver } }
+
+    /// The strictest `parallel-syncs`, and the longest `failover-timeout`.
+    package var parallelSyncs: Int { members.map(\.report.parallelSyncs).min() ?? 1 }
+    package var failoverTimeoutMilliseconds: Int { members.map(\.report.failoverTimeoutMilliseconds).max() ?? 0 }
+
+    /// Since when every sentinel that answers has been asked.
+    package var allAskedSince: Int? { members.map(\.askedAt).min() }
+
+    /// Returns whether any sentinel is replacing `master`, or names a newer one.
+    package func isContested(_ master: MasterClaim) -> Bool {
+        members.map(\.report).contains { report in
+            let isNewer = report.claim.map { $0.epoch > master.epoch && $0.endpoint != master.endpoint } ?? false
+            return isNewer || report.isFailingOver && report.monitored == master.endpoint
+        }
+    }
+
+    private var members: [(report: SentinelReport, askedAt: Int)] { reports.filter { !outsiders.contains($0.key) }.map(\.value) }
 
     /// Returns the sentinels that may be asked to replace `master` now, because they would choose one of `successors`.
     ///
@@ -63,22 +80,22 @@ package struct PromotionProspects: Sendable {
         let claims = reports.filter { !outsiders.contains($0.key) }.values.compactMap(\.report.claim)
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
-        guard !informed.values.contains(where: { $0.flags.contains("failover_in_progress") }) else { return [] }
-        let predecessors = reports.values.map(\.report).filter { $0.flags.contains("failover_in_progress") }.compactMap(\.monitored)
+        guard !informed.values.contains(where: { $0.isFailingOver }) else { return [] }
+        let predecessors = reports.values.map(\.report).filter { $0.isFailingOver }.compactMap(\.monitored)
         let able = informed.filter { _, report in
             let favourites = Self.favourites(of: report)
             return favourites.isDisjoint(with: predecessors) && favourites.isSubset(of: successors ?? favourites)
         }
-        return Set(able.keys)
+        // A sentinel without a favourite would refuse. It is asked only for its reason.
+        let willing = able.filter { !Self.favourites(of: $1).isEmpty }
+        return Set((willing.isEmpty ? able : willing).keys)
     }
 
     /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.
     private static func favourites(of report: SentinelReport) -> Set<Endpoint> {
         let usable = report.promotableReplicas
-        let known = usable.filter(\.isIdentified)
-        let priority = known.map(\.priority).min()
-        let offset = known.filter { $0.priority == priority }.compactMap(\.offset).max()
+        let best = usable.filter(\.isIdentified).min { report.rank(of: $0) < report.rank(of: $1) }
         // A replica that has not answered the sentinel yet may do so before the choice.
-        return Set(usable.filter { !$0.isIdentified || $0.priority == priority && ($0.offset ?? offset) == offset }.map(\.endpoint))
+        return Set(usable.filter { !$0.isIdentified || $0.priority == best?.priority && ($0.offset ?? best?.offset) == best?.offset }.map(\.endpoint))
     }
 }

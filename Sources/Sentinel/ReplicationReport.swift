@@ -16,6 +16,8 @@ package struct ReplicationReport: Sendable, Equatable {
     package var offset: UInt64?
     /// Whether a replica follows its master.
     package var isConnected: Bool
+    /// The master that a replica is told to follow, as it spells that; nil for a master.
+    package var master: Endpoint?
     /// Whether a replica has ever followed its present master, since it started.
     package var hasFollowed: Bool
     /// The replicas of a master.
@@ -41,6 +43,9 @@ package struct ReplicationReport: Sendable, Equatable {
         }
         guard let role = fields["role"] else { return nil }
         isMaster = role == "master"
+        if let host = fields["master_host"], let port = fields["master_port"].flatMap({ UInt16($0) }) {
+            master = Endpoint(host: String(host), port: port)
+        }
         historyID = String(fields["master_replid"] ?? "")
         formerHistoryID = fields["master_replid2"].flatMap { $0.allSatisfy { $0 == "0" } ? nil : String($0) }
         isConnected = isMaster || (fields["master_link_status"] == "up" && fields["master_sync_in_progress"] != "1")

@@ -30,6 +30,9 @@ package struct SentinelReport: Sendable, Equatable {
     package var quorum = 0
     /// After how long without an answer it takes the master for dead, in milliseconds; nil if it does not say.
     package var downAfterMilliseconds: Int?
+    /// How many replicas may copy a new master at a time, and for how long a failover may go on.
+    package var parallelSyncs = 1
+    package var failoverTimeoutMilliseconds = 0
     /// How long ago the master last answered its PING, in milliseconds; nil if it does not say.
     package var reachedAgoMilliseconds: Int?
     package var replicas: [ReplicaState] = []
@@ -45,6 +48,12 @@ package struct SentinelReport: Sendable, Equatable {
     package var runIDs: [Endpoint: String] = [:]
     /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
     package var unansweredMilliseconds: [Endpoint: Int] = [:]
+
+    package var callsMasterDown: Bool { flags.contains("s_down") }
+    package var isFailingOver: Bool { flags.contains("failover_in_progress") }
+    /// Whether it has lost its connection to the master.
+    package var missesMaster: Bool { flags.contains("disconnected") }
+    var seesTrouble: Bool { callsMasterDown || isFailingOver || flags.contains("o_down") }
 
     /// How many sentinels it knows, with itself.
     package var knownCount: Int { peers.count + unlistedPeerCount + 1 }
@@ -64,10 +73,14 @@ package struct SentinelReport: Sendable, Equatable {
     /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
     package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0) } }
 
+    func rank(of replica: ReplicaState) -> ReplicaRank {
+        ReplicaRank(priority: replica.priority, offset: replica.offset ?? 0, runID: runIDs[replica.endpoint] ?? "")
+    }
+
     /// Returns whether `replica` has been without its master for too long. The time for which the master is down does not count.
     func isTooOld(_ replica: ReplicaState) -> Bool {
         let downAfter = min(max(0, downAfterMilliseconds ?? .max), 1 << 40)
-        let down = flags.contains("s_down") ? max(0, min(reachedAgoMilliseconds ?? 0, 1 << 40) - downAfter) : 0
+        let down = callsMasterDown ? max(0, min(reachedAgoMilliseconds ?? 0, 1 << 40) - downAfter) : 0
         return replica.linkDownMilliseconds > downAfter * Self.linkDownFactor + down
     }
 }
@@ -91,7 +104,8 @@ package struct ReplicaState: Sendable, Equatable {
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
 
-    package var isAnswering: Bool { !flags.contains("s_down") && !flags.contains("disconnected") }
+    package var isDown: Bool { flags.contains("s_down") }
+    package var isAnswering: Bool { !isDown && !flags.contains("disconnected") }
     /// Whether it follows the master properly.
     package var isOnline: Bool { isLinkUp && isAnswering }
 }
@@ -126,6 +140,8 @@ extension SentinelReport {
             if sentinels.elements == nil { unlistedPeerCount = fields["num-other-sentinels"].flatMap(UInt8.init).map(Int.init) ?? 0 }
             unlistedReplicaCount = max(0, (fields["num-slaves"].flatMap(UInt16.init).map(Int.init) ?? 0) - (replicas.elements?.count ?? 0))
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
+            parallelSyncs = max(1, fields["parallel-syncs"].flatMap(Int.init) ?? 1)
+            failoverTimeoutMilliseconds = fields["failover-timeout"].flatMap(Int.init) ?? 0
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }
         for fields in (replicas.elements ?? []).prefix(Self.replicasMax).compactMap(\.fields) {

@@ -49,7 +49,7 @@ extension MasterWatch {
             return "the sentinels have not yet reported the replicas of the new master; try again in a few seconds"
         }
         // A sentinel would promote a former master with its old data, unless that is known to be down.
-        guard let late = replicas.first(where: { !follows($0) && !$0.flags.contains("s_down") }) else { return nil }
+        guard let late = replicas.first(where: { !follows($0) && !$0.isDown }) else { return nil }
         return "\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in a few seconds"
     }
 

@@ -50,6 +50,9 @@ final class MasterWatch: PoolWatch {
     var planned: PlannedFailover?
     private var change: MasterChange?
     var isChangingMaster: Bool { change?.isOver == false }
+    /// The master that this instance has made a replica, until its successor is adopted.
+    var demoted: Endpoint?
+    private var finisher: ChangeFinisher?
     /// Nil with `failover.leader: redis`, and until a master is adopted.
     private(set) var leader: SentinelLeader?
     /// When a majority has last named the adopted master, and the master before it; in monotonic milliseconds.
@@ -112,6 +115,8 @@ final class MasterWatch: PoolWatch {
             follow(agreement.timePassed(now: now))
             failovers.timePassed { _ in !isAnswering || isSilenceRecorded }
             adaptLeader()
+            if finisher?.isOver == true { finisher.take()?.stop() }
+            finisher?.review()
         }
     }
 
@@ -119,6 +124,7 @@ final class MasterWatch: PoolWatch {
         planned?.watchEnded()
         change.take()?.end(successor: nil)
         leader.take()?.stop()
+        finisher.take()?.stop()
         context.replication.follow(nil)
         tick = nil
         inheritance = nil
@@ -202,6 +208,7 @@ final class MasterWatch: PoolWatch {
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()
+        finisher?.review()
     }
 
     /// Returns whether `replica` follows the master. A sentinel's word on that may be ten seconds old, so the master's counts too.
@@ -401,6 +408,7 @@ final class MasterWatch: PoolWatch {
                 change.take()?.end(successor: claim.endpoint)
                 planned.take()?.adopted(claim)
             }
+            finishChange(to: claim, from: old?.endpoint)
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
             context.log.notice(
                 "master adopted",
@@ -410,6 +418,14 @@ final class MasterWatch: PoolWatch {
         startMonitor(claim.endpoint)
         hellos.follow(claim.endpoint, replicas)
         adaptLeader()
+    }
+
+    /// An instance that starts cannot tell how long ago the last change was, and its leader may have died.
+    private func finishChange(to claim: MasterClaim, from old: Endpoint?) {
+        let demoted = demoted.take()
+        finisher.take()?.stop()
+        guard !context.isReadOnly, old != nil || claim.epoch > 0 else { return }
+        finisher = ChangeFinisher(self, to: claim.endpoint, from: demoted ?? old, isDemoted: demoted != nil)
     }
 
     func apply(_ actions: [HoldPolicy.Action]) {

@@ -97,6 +97,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
     private static let leading = "failover.leader: mastergate"
     private static let ofLeading: [Fault] = [
         Fault(.cannotLead, .warning, "three masters", in: .cluster, settings: leading) { $0.pool.cluster?.shards.removeLast() },
+        Fault(.cannotLead, .warning, "no configuration file", settings: leading) { $0.replicas[0].vitals?.hasConfigurationFile = false },
         Fault(.cannotLead, .warning, "0 of the 2 sentinels", settings: leading) { $0.testify(count: 1) },
         Fault(.cannotLead, .warning, "+publish", settings: leading) { $0.testify(hello: .error("NOPERM no")) },
         Fault(.cannotLead, .warning, "has not been tested", settings: leading) { $0.testify(version: "9.0.0") },

@@ -103,16 +103,25 @@ import Testing
         #expect(successor(promoted(2), promoted(3)) == "deciders_busy")
     }
 
-    @Test("a replica that waits for its order has kept its role behind the demoted master, and not behind any other") func keptRole() {
-        let former = replica(2)
-        var later = ReplicaTestimony(endpoint(2), id: "r2", ReplicationReport("role:slave\nmaster_replid:next\nmaster_replid2:stream")!)
-        #expect(later.hasKeptRole(of: former) && !replica(2, history: "third").hasKeptRole(of: former))
-        later.master = "10.0.1.9:6379"
-        #expect(!later.hasKeptRole(of: former))
+    @Test("a replica that a quorum of the sentinels cannot reach is passed over") func outOfReach() {
+        func successor(missedBy count: Int) -> String? {
+            var scene = Scene()
+            for index in 0..<count { scene.sentinels[index].missed = [2] }
+            return try? Succession(among: scene.replicas, .position(position), isOutOfReach: scene.panel.wouldDepose).successor.host
+        }
+        #expect([successor(missedBy: 1), successor(missedBy: 2)] == ["10.0.1.2", "10.0.1.3"])
+    }
+
+    @Test("nothing is led while a role would not outlast a restart, or a restoration may be allowed") func ownInitiative() {
+        #expect(obstacle { $0.replicas[1].keepsRole = false } == .rolesForgotten)
+        #expect(obstacle { $0.replicas[0].allowsRestore = nil } == nil)
+        #expect(obstacle { for index in 0...1 { $0.replicas[index].allowsRestore = nil } } == .replicaSilent)
     }
 
     /// - Parameter lost: the masters to which the others have no connection.
-    private func clusterAction(ending: String, lost: Set<String>, cause: FailoverCause = .processEnded) -> String {
+    private func clusterAction(
+        ending: String, lost: Set<String>, cause: FailoverCause = .processEnded, change: (inout ClusterPanel) -> Void = { _ in }
+    ) -> String {
         let ids = ["a", "b", "c", "d", "e"]
         var panel = ClusterPanel(on: ending, among: Set(ids), isElectionUnderWay: false)
         panel.reports = ids.filter { !lost.contains($0) }.map { voter in
@@ -121,6 +130,7 @@ import Testing
             }
             return ClusterReport(lines.joined(separator: "\n"))!
         }
+        change(&panel)
         var evidence = FailoverEvidence(.cluster(panel))
         evidence.master = cause == .processEnded ? .refuses : .unasked
         evidence.replicas = [replica(2), replica(3, offset: 101)]
@@ -128,6 +138,12 @@ import Testing
         _ = lead.began(cause, at: position, isCluster: true, now: 0)
         let action = lead.examined(evidence, now: 1)
         return lead.obstacle?.kind.rawValue ?? action.summary
+    }
+
+    @Test("in a cluster, a node that has just been replaced neither stands nor is replaced again") func recentElection() {
+        #expect(clusterAction(ending: "b", lost: ["b"]) { $0.wasMasterDeposed = true } == "recent_failover")
+        #expect(clusterAction(ending: "b", lost: ["b"]) { $0.deposedReplicas = [endpoint(3)] } == "recent_failover")
+        #expect(clusterAction(ending: "b", lost: ["b"]) { $0.deposedReplicas = [endpoint(2)] } == "nominate 10.0.1.3 by force")
     }
 
     @Test("in a cluster, one election begins at a time, and only with a majority") func cluster() {

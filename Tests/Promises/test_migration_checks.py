@@ -4,10 +4,12 @@ from typing import Any
 
 import pytest
 from clients import RESP2, is_error
+from groups import Group
 from matrix import Cell, expect, expect_equal, needs_version, promise
 from migrations import Move, output_of, restart
 from processes import eventually, wait_until
 from selection import thorough, version_dependent
+from servers import Sentinel
 from stages import CALM
 from topologies import OneServer
 
@@ -231,3 +233,35 @@ def test_a_copy_is_still_known_after_a_restart_of_the_target(cell: Cell) -> None
         restart(move.target)
         move.migrate("--abort")
         expect_equal([move.target.direct.must("DBSIZE"), libraries(move)], [0, []], "the target")
+
+
+@alone()
+def test_a_stray_sentinel_does_not_choose_the_source(cell: Cell) -> None:
+    with Group(cell, priorities=()) as ours, Move(cell) as move:
+        move.arrange()
+        ours.master.direct.must("SET", "ours", 1)
+        move.source.direct.must("SET", "theirs", 1)
+        stray = Sentinel(move.workspace, "mymaster", move.source, [])
+        stray.configuration.append("sentinel config-epoch mymaster 7")
+        stray.start()
+        move.callback(stray.kill)
+        stray.direct.must("PING")
+        addresses = [sentinel.address for sentinel in (stray, *ours.sentinels)]
+        move.settings["pools"]["old"] = {"sentinel": {"addresses": addresses, "master_name": "mymaster"}, "moves_to": "new"}
+        move.migrate()
+        expect_equal(move.target.direct.must("MGET", "ours", "theirs"), ["1", None], "the copies")
+
+
+@alone()
+@thorough
+def test_a_large_stream_is_not_said_to_change_with_the_groups_of_another(cell: Cell) -> None:
+    with Move(cell) as move:
+        move.arrange()
+        move.source.direct.must("EVAL", "for i = 1, 14000 do redis.call('xadd', KEYS[1], '*', 'text', string.rep('x', 2000)) end", 1, "audit")
+        move.source.direct.must("XGROUP", "CREATE", "jobs", "group", "$", "MKSTREAM")
+        run = move.start("--pause", "3s")
+        wait_until(
+            lambda: move.source.direct.call("XREADGROUP", "GROUP", "group", "c", "STREAMS", "jobs", ">") or run.child.poll() is not None, "it ends"
+        )
+        output_of(run, status=0)
+        expect_equal(move.target.direct.must("XLEN", "audit"), 14000, "the length of the copy")

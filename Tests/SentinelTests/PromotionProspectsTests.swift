@@ -38,6 +38,19 @@ import Testing
         #expect(!mayAsk(among: [replica("whole", offset: 9, linkDown: 11_000), replica("empty", offset: 0)], for: ["whole"]))
     }
 
+    @Test("one that trusts no replica only if no other one does") func lateStarter() {
+        var prospects = PromotionProspects()
+        for (name, linkDown) in [("late", 11_000), ("survivor", 0)] {
+            var report = SentinelReport()
+            report.claim = master
+            report.monitored = master.endpoint
+            report.downAfterMilliseconds = 1000
+            report.replicas = [replica("whole", offset: 9, linkDown: linkDown)]
+            prospects.reported(report, by: SentinelID(name), askedAt: 0)
+            #expect(prospects.leaders(replacing: master, byOneOf: [Endpoint(host: "whole", port: 1)]) == [SentinelID(name)])
+        }
+    }
+
     @Test("none that would promote the server which an unfinished failover replaces") func unfinished() {
         let former = replica("former", offset: 0)
         #expect(mayAsk(among: [former], for: ["former"]))

@@ -31,7 +31,7 @@ enum Captured {
     static let round = master() + address + array([replica()]) + array([peer])
     static let report = SentinelReport(
         claim: MasterClaim(Endpoint(host: "127.0.0.1", port: 17379), epoch: 3), monitored: Endpoint(host: "127.0.0.1", port: 17379),
-        flags: ["master"], quorum: 2, downAfterMilliseconds: 3000,
+        flags: ["master"], quorum: 2, downAfterMilliseconds: 3000, failoverTimeoutMilliseconds: 180_000,
         reachedAgoMilliseconds: 977,
         replicas: [ReplicaState(endpoint: Endpoint(host: "127.0.0.1", port: 17380), flags: ["slave"], isLinkUp: true, offset: 3290)],
         peers: [SentinelPeer(endpoint: Endpoint(host: "127.0.0.1", port: 17382), runID: "afb75d8d12881fdcfd8472aa7d9d81776c4a9673")],

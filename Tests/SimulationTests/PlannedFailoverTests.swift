@@ -28,6 +28,22 @@ import Testing
         }
     }
 
+    @Test("a forced failover that can make no replica eligible names the step that does") func forcedWithoutRights() throws {
+        try World.run { world in
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 1000)
+            for server in world.servers { server.forbidden = ["REPLICAOF"] }
+            for sentinel in world.sentinels { sentinel.crash() }
+            world.servers[0].crash()
+            world.timeline.run(for: 12 * World.downAfterMilliseconds)
+            for sentinel in world.sentinels { sentinel.restart() }
+            world.timeline.run(for: 6000)
+            var outcome = ""
+            proxy.operate { $0.pools.all[0].watch.failOver(isForced: true) { outcome = "\($0)" } }
+            #expect(world.timeline.run(atMost: 3000) { outcome.contains("run `REPLICAOF NO ONE` at 10.0.1.") }, "\(outcome)\n\(world.lastEvents)")
+        }
+    }
+
     @Test("a forced failover works at an instance that has never reached the dead master", arguments: [false, true])
     func forcedWithoutAdoptedMaster(isReloaded: Bool) throws {
         try World.run(layout: World.Layout(servers: [0, 1, 2], sentinels: [3, 4, 5], quorum: 3)) { world in

@@ -300,7 +300,7 @@ def broken_settings(config_map, folder):
     with open(path, 'w') as file:
         file.write(text.replace('/run/secrets/mastergate', mounted))
     result = subprocess.run([MASTERGATE, 'check-config', '--config', path], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    if result.returncode:
+    if result.returncode or 'warning: ' in result.stdout:
         yield result.stdout
 
 

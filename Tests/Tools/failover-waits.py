@@ -6,10 +6,12 @@
 
 Each round starts a master, two replicas and three sentinels, or a cluster of three masters and a replica, on loopback. A client sends a write
 every 20 ms and repeats one that fails. Its wait is the longest time from a first attempt to the next acknowledged write. redis-py (from PyPI)
-runs in the rounds in which Mastergate does not lead. The table has the medians. It ends with 1 if a client never writes again.
+runs in the rounds in which Mastergate does not lead. In the others, the former master is then started again, and the last column has the time
+from its first answer until it is a replica. The table has the medians. It ends with 1 if a client never writes again.
 """
 
 import argparse
+import contextlib
 import importlib
 import os
 import signal
@@ -33,6 +35,7 @@ from loopback import free_port, wait_for
 PACKAGE = "redis==7.1.0"
 HOST = "127.0.0.1"
 PACE_SECONDS = 0.02
+RETURN_POLLS_MAX = 1500
 # Its slot is 3300, which the first master of the cluster has.
 KEY = "{b}count"
 
@@ -69,6 +72,7 @@ class Servers:
 
     def __init__(self, folder: Path, fault: Fault) -> None:
         self.folder = folder
+        self.ports: list[int] = []
         self.processes: list[subprocess.Popen[bytes]] = []
         self.deciders = self.start_cluster(fault.timeout_milliseconds) if fault.is_cluster else self.start_group(fault.timeout_milliseconds)
 
@@ -78,8 +82,23 @@ class Servers:
         folder.mkdir()
         (folder / "conf").write_text("\n".join([f"bind {HOST}", f"port {port}", f"dir {folder}", *lines, ""]))
         self.processes.append(soak.start([program, folder / "conf"], subprocess.DEVNULL))
+        self.ports.append(port)
         wait_for(port)
         return port
+
+    def time_return(self) -> float:
+        """Starts the former master unless it runs, and returns the seconds until it is a replica."""
+        if self.processes[0].poll() is not None:
+            soak.start(self.processes[0].args, subprocess.DEVNULL)
+        wait_for(self.ports[0])
+        began = time.monotonic()
+        for _ in range(RETURN_POLLS_MAX):
+            # Its new role ends the connection.
+            with contextlib.suppress(OSError, EOFError):
+                if "role:slave" in Redis(self.ports[0]).command("INFO", "replication"):
+                    return time.monotonic() - began
+            time.sleep(PACE_SECONDS)
+        raise SystemExit("The former master has not become a replica.")
 
     def start_group(self, timeout: int) -> list[int]:
         master = self.start(['save ""', "repl-diskless-sync-delay 0"])
@@ -132,7 +151,7 @@ class Writer(threading.Thread):
 
 
 def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path) -> list[float]:
-    """Returns the wait through Mastergate, and that of redis-py alone unless Mastergate leads."""
+    """Returns the wait through Mastergate, and that of redis-py alone; or, if Mastergate leads, the time until the former master follows."""
     servers = Servers(folder, fault)
     port, admin = free_port(), f"{HOST}:{free_port()}"
     source = ["--cluster" if fault.is_cluster else "--sentinel", ",".join(f"{HOST}:{decider}" for decider in servers.deciders)]
@@ -163,8 +182,9 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
     for writer in writers:
         writer.goes_on = False
         writer.join(5)
+    seconds = [writer.longest_seconds for writer in writers] + ([] if leader == "redis" else [servers.time_return()])
     soak.end_all()
-    return [writer.longest_seconds for writer in writers]
+    return seconds
 
 
 def main() -> None:
@@ -176,7 +196,8 @@ def main() -> None:
     if unknown := set(options.only.split(",")) - set(FAULTS):
         parser.error(f"no such fault: {', '.join(sorted(unknown))}")
     library = load_library()
-    print("| the client's longest wait | redis-py alone | `failover.leader: redis` | `mastergate` |\n|---|--:|--:|--:|")
+    print("| the client's longest wait | redis-py alone | `failover.leader: redis` | `mastergate` | a returned master follows after |")
+    print("|---|--:|--:|--:|--:|")
     for fault in (FAULTS[name] for name in options.only.split(",")):
         rounds = []
         for _ in range(max(1, options.rounds)):

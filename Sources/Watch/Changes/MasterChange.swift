@@ -12,8 +12,6 @@ import Sentinel
 final class MasterChange {
     static let limitMilliseconds = 30_000
     private static let pollMilliseconds = 10
-    /// A master that follows its successor for a moment and then ends would cost confirmed writes a second, as any replica that dies.
-    private static let shutdownMilliseconds = 250
 
     let master: Endpoint
     private weak var watch: MasterWatch?
@@ -25,6 +23,8 @@ final class MasterChange {
     var heirs: [Endpoint]?
     private var candidates: [ServerInterest] = []
     private var detached: ServerInterest?
+    /// Why a replica that no sentinel trusts cannot be made eligible, for an operator.
+    private var detachmentRefusal: ServerFailure?
     private var isUnderWay = false
     private var deadline: LoopTimer?
 
@@ -69,8 +69,11 @@ final class MasterChange {
 
     /// Demotes the master, because `successor` has been promoted.
     func promoted(_ successor: Endpoint) {
-        let delay = cause == .shutdown ? Self.shutdownMilliseconds : 0
-        stop()?.demote(to: successor, afterMilliseconds: delay) { [weak watch] in watch?.topology.master?.endpoint == successor }
+        guard let outgoing = stop() else { return }
+        // A master that follows its successor for a moment and then ends would cost confirmed writes a second, as any replica that dies.
+        guard cause != .shutdown, cause != .processEnded else { return outgoing.release() }
+        watch?.demoted = master
+        outgoing.demote(to: successor)
     }
 
     private func askSentinel(_ done: @escaping (ServerFailure?) -> Void) {
@@ -80,6 +83,7 @@ final class MasterChange {
             guard let watch, let claim = watch.presumedMaster, claim.endpoint == master else { return [] }
             return watch.prospects.leaders(replacing: claim, byOneOf: successors.map(Set.init))
         }
+        if let detachmentRefusal { return done(detachmentRefusal) }
         if let best = successors?.first, !watch.prospects.isFailoverUnderWay, watch.prospects.isTooOld(best) { detach(best) }
         if leaders().isEmpty, let obstacle { return done(obstacle) }
         let mayLead = { (sentinel: SentinelConnection) in leaders().contains(sentinel.id) }
@@ -117,8 +121,13 @@ final class MasterChange {
         guard detached == nil else { return }
         detached = context.observers.observe(replica, []) { _ in }
         detached?.commands = [
-            ScriptedQuestions.line("REPLICAOF", "NO", "ONE") { [context] reply in
+            ScriptedQuestions.line("REPLICAOF", "NO", "ONE") { [weak self, context] reply in
                 guard let error = reply.errorText else { return }
+                if reply.isWithheld, self?.cause == .planned {
+                    let cause = "the sentinels trust no replica after so long an outage, and \(replica) refuses REPLICAOF from Mastergate"
+                    let steps = "run `REPLICAOF NO ONE` at \(replica), and then this command again; or set redis.watch_user and redis.watch_password"
+                    self?.detachmentRefusal = ServerFailure(.other, "\(cause); \(steps)")
+                }
                 context.log.warning(
                     "the sentinels promote no replica after so long a load: grant +replicaof to redis.watch_user, or else to redis.user",
                     metadata: ["replica": "\(replica)", "error": "\(error)"])

@@ -7,15 +7,9 @@ import RESP
 ///     (CLIENT PAUSE WRITE) ──a successor is promoted──▶ REPLICAOF, then UNPAUSE: the paused writes are refused
 ///             └──the failover fails──▶ UNPAUSE
 ///
-/// The sentinels would demote the former master only after some seconds. The pause ends by itself if this process does.
+/// It tries once; a ``ChangeFinisher`` does the rest. The pause ends by itself if this process does.
 final class OutgoingMaster {
     private typealias Line = (ScriptedQuestions.Question, command: [String])
-
-    /// A loading server refuses REPLICAOF, and takes writes the moment that it has loaded.
-    private static let retryMilliseconds = 20
-    private static let loadingMillisecondsMax = 3_600_000
-    /// How long the sentinels may take to name a replica that has been promoted.
-    private static let adoptionMillisecondsMax = 10_000
 
     private let context: WatchContext
     private var master: ServerInterest?
@@ -25,9 +19,6 @@ final class OutgoingMaster {
     /// Whether other instances may rely on the pause, so that only a demotion ends it early.
     private var isPauseShared = false
     private var isOver = false
-    private var retry: LoopTimer?
-    /// A master that does not answer after the failover is given up.
-    private var roundsLeft = 5
 
     init(_ context: WatchContext, _ endpoint: Endpoint) {
         self.context = context
@@ -64,36 +55,15 @@ final class OutgoingMaster {
     /// Leaves the server as it was.
     func release() { finish(with: isPauseShared ? [] : unpause) }
 
-    /// Makes the server a replica.
-    ///
-    /// - Parameter isAdopted: whether the sentinels name `successor` at the time of the call.
-    func demote(to successor: Endpoint, afterMilliseconds delay: Int, isAdopted: @escaping () -> Bool) {
-        let now = context.loop.nowMilliseconds
-        guard delay > 0 else { return demote(to: successor, isAdopted: isAdopted, beganAt: now) }
-        demoteLater(to: successor, afterMilliseconds: delay, isAdopted: isAdopted, beganAt: now)
-    }
-
-    private var unpause: [Line] { isPaused ? [ScriptedQuestions.line("CLIENT", "UNPAUSE")] : [] }
-
-    private func demote(to successor: Endpoint, isAdopted: @escaping () -> Bool, beganAt: Int) {
+    /// Makes the server a replica. Its clients stay connected for now, so that other instances learn that their paused writes have not run.
+    func demote(to successor: Endpoint) {
         let demotion = ScriptedQuestions.line("REPLICAOF", successor.host, "\(successor.port)") { [self] reply in
-            if reply.errorText?.hasPrefix("LOADING") == true { return demoteLater(to: successor, isAdopted: isAdopted, beganAt: beganAt) }
-            warn(of: reply, "the former master takes writes until the sentinels demote it: it cannot be made a replica")
             if reply.errorText == nil { master?.commands = unpause + [ScriptedQuestions.line("CONFIG", "REWRITE")] }
         }
         finish(with: [demotion])
     }
 
-    private func demoteLater(to successor: Endpoint, afterMilliseconds delay: Int = retryMilliseconds, isAdopted: @escaping () -> Bool, beganAt: Int)
-    {
-        retry = LoopTimer(context.loop, milliseconds: delay) { [self] in
-            retry = nil
-            let limit = isAdopted() ? Self.loadingMillisecondsMax : Self.adoptionMillisecondsMax
-            guard context.loop.nowMilliseconds - beganAt < limit else { return release() }
-            guard isAdopted() else { return demoteLater(to: successor, isAdopted: isAdopted, beganAt: beganAt) }
-            demote(to: successor, isAdopted: isAdopted, beganAt: beganAt)
-        }
-    }
+    private var unpause: [Line] { isPaused ? [ScriptedQuestions.line("CLIENT", "UNPAUSE")] : [] }
 
     private func finish(with commands: [Line]) {
         pauseAnswered = nil
@@ -105,9 +75,8 @@ final class OutgoingMaster {
     private func masterObserved(_ event: ServerInterest.Event) {
         if case .interrupted = event { return }
         pauseAnswered.take()?()
-        guard isOver, retry == nil, let master else { return }
-        roundsLeft -= 1
-        if roundsLeft > 0, master.isWaiting || !master.commands.isEmpty { return master.ask() }
+        guard isOver, let master else { return }
+        if case .answered = event, master.isWaiting || !master.commands.isEmpty { return master.ask() }
         master.commands = []
         self.master.take()?.cancel()
     }

@@ -165,14 +165,13 @@ final class ServerCheckup {
         vitals.hasRefusedForMemory = memoryErrorAt.map { context.loop.nowMilliseconds - $0 < Checkup.roundMilliseconds } ?? false
         vitals.hasFailedToSave = information["rdb_last_bgsave_status:"] == "err" || information["aof_last_write_status:"] == "err"
         vitals.hasAppendOnlyFile = information["aof_enabled:"] == "1"
-        vitals.isLinkedToMaster = information["master_link_status:"] == "up"
+        let replication = information.replication
+        vitals.isLinkedToMaster = information.isReplica && replication?.isConnected == true
         vitals.isReplica = information.isReplica
-        vitals.isSyncing = information["master_sync_in_progress:"] == "1"
-        if let host = information["master_host:"], let port = information["master_port:"].flatMap({ UInt16($0) }) {
-            vitals.master = Endpoint(host: host, port: port)
-        }
+        vitals.isSyncing = information.isSyncing
+        vitals.master = replication?.master
         vitals.offset = information.sample.offset
-        vitals.hasConfigurationFile = information["config_file:"] != ""
+        vitals.hasConfigurationFile = information.identity.hasConfigurationFile
         vitals.isContained = information["process_id:"] == "1"
         vitals.hasAbortedTransactions = information["errorstat_EXECABORT:"] != nil
         if role.map(MasterOffsets.isUnreadable) == true { vitals.unreadableCommand = "ROLE" }

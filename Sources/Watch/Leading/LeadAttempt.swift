@@ -77,6 +77,8 @@ final class LeadAttempt {
         evidence.awaitsDeciders = former == nil
         evidence.silentReplicas = former?.silentReplicas ?? []
         evidence.isPaused = shard.isPaused
+        evidence.masterAllowedRestore = shard.signs?.permit.isGiven
+        evidence.masterKeepsRole = shard.signs?.hasConfigurationFile ?? true
         let next = EvidenceRound(context, from: evidence) { [weak self] result in
             self?.lastEvidence = result
             self?.advance { lead, now in lead.examined(result, now: now) }

@@ -16,8 +16,12 @@ final class MasterSigns {
     /// Where the master has last answered. A pod's name can vanish before its process does.
     private(set) var place: (address: SocketAddress, serverName: String)?
     private(set) var position: StreamPosition?
+    private(set) var hasConfigurationFile = true
+    let permit: PermitWitness
 
-    init(_ context: WatchContext, _ master: Endpoint, seen: @escaping (FailoverCause) -> Void) {
+    /// - Parameter permitTag: the hash tag of the ``RestorePermit``.
+    init(_ context: WatchContext, _ master: Endpoint, permitTag: @autoclosure @escaping () -> String, seen: @escaping (FailoverCause) -> Void) {
+        permit = PermitWitness(context, master, tag: permitTag)
         self.context = context
         self.seen = seen
         interest = context.observers.observe(master, .information, every: Self.pollMilliseconds) { [unowned self] event in
@@ -28,6 +32,7 @@ final class MasterSigns {
 
     func close() {
         interest.take()?.cancel()
+        permit.close()
         witness.take()?.close()
     }
 
@@ -41,8 +46,9 @@ final class MasterSigns {
             witness?.close()
             witness = SilentWitness(context, at: address, serverName: serverName) { [unowned self] in seen(.processEnded) }
         }
+        hasConfigurationFile = information.identity.hasConfigurationFile
         position = information.isUsableMaster ? information.position : nil
-        let wasShuttingDown = exchange(&isShuttingDown, with: information["shutdown_in_milliseconds:"] != nil)
+        let wasShuttingDown = exchange(&isShuttingDown, with: information.isShuttingDown)
         if isShuttingDown, !wasShuttingDown, position != nil { seen(.shutdown) }
     }
 }

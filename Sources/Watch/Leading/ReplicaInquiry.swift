@@ -16,7 +16,7 @@ final class ReplicaInquiry {
     private let clusterTag: String?
     private var trial = Trial.untried
     private var refusal: ServerFailure?
-    private var allowsRestore = false
+    private var allowsRestore: Bool? = false
     private var connectionNumber = 0
     private var testified: ((ReplicaTestimony?) -> Void)?
     private var obeyed: ((ReplyValue?) -> Void)?
@@ -63,7 +63,9 @@ final class ReplicaInquiry {
         // A replica of a cluster would redirect the read.
         var script = clusterTag == nil ? [] : [ScriptedQuestions.line("READONLY")]
         script.append(
-            ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: clusterTag ?? "")) { [weak self] in self?.allowsRestore = $0 == .integer(1) })
+            ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: clusterTag ?? "")) { [weak self] in
+                self?.allowsRestore = RestorePermit.isGiven(by: $0)
+            })
         if clusterTag == nil, trial != .over {
             trial = .untried
             refusal = nil
@@ -102,15 +104,9 @@ final class ReplicaInquiry {
             trial = .untried
             return sendQuestions()
         }
-        let information = report.information
-        guard let replication = information.replication, let id = report.identity?.processID else { return end(nil) }
+        guard var testimony = ReplicaTestimony(endpoint, report) else { return end(nil) }
         if clusterTag == nil, trial == .untried, refusal == nil { return tryRoleChange() }
         trial = .over
-        var testimony = ReplicaTestimony(endpoint, id: id, replication)
-        testimony.master = information["master_host:"].map { "\($0):\(information["master_port:"] ?? "")" }
-        testimony.formerOffset = information.sample.former?.offset
-        testimony.priority = information.priority ?? testimony.priority
-        testimony.isLoading = information.isLoading || information["master_sync_in_progress:"] == "1"
         testimony.refusal = refusal
         testimony.allowsRestore = allowsRestore
         end(testimony)
@@ -120,5 +116,19 @@ final class ReplicaInquiry {
         guard let done = testified.take() else { return }
         testimony = result
         done(result)
+    }
+}
+
+extension ReplicaTestimony {
+    /// Returns nil if the server tells no role or no run id.
+    init?(_ endpoint: Endpoint, _ report: ServerReport) {
+        let information: ServerInformation = report.information
+        guard let replication = information.replication, let identity = report.identity, let id = identity.processID else { return nil }
+        self.init(endpoint, id: id, replication)
+        formerOffset = information.sample.former?.offset
+        priority = information.priority ?? priority
+        isLoading = information.isLoading || information.isSyncing
+        isShuttingDown = information.isShuttingDown
+        keepsRole = identity.hasConfigurationFile
     }
 }

@@ -27,7 +27,6 @@ final class SentinelLeader: LedShard {
     private var stopWrites: WriteStop = { $0(nil) }
     private var done: ((LeadObstacle?) -> Void)?
     private var deadlines: [LoopTimer] = []
-    private var reconfiguration: ReplicaReconfiguration?
 
     init(_ watch: MasterWatch, of claim: MasterClaim) {
         self.watch = watch
@@ -51,7 +50,6 @@ final class SentinelLeader: LedShard {
     }
 
     func stop() {
-        reconfiguration.take()?.stop()
         finish(LeadObstacle(.heldByOperator, "failover.leader has been changed"))
         endAttempt()
         signs.take()?.close()
@@ -59,7 +57,7 @@ final class SentinelLeader: LedShard {
 
     private func watchSigns() {
         guard !context.isReadOnly else { return }
-        signs = MasterSigns(context, claim.endpoint) { [unowned self] in signSeen($0) }
+        signs = MasterSigns(context, claim.endpoint, permitTag: "") { [unowned self] in signSeen($0) }
     }
 
     /// Asks the sentinels whether a failover could be led, and changes nothing.
@@ -172,14 +170,17 @@ final class SentinelLeader: LedShard {
 
     private func announce(_ announcement: FailoverLead.Announcement, _ attempt: LeadAttempt) {
         let (claim, voters) = (announcement.claim, announcement.panel.voters)
-        for sentinel in voters {
+        // A sentinel in TILT mode gives no vote, but its clients must hear of the new master as early as all others.
+        for sentinel in announcement.panel.members {
             // A hello that comes late could fall into the sentinels' own failover.
             guard let hello = sentinel.announcement(of: claim) else { continue }
             connection(to: sentinel)?.send([hello], limitMilliseconds: announcement.limitMilliseconds) { _ in }
         }
-        reconfiguration?.stop()
-        reconfiguration = ReplicaReconfiguration(
-            context, announcement, syncing: attempt.handOver(announcement.syncing), waiting: attempt.handOver(announcement.waiting))
+        for replica in attempt.handOver(announcement.next) {
+            replica.order(SentinelProtocol.roleChange(following: claim.endpoint)) { _ in replica.close() }
+        }
+        // The promotion has ended all connections to the successor, so this is the earliest moment.
+        watch.prepareLinks(to: claim.endpoint)
         watch.failovers.leadDecided(nil, shard: "")
         context.log.notice("Mastergate has led a failover", metadata: ["master": "\(watch.name)", "new": "\(claim)"])
         if voters.contains(where: \.hasReconfigurationScript) {

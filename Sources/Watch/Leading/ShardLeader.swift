@@ -21,7 +21,7 @@ final class ShardLeader: LedShard {
         self.master = master
         context = watch.context
         lead = FailoverLead(random: context.random())
-        signs = MasterSigns(context, master) { [unowned self] in signSeen($0) }
+        signs = MasterSigns(context, master, permitTag: Self.tag(of: id, in: watch)) { [unowned self] in signSeen($0) }
     }
 
     /// A replica that stands for no election still follows whoever wins.
@@ -31,7 +31,9 @@ final class ShardLeader: LedShard {
         return all.filter { $0.isCandidate && watch.nodes[$0.endpoint]?.id.map(failed.contains) != true }.map(\.endpoint)
     }
 
-    var clusterTag: String? { watch.node(id).flatMap { watch.markerTag(of: $0, former: nil) } ?? "" }
+    private static func tag(of id: String, in watch: ClusterWatch) -> String { watch.node(id).flatMap { watch.markerTag(of: $0, former: nil) } ?? "" }
+
+    var clusterTag: String? { Self.tag(of: id, in: watch) }
     var isPaused: Bool { watch.topology.isPaused }
 
     func stop() {
@@ -42,6 +44,8 @@ final class ShardLeader: LedShard {
     func askDeciders(_ heard: @escaping (FailoverEvidence.Deciders, Bool) -> Void) -> FailoverEvidence.Deciders {
         let owners = watch.claims.owners.map(\.id)
         var panel = ClusterPanel(on: id, among: Set(owners), isElectionUnderWay: watch.leaders.isElectionUnderWay(besides: id))
+        panel.wasMasterDeposed = watch.leaders.wasDeposed(id)
+        panel.deposedReplicas = Set(replicas.filter { watch.nodes[$0]?.id.map(watch.leaders.wasDeposed) == true })
         var awaited = Set(owners.filter { $0 != id }.compactMap(watch.node).map(\.endpoint))
         if awaited.isEmpty { context.loop.atTurnEnd { heard(.cluster(panel), true) } }
         let former = voters

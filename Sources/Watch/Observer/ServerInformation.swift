@@ -12,6 +12,8 @@ struct ServerInformation {
         /// Valkey names its availability zone.
         let zone: String?
         let isSentinel: Bool
+        /// Without one, a server forgets its role at a restart.
+        let hasConfigurationFile: Bool
     }
 
     private var text: [UInt8] = [ASCII.lineFeed]
@@ -44,11 +46,15 @@ struct ServerInformation {
         let mode = self["redis_mode:"] ?? self["server_mode:"]
         // A row of zeros stands for none.
         let processID = self["run_id:"].flatMap { $0.allSatisfy { $0 == "0" } ? nil : $0 }
-        return Identity(processID: processID, zone: self["availability_zone:"], isSentinel: mode == "sentinel")
+        return Identity(
+            processID: processID, zone: self["availability_zone:"], isSentinel: mode == "sentinel", hasConfigurationFile: self["config_file:"] != "")
     }
 
     var replication: ReplicationReport? { ReplicationReport(String(decoding: text[(start(of: "# Replication") ?? 0)...], as: UTF8.self)) }
     var isLoading: Bool { self["loading:"] == "1" }
+    var isSyncing: Bool { self["master_sync_in_progress:"] == "1" }
+    /// Needs the section `server`.
+    var isShuttingDown: Bool { self["shutdown_in_milliseconds:"] != nil }
     var isMaster: Bool { self["role:"] == "master" }
     var isReplica: Bool { self["role:"] == "slave" || self["role:"] == "replica" }
     var isUsableMaster: Bool { isMaster && !isLoading }

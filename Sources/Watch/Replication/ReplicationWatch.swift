@@ -99,9 +99,11 @@ package final class ReplicationWatch {
         self.arbiter = arbiter
         admission.replacer = arbiter?.replacer
         if arbiter == nil { admission.open() }
+        admission.watchPermit(at: master.flatMap { master in process.map { (master, $0.id) } })
         connect()
     }
 
+    var isMasterAdmitted: Bool { admission.isMasterAdmitted }
     var clearance: RoutePublisher.Access.Clearance { admission.clearance }
 
     /// Called before the loops hear of it.
@@ -109,7 +111,7 @@ package final class ReplicationWatch {
         hasMoved = false
         admission.routeClosed()
         if address != process?.address {
-            if !confirms { admission.open() }
+            if !confirms, process != nil { admission.open() }
             goodReplicasDueAt = now + limit / 4 * 3
         }
         (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
@@ -362,7 +364,9 @@ package final class ReplicationWatch {
         let hasRestarted = id != process?.id && place.address == process?.address && !concerns.isBlind
         let wasReplica = id == process?.id && history.wasInterrupted(before: sample)
         // Without confirmed writes, every failover may lose some, and only a restart is worth another.
-        let isSuspect = confirms ? id != process?.id || wasReplica : hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
+        // The first master may have restarted together with this instance.
+        let mayLackWrites = process == nil || hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
+        let isSuspect = confirms ? id != process?.id || wasReplica : mayLackWrites
         if isSuspect, !concerns.isBlind, let master {
             let applicant = MasterAdmission.Applicant(
                 endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
@@ -376,6 +380,7 @@ package final class ReplicationWatch {
         process = (id, place.address, survey.majorVersion)
         if !concerns.isBlind { note(survey, sample) }
         admission.open()
+        admission.watchPermit(at: master.map { ($0, id) })
         // Replies of the former process, or from before the master was a replica, must not be confirmed now.
         if let former = processIDs[place.generation], former != id || wasReplica, confirms { return context.routes.reopen() }
         processIDs = processIDs.filter { $0.key + UInt64(Self.generationsMax) > place.generation }

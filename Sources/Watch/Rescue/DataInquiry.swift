@@ -7,7 +7,8 @@ import RESP
 final class DataInquiry {
     struct Testimony {
         var information = ServerInformation()
-        var allowsRestore = false
+        /// Nil if the server answers no reads.
+        var allowsRestore: Bool?
         /// Nil if the server does not tell them.
         var markers: MarkerTimes?
         /// Whether it will tell them later.
@@ -57,7 +58,7 @@ final class DataInquiry {
         var script = permitTag.isEmpty ? [] : [ScriptedQuestions.line("READONLY")]
         script.append(
             ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: permitTag)) { [weak self] in
-                self?.draft = Testimony(allowsRestore: $0 == .integer(1))
+                self?.draft = Testimony(allowsRestore: RestorePermit.isGiven(by: $0))
             })
         if let markerTag {
             script.append(({ [weak self] in self?.markersRead($0) }, [OwnCommand.spelled("EVAL_RO")] + MarkerTimes.arguments(tag: markerTag)))

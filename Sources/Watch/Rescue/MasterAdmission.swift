@@ -41,6 +41,7 @@ final class MasterAdmission {
     private var attempt: RescueAttempt?
     /// Looks for the process that was served, while the watch's own connection is lost.
     private var witness: ServerInterest?
+    private var permit: PermitWitness?
     /// The term in which the master has last shown its data; nil while another process may answer, or a rescue is under way.
     private var admittedTerm: Int? = 0 { didSet { context.routes.update() } }
 
@@ -51,10 +52,13 @@ final class MasterAdmission {
 
     var isOn: Bool { replacer != nil && context.settings.redis.writes.replacesEmptyMaster }
 
-    /// Without confirmed writes, a new master is served while it is being examined.
+    /// Whether the master of this term has shown its data, or need not.
+    var isMasterAdmitted: Bool { !isOn || admittedTerm == context.routes.term && attempt == nil }
+
+    /// Without confirmed writes, the master of a failover is served while it is being examined.
     var clearance: RoutePublisher.Access.Clearance {
         guard let admittedTerm else { return isOn ? .pending : .unneeded }
-        return isOn && confirms && (rescue.hasPosition || isStarting) ? .granted(term: admittedTerm) : .unneeded
+        return isOn && (confirms && rescue.hasPosition || isStarting) ? .granted(term: admittedTerm) : .unneeded
     }
 
     private func admit() { admittedTerm = context.routes.term }
@@ -64,6 +68,7 @@ final class MasterAdmission {
     func forgetStream() {
         rescue = MasterRescue()
         isStarting = false
+        watchPermit(at: nil)
     }
 
     func takeStream(from other: MasterAdmission) { if !rescue.hasPosition { rescue = exchange(&other.rescue, with: MasterRescue()) } }
@@ -116,6 +121,15 @@ final class MasterAdmission {
             attempt?.ask(others.union([master.endpoint]), isLoading: report.isLoading, of: replacer) { [unowned self] in observed($0, $1) }
             replace(master)
             return false
+        }
+    }
+
+    /// Looks after the ``RestorePermit`` at the process that is served; at none for nil.
+    func watchPermit(at master: (endpoint: Endpoint, processID: String)?) {
+        permit.take()?.close()
+        guard isOn, let master else { return }
+        permit = PermitWitness(context, master.endpoint, processID: master.processID) { [weak self] in
+            self.flatMap { $0.replacer?.commonTag(at: $0.context) } ?? ""
         }
     }
 
@@ -180,7 +194,7 @@ final class MasterAdmission {
     private func answer(for event: DataInquiry.Event) -> MasterRescue.Answer {
         switch event {
         case .answered(let told):
-            if told.allowsRestore { return .allowsRestore }
+            if told.allowsRestore ?? permit?.isGiven ?? false { return .allowsRestore }
             // A replica that loads a copy has dropped its data, and still shows their offset.
             guard !told.information.isLoading, told.information.mayBePromoted else { return .unfit }
             var data = LossProof.Server(told.information.sample)

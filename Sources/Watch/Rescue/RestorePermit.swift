@@ -1,5 +1,6 @@
 import Bytes
 import Durability
+import EventLoop
 import RESP
 
 /// An operator's word that a master may come back with older data. It is a key at the master, so the replicas have it while the master is
@@ -8,6 +9,9 @@ enum RestorePermit {
     private static let milliseconds = 3_600_000
 
     static func key(tag: String) -> String { Marker(name: "restore", tag: tag, database: 0).key }
+
+    /// Reads a reply to EXISTS. Returns nil if the server is a replica that answers no reads without its master.
+    static func isGiven(by reply: ReplyValue) -> Bool? { reply.errorText?.hasPrefix("MASTERDOWN") == true ? nil : reply == .integer(1) }
 
     /// Sets or removes the key at the master of `context`.
     ///
@@ -19,9 +23,11 @@ enum RestorePermit {
         }
         var interest: ServerInterest?
         var problem: String? = "\(master) does not answer"
+        var pause: LoopTimer?
         interest = context.observers.observe(master, []) { _ in
             interest.take()?.cancel()
-            done(problem)
+            // A script may stop the master next, so the ``PermitWitness`` of every instance must have seen the key by then.
+            pause = LoopTimer(context.loop, milliseconds: 2 * PermitWitness.pollMilliseconds) { if pause.take() != nil { done(problem) } }
         }
         let answered: ScriptedQuestions.Question = { problem = $0.errorText.map { "\(master) refuses the key \(key(tag: tag)): \($0)" } }
         let giving = ScriptedQuestions.line("SET", key(tag: tag), "1", "PX", "\(milliseconds)", answered: answered)

@@ -20,6 +20,7 @@ final class ModelFailover {
     /// Overrules the choice by offsets, as `replica-priority` does.
     var preferred: Endpoint?
     private var stage = Stage.selecting
+    private var reconfigured: Set<Endpoint> = []
 
     init(_ leader: ModelSentinel, epoch: Int) {
         self.leader = leader
@@ -32,17 +33,15 @@ final class ModelFailover {
     var promoted: Endpoint? { if case .reconfiguring(let replica, _) = stage { replica } else { nil } }
 
     static func bestReplica(of leader: ModelSentinel) -> Endpoint? {
-        let offsets = leader.replicas.compactMap { endpoint -> (Endpoint, Int)? in
-            guard let server = leader.server(at: endpoint), !leader.isDown(endpoint), !server.isLoading else { return nil }
-            guard server.linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master) else { return nil }
-            return (endpoint, server.offsetAsReplica)
+        let fit = leader.replicas.filter { !leader.isDown($0) }.compactMap(leader.server).filter { server in
+            !server.isLoading && server.linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master)
         }
-        return offsets.max { $0.1 < $1.1 }?.0
+        return fit.max { ($1.priority, $0.offsetAsReplica) < ($0.priority, $1.offsetAsReplica) }?.endpoint
     }
 
     func step() {
         let now = leader.network.timeline.now
-        if promoted == nil, now - beganAt > ModelSentinel.failoverTimeoutMilliseconds { return abort("-failover-abort-slave-timeout") }
+        if promoted == nil, now - beganAt > leader.failoverTimeoutMilliseconds { return abort("-failover-abort-slave-timeout") }
         switch stage {
         case .selecting:
             guard let replica = preferred ?? Self.bestReplica(of: leader) else { return abort("-failover-abort-no-good-slave") }
@@ -61,20 +60,27 @@ final class ModelFailover {
             leader.announce("-role-change", about: replica, " new reported role is master")
             leader.announce("+promoted-slave", about: replica)
             leader.announce("+failover-state-reconf-slaves", about: leader.master)
-            for other in leader.replicas where other != replica {
-                leader.server(at: other)?.follow(replica)
-                leader.announce("+slave-reconf-sent", about: other)
-            }
+            attachReplicas(to: replica)
             leader.sendHello()
         case .reconfiguring(let replica, let since):
+            attachReplicas(to: replica)
             let areAllSynced = leader.replicas.allSatisfy { $0 == replica || leader.isDown($0) || leader.server(at: $0)?.source != nil }
-            guard now - since >= (areAllSynced ? Self.reconfigurationMilliseconds : ModelSentinel.failoverTimeoutMilliseconds) else { return }
+            guard now - since >= (areAllSynced ? Self.reconfigurationMilliseconds : leader.failoverTimeoutMilliseconds) else { return }
             for other in leader.replicas where other != replica && leader.server(at: other)?.master == replica {
                 leader.announce("+slave-reconf-inprog", about: other)
                 leader.announce("+slave-reconf-done", about: other)
             }
             leader.announce("+failover-end", about: leader.master)
             leader.switchMaster(to: replica)
+        }
+    }
+
+    /// Takes whoever is connected by now.
+    private func attachReplicas(to successor: Endpoint) {
+        for other in leader.replicas where other != successor {
+            guard let server = leader.server(at: other), !server.isLoading, reconfigured.insert(other).inserted else { continue }
+            server.follow(successor)
+            leader.announce("+slave-reconf-sent", about: other)
         }
     }
 

@@ -41,6 +41,12 @@ final class ModelRedis: ModelListener {
     var subscriptionDelays: [String: Int] = [:]
     /// Such a file keeps no offset.
     var hasAppendOnlyFile = false
+    var priority = 100
+    /// `min-replicas-to-write` and `replica-serve-stale-data`.
+    var replicasMin = 0
+    var servesStaleData = true
+    /// Without a configuration file, it starts in the role of its first day.
+    var hasConfigurationFile = true
     /// Some compatible servers keep no offset as a master.
     var tellsOffset = true
     /// The reply to CLUSTER NODES; nil outside of a cluster.
@@ -56,6 +62,7 @@ final class ModelRedis: ModelListener {
     private(set) var isShuttingDown = false
     /// All claims that were published here.
     private(set) var hellos: Set<MasterClaim> = []
+    private let firstMaster: Endpoint?
     private var loadsUntil = 0
     private var sourceRunID = ""
     private var syncBeganAt: Int?
@@ -65,6 +72,7 @@ final class ModelRedis: ModelListener {
         self.network = network
         self.host = host
         self.master = master
+        firstMaster = master
         process = ModelProcess(network.timeline)
         boot()
     }
@@ -107,6 +115,7 @@ final class ModelRedis: ModelListener {
         if process.isAlive { crash() }
         timeline.note("\(host.label) restarts")
         process = ModelProcess(timeline)
+        if !hasConfigurationFile { master = firstMaster }
         data = snapshot ?? Dataset()
         if hasAppendOnlyFile { data = Dataset(lists: data.lists, expiries: data.expiries) }
         loadsUntil = timeline.now + milliseconds

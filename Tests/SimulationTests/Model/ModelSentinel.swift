@@ -6,7 +6,7 @@ import Sentinel
 /// part as a leader, and ``SentinelCommands`` answers its clients.
 final class ModelSentinel: ModelListener {
     static let masterName = "mymaster"
-    static let failoverTimeoutMilliseconds = 3000
+    private static let tiltMilliseconds = 30_000
     private static let helloMilliseconds = 2000
     /// How long a server may have a wrong role before it is corrected: four hellos.
     private static let correctionMilliseconds = 8000
@@ -23,7 +23,10 @@ final class ModelSentinel: ModelListener {
     /// Whether it gives its clients the names of servers, as with `announce-hostnames`.
     var announcesNames = false
     let quorum: Int
-    let downAfterMilliseconds: Int
+    var downAfterMilliseconds: Int
+    var failoverTimeoutMilliseconds = 3000
+    /// The servers from which a firewall keeps it.
+    var unreachable: Set<Endpoint> = []
     private(set) var process: ModelProcess
     private(set) var master: Endpoint
     private(set) var replicas: [Endpoint] = []
@@ -41,6 +44,7 @@ final class ModelSentinel: ModelListener {
     private var wrongSince: [Endpoint: Int] = [:]
     private(set) var votedEpoch = 0
     private var nextElectionAt = 0
+    private var tiltEndsAt = 0
     private var connections: [ModelConnection] = []
 
     init(_ network: ModelNetwork, _ host: ModelHost, master: Endpoint, quorum: Int, downAfterMilliseconds: Int) {
@@ -59,9 +63,11 @@ final class ModelSentinel: ModelListener {
     var peers: [ModelSentinel] { network.sentinels.filter { $0.runID != runID && $0.installation == installation } }
     /// The leader names the promoted replica before it switches to it.
     var namedMaster: Endpoint { failover?.promoted ?? master }
+    /// In TILT mode it judges nobody and changes no role, but still votes and hears hellos.
+    var isInTilt: Bool { timeline.now < tiltEndsAt }
     var claim: MasterClaim { lie ?? MasterClaim(namedMaster, epoch: UInt64(configEpoch)) }
 
-    func server(at endpoint: Endpoint) -> ModelRedis? { network.server(at: endpoint, from: host) }
+    func server(at endpoint: Endpoint) -> ModelRedis? { unreachable.contains(endpoint) ? nil : network.server(at: endpoint, from: host) }
     func spelling(of endpoint: Endpoint) -> String { (announcesNames ? server(at: endpoint)?.host.label : nil) ?? endpoint.host }
     func reaches(_ peer: ModelSentinel) -> Bool { peer.process.isRunning && peer.host.side == host.side }
     func isDown(_ server: Endpoint) -> Bool { down.contains(server) }
@@ -86,6 +92,12 @@ final class ModelSentinel: ModelListener {
         process = ModelProcess(timeline)
         reset(to: namedMaster)
         boot()
+    }
+
+    /// Does what follows a stall of more than two seconds.
+    func enterTilt() {
+        tiltEndsAt = timeline.now + Self.tiltMilliseconds
+        announce("+tilt", "#tilt mode entered")
     }
 
     /// Forgets its epochs, as after SENTINEL REMOVE and MONITOR, or with a configuration file from the first day.
@@ -172,6 +184,7 @@ final class ModelSentinel: ModelListener {
     }
 
     private func tick() {
+        guard !isInTilt else { return }
         for replica in server(at: master)?.replicas ?? [] where !replicas.contains(replica.endpoint) {
             replicas.append(replica.endpoint)
             announce("+slave", about: replica.endpoint)
@@ -203,8 +216,10 @@ final class ModelSentinel: ModelListener {
 
     private func correctRoles() {
         guard server(at: master)?.isMaster == true else { return }
-        for endpoint in replicas where timeline.now - (wrongSince[endpoint] ?? timeline.now) > Self.correctionMilliseconds {
-            guard let server = server(at: endpoint) else { continue }
+        for endpoint in replicas {
+            guard let server = server(at: endpoint), let since = wrongSince[endpoint] else { continue }
+            // A replica of another master is left to the leader of a failover, whether there is one or not.
+            guard timeline.now - since > max(Self.correctionMilliseconds, server.isMaster ? 0 : failoverTimeoutMilliseconds) else { continue }
             announce(server.isMaster ? "+convert-to-slave" : "+fix-slave-config", about: endpoint)
             server.follow(master)
         }
@@ -220,7 +235,7 @@ final class ModelSentinel: ModelListener {
         learn(epoch: epoch)
         guard epoch == currentEpoch, epoch > votedEpoch else { return false }
         votedEpoch = epoch
-        nextElectionAt = timeline.now + 2 * Self.failoverTimeoutMilliseconds + timeline.random.number(0...1000)
+        nextElectionAt = timeline.now + 2 * failoverTimeoutMilliseconds + timeline.random.number(0...1000)
         announce("+vote-for-leader", "\(candidate.runID) \(epoch)")
         return true
     }

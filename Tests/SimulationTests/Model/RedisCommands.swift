@@ -36,7 +36,8 @@ struct RedisCommands {
     }
 
     private func isPostponed(_ name: String) -> Bool {
-        let mayWrite = Self.writes.contains(name) || name == "EXEC"
+        let mayWrite =
+            Self.writes.contains(name) || name == "EXEC" && connection.transaction?.contains { Self.writes.contains($0[0].uppercased()) } == true
         return server.isPaused || mayWrite && (server.isShuttingDown || server.network.timeline.now < server.writesPausedUntil)
     }
 
@@ -45,6 +46,8 @@ struct RedisCommands {
         if server.isBusy, !Self.allowedWhileBusy.contains(name) { return Self.busy }
         let isWrite = Self.writes.contains(name)
         if isWrite, !server.isMaster { return Self.readOnly }
+        if isWrite, !server.isLoading, server.replicas.count < server.replicasMin { return .error("NOREPLICAS Not enough good replicas to write.") }
+        if name == "EXISTS", !server.isMaster, server.source == nil, !server.servesStaleData { return .error("MASTERDOWN Link with MASTER is down") }
         return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"].contains(name))
             ? Self.loading : nil
     }
@@ -127,7 +130,9 @@ struct RedisCommands {
         case "ECHO": return .bulk(words[1])
         case "ROLE": return role
         case "INFO": return .bulk(information)
-        case "CONFIG": return words.last == "min-replicas-to-write" ? .bulks([words[2], "0"]) : .array([])
+        case "CONFIG":
+            let settings = ["min-replicas-to-write": "\(server.replicasMin)", "replica-serve-stale-data": server.servesStaleData ? "yes" : "no"]
+            return .bulks(settings[words.last ?? ""].map { [words[2], $0] } ?? [])
         case "REPLICAOF": server.follow(UInt16(words[2]).map { Endpoint(host: words[1], port: $0) }, keepingClients: true)
         case "EXISTS": return .integer(server.data.expiries[words[1]] == nil ? 0 : 1)
         // The only script is the one that lists the markers.
@@ -187,10 +192,12 @@ struct RedisCommands {
             "loading:\(server.isLoading ? 1 : 0)", "role:\(server.isMaster ? "master" : "slave")",
             "aof_enabled:\(server.hasAppendOnlyFile && !server.isLoading ? 1 : 0)", "evicted_keys:0",
         ]
+        lines.append("config_file:\(server.hasConfigurationFile ? "redis.conf" : "")")
+        if server.replicasMin > 0 { lines.append("min_slaves_good_slaves:\(server.replicas.count)") }
         if server.isShuttingDown { lines.append("shutdown_in_milliseconds:10000") }
         if let master = server.master {
             lines += ["master_host:\(master.host)", "master_port:\(master.port)", "master_link_status:\(server.source == nil ? "down" : "up")"]
-            lines += ["slave_repl_offset:\(data.offset)", "slave_priority:100"]
+            lines += ["slave_repl_offset:\(data.offset)", "slave_priority:\(server.priority)"]
             if server.source == nil { lines.append("master_link_down_since_seconds:\(server.linkDownSince.map { (now - $0) / 1000 } ?? -1)") }
         }
         lines.append("connected_slaves:\(server.replicas.count)")

@@ -13,7 +13,9 @@ struct SentinelCommands {
         case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())
         case "PING": connection.send(connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""]))
         case "CLIENT": connection.send(.ok)
-        case "INFO": connection.send(.bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\nrun_id:\(sentinel.processID)\r\nsentinel_tilt:0\r\n"))
+        case "INFO":
+            let state = "run_id:\(sentinel.processID)\r\nsentinel_tilt:\(sentinel.isInTilt ? 1 : 0)\r\n"
+            connection.send(.bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\n" + state))
         case "PUBLISH":
             sentinel.helloReceived(words[2])
             connection.send(.integer(1))
@@ -70,14 +72,14 @@ struct SentinelCommands {
     private var master: ReplyValue {
         let flags = (sentinel.isObjectivelyDown ? ["o_down"] : []) + ["master"] + (sentinel.failover == nil ? [] : ["failover_in_progress"])
         let own = [("name", ModelSentinel.masterName), ("config-epoch", "\(sentinel.claim.epoch)"), ("quorum", "\(sentinel.quorum)")]
-        let limits = [("parallel-syncs", "1"), ("failover-timeout", "\(ModelSentinel.failoverTimeoutMilliseconds)")]
+        let limits = [("parallel-syncs", "1"), ("failover-timeout", "\(sentinel.failoverTimeoutMilliseconds)")]
         return .record(own + limits + [("num-other-sentinels", "\(sentinel.peers.count)")] + fields(of: sentinel.master, flags: flags))
     }
 
     private func replica(_ endpoint: Endpoint) -> ReplyValue {
         let server = sentinel.server(at: endpoint)
         let own = [
-            ("master-link-status", server?.source == nil ? "err" : "ok"), ("slave-priority", "100"),
+            ("master-link-status", server?.source == nil ? "err" : "ok"), ("slave-priority", "\(server?.priority ?? 100)"),
             ("slave-repl-offset", "\(server?.offsetAsReplica ?? 0)"), ("master-link-down-time", "\(server?.linkDownMilliseconds ?? 0)"),
         ]
         return .record(fields(of: endpoint, flags: ["slave"]) + own)

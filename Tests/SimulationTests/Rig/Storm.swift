@@ -1,5 +1,6 @@
 import Bytes
 import Sentinel
+import TestSupport
 
 @testable import Proxy
 @testable import Watch
@@ -33,6 +34,10 @@ final class Storm {
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
+        // A source of its own leaves the faults of each seed as they are.
+        var features = SeededGenerator(seed: world.seed)
+        world.flags["failover-leader"] = features.chance(25) ? "mastergate" : "redis"
+        world.flags["failover-empty-master"] = features.chance(25) ? "replace" : "serve"
         seeding = Seeding.allCases[world.timeline.random.number(0...Seeding.allCases.count - 1)]
         world.timeline.note("seeds: \(seeding)")
         seeding.apply(to: world)

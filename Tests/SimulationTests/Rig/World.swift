@@ -13,6 +13,7 @@ final class World {
 
     static let downAfterMilliseconds = 1000
 
+    let seed: UInt64
     let timeline: Timeline
     let network: ModelNetwork
     let system: VirtualSystem
@@ -31,6 +32,7 @@ final class World {
     private var formerSentinels: [ModelSentinel] = []
 
     private init(seed: UInt64, layout: Layout?) {
+        self.seed = seed
         timeline = Timeline(seed: seed)
         network = ModelNetwork(timeline)
         system = VirtualSystem(network)
@@ -79,8 +81,10 @@ final class World {
     /// The end of the trace, for the message of a failed test.
     var lastEvents: String { timeline.trace.suffix(60).joined(separator: "\n") }
 
-    func startProxy() throws -> VirtualProxy {
-        let proxy = try VirtualProxy(system, on: addHost("proxy\(proxies.count)", "10.0.3.\(proxies.count + 1)")) { [unowned self] in flags }
+    /// - Parameter own: flags that this instance has in place of ``flags``.
+    func startProxy(_ own: [String: String] = [:]) throws -> VirtualProxy {
+        let host = addHost("proxy\(proxies.count)", "10.0.3.\(proxies.count + 1)")
+        let proxy = try VirtualProxy(system, on: host) { [unowned self] in flags.merging(own) { $1 } }
         proxies.append(proxy)
         network.listeners.append(proxy)
         return proxy

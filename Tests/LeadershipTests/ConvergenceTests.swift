@@ -1,0 +1,99 @@
+import Bytes
+import Sentinel
+import Testing
+
+@testable import Leadership
+
+/// The first server was the master, and the second one is now.
+@Suite("Finishing a change of master") struct ConvergenceTests {
+    private struct Group {
+        var convergence: Convergence
+        var now = 0
+
+        init(members: [Int] = [1, 3, 4], isDemoted: Bool = false) {
+            convergence = Convergence(former: endpoint(1), isDemoted: isDemoted, failoverTimeoutMilliseconds: 60_000, now: 0)
+            convergence.membersListed(Set(members.map(endpoint)))
+        }
+
+        mutating func hears(_ testimonies: ReplicaTestimony..., following: Bool = false) {
+            now += 10
+            for testimony in testimonies { convergence.testified(testimony, follows: following, askedAt: now) }
+        }
+
+        mutating func orders(confirmedAfter milliseconds: Int = 1, hasLeadingSentinel: Bool = false) -> [Endpoint] {
+            convergence.orders(
+                in: .init(confirmedSince: now + milliseconds, historyID: "present", parallelSyncs: 1, hasLeadingSentinel: hasLeadingSentinel))
+        }
+    }
+
+    private func master(_ number: Int, process: String? = nil, continuing history: String = "stream") -> ReplicaTestimony {
+        ReplicaTestimony(
+            endpoint(number), id: process ?? "r\(number)", ReplicationReport("role:master\nmaster_replid:own\nmaster_replid2:\(history)")!)
+    }
+
+    @Test("a former master is demoted each time that it returns, but only after the sentinels have been asked again") func formerMaster() {
+        var group = Group()
+        for process in ["second", "third"] {
+            group.hears(master(1, process: process))
+            #expect(group.orders(confirmedAfter: 0) == [])
+            #expect(group.orders(hasLeadingSentinel: true) == [])
+            #expect(group.orders() == [endpoint(1)])
+            #expect(group.orders() == [])
+        }
+    }
+
+    @Test("replicas follow in turns, the best first, and one that was away gets its turn too") func turns() {
+        var group = Group(members: [3, 4, 5])
+        group.hears(replica(3), replica(4, offset: 101))
+        #expect(group.orders() == [], "the fifth may be syncing")
+        group.convergence.connectionEnded(to: endpoint(5), isLost: true)
+        #expect(group.orders(hasLeadingSentinel: true) == [])
+        #expect(group.orders() == [endpoint(4)])
+        group.hears(replica(4), following: true)
+        #expect(group.orders() == [])
+        group.hears(replica(4, link: "up"), following: true)
+        #expect(group.orders() == [endpoint(3)])
+        group.hears(replica(3, link: "up"), following: true)
+        group.hears(replica(5, history: "loaded"))
+        #expect(group.orders() == [endpoint(5)])
+    }
+
+    @Test("a server to which somebody has given another role since the change is left alone") func leftAlone() {
+        var group = Group(members: [3, 4, 5])
+        group.hears(replica(3))
+        group.hears(replica(4, link: "up"), following: true)
+        group.hears(master(3), replica(4), master(5, continuing: "present"))
+        #expect(group.orders() == [])
+        group.hears(master(4, process: "restarted", continuing: "present"))
+        #expect(group.orders() == [endpoint(4)])
+    }
+
+    @Test("a master that loads is awaited beyond the end, and one that shuts down is not disturbed") func loading() {
+        var group = Group()
+        var former = master(1)
+        former.isShuttingDown = true
+        group.hears(former)
+        #expect(group.orders() == [] && group.convergence.isOver(now: 60_000))
+        former = master(1, process: "second")
+        former.isLoading = true
+        group.now = 59_000
+        group.hears(former)
+        #expect(group.orders() == [] && !group.convergence.isOver(now: 60_000))
+        former.isLoading = false
+        group.hears(former)
+        #expect(group.orders() == [endpoint(1)])
+    }
+
+    @Test("a demoted master has its clients disconnected once, and one that refuses is not asked again") func once() {
+        var group = Group(isDemoted: true)
+        for expected in [[endpoint(1)], []] {
+            group.hears(replica(1), following: true)
+            #expect(group.orders(hasLeadingSentinel: true) == expected)
+        }
+        group.hears(master(1, process: "second"))
+        #expect(group.orders() == [endpoint(1)])
+        group.convergence.refused(by: endpoint(1))
+        group.hears(master(1, process: "second"))
+        #expect(group.orders() == [])
+    }
+}

@@ -1,0 +1,57 @@
+import RESP
+import Testing
+
+@testable import Proxy
+@testable import Watch
+
+@Suite("The real proxy finishes a change of master") struct FinishedChangeTests {
+    @Test("a planned failover disconnects the direct clients of the former master", arguments: ["redis", "mastergate"])
+    func directClient(leader: String) throws {
+        try play({ $0.flags["failover-leader"] = leader }) { scene in
+            let (world, former) = (scene.world, scene.world.servers[0])
+            guard case .connected(let end) = world.network.connect(from: former.host, to: .init(former.host.addresses[0], port: former.port)) else {
+                throw CancellationError()
+            }
+            let direct = ModelConnection(end, in: ModelProcess(world.timeline))
+            scene.proxy.operate { $0.pools.all[0].watch.failOver(isForced: false) { _ in } }
+            #expect(world.timeline.run(atMost: 2000) { !direct.isOpen && !former.isMaster }, "\(world.lastEvents)")
+        }
+    }
+
+    @Test(
+        "replicas that answer no stale reads do not hide an allowed restoration", arguments: ["failover-leader", "failover-empty-master"],
+        [false, true])
+    func restoration(setting: String, isAllowed: Bool) throws {
+        try World.run { world in
+            world.flags[setting] = setting == "failover-leader" ? "mastergate" : "replace"
+            for server in world.servers { server.servesStaleData = false }
+            let master = world.servers[0]
+            master.data.lists["kept"] = ["value"]
+            master.propagate(10)
+            let scene = try Scene(world)
+            var isAnswered = !isAllowed
+            if isAllowed { scene.proxy.operate { RestorePermit.set(true, at: $0.pools.all[0].context) { isAnswered = $0 == nil } } }
+            try #require(world.timeline.run(atMost: 1000) { isAnswered })
+            master.crash()
+            world.timeline.run(for: 300)
+            master.restart()
+            world.timeline.run(for: 2000)
+            #expect((world.rightMaster === master) == isAllowed, "\(world.lastEvents)")
+        }
+    }
+
+    @Test("an instance that has restarted with its master does not serve that empty", arguments: ["none", "replicas"])
+    func restartedTogether(confirmation: String) throws {
+        try World.run { world in
+            world.flags["failover-empty-master"] = "replace"
+            world.flags["writes-confirm"] = confirmation
+            for server in world.servers { server.fullSyncMilliseconds = 5000 }
+            let first = try Scene(world)
+            for thread in first.proxy.threads { thread.process.end() }
+            world.servers[0].restart()
+            world.timeline.run(for: 200)
+            let client = PlainClient(of: try world.startProxy(), in: world)
+            #expect(client.call("LLEN", "list").reply == .integer(1), "\(world.lastEvents)")
+        }
+    }
+}
