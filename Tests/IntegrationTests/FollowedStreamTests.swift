@@ -166,7 +166,7 @@ extension RealServers {
             let upstash = try listen(proxy, "/subscribe/a", Self.events + "Authorization: Bearer tok\r\nLast-Event-ID: \(lastID(one))\r\n")
             #expect(try events(upstash) { $0.contains("two") }.contains("data: message,a,two\n\n"))
             try direct.command("PUBLISH", "a", "1\r\n2\r3\n\nend")
-            #expect(try events(upstash) { $0.contains("end") }.contains("data: message,a,1\ndata: 2\ndata: 3\ndata: \ndata: end\n\n"))
+            #expect(try events(upstash) { $0.contains("end") }.contains("data: message,a,1\ndata:2\ndata:3\ndata:\ndata:end\n\n"))
             let stranger = try listen(proxy, "/SUBSCRIBE/a", password + "Last-Event-ID: another-1\r\n")
             #expect(try !events(stranger) { $0.contains("\"a\",1") }.contains("two"))
         }
