@@ -19,7 +19,8 @@ PLACE = os.path.join(ROOT, '.build', 'containers')
 COMPOSE = os.path.join(PLACE, 'compose', 'bin', 'podman-compose')
 DEBIAN, REDIS, SWIFT, SYSTEMD, IMAGE = ('localhost/' + name for name in ('debian:bookworm-slim', 'redis:' + image_contents.redis_tag(), 'swift:bookworm', 'systemd:bookworm', 'mastergate:latest'))
 RESP_PORT, HTTP_PORT, SUBNET = 16379, 17379, '172.30.80'
-SIZE_MAX_MB, MEMORY_MAX_MB, FIRST_ANSWER_MAX_MS = 40, 20, 300
+# The size includes 12 MB of symbols, which resolve the backtrace of a crash.
+SIZE_MAX_MB, MEMORY_MAX_MB, FIRST_ANSWER_MAX_MS = 52, 20, 300
 SERVERS, SENTINELS = ['redis-1', 'redis-2', 'redis-3'], ['sentinel-1', 'sentinel-2', 'sentinel-3']
 BEGAN = time.monotonic()
 
