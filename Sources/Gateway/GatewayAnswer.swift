@@ -59,26 +59,35 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// Whether the client was refused: it has not authenticated, lacks the rights, or uses another server's name.
     public var refusesClient: Bool { status == 401 || status == 403 || status == 421 }
 
-    /// The user name that the refused client has shown, for the log; nil if it has shown none. Untrusted text.
-    public private(set) var user: [UInt8]?
+    /// Who was refused, for the log. It is a class because every request passes an optional answer around, whose size costs time.
+    private final class RefusedClient: Sendable {
+        let user: [UInt8]?
+        let forwardedAddress: String?
 
-    /// The address of the refused client, for the log; nil unless a proxy has named it.
-    public private(set) var forwardedAddress: String?
+        init(user: [UInt8]?, forwardedAddress: String?) {
+            self.user = user
+            self.forwardedAddress = forwardedAddress
+        }
+    }
+
+    private var refused: RefusedClient?
+
+    /// The user name that the refused client has shown; nil if it has shown none. Untrusted text.
+    public var user: [UInt8]? { refused?.user }
+    /// The address of the refused client; nil unless a proxy has named it.
+    public var forwardedAddress: String? { refused?.forwardedAddress }
 
     /// Returns this response with the name that the client has shown.
-    func naming(_ user: [UInt8]?) -> GatewayAnswer {
+    func naming(_ user: [UInt8]?, forwardedAddress: String? = nil) -> GatewayAnswer {
         guard refusesClient else { return self }
         var answer = self
-        answer.user = user
+        answer.refused = RefusedClient(user: user, forwardedAddress: forwardedAddress)
         return answer
     }
 
     /// Returns this response with the name and the address of `client`.
     func naming(_ client: GatewayClient) -> GatewayAnswer {
-        guard refusesClient else { return self }
-        var answer = naming(user ?? client.user)
-        answer.forwardedAddress = client.address.forwardedText
-        return answer
+        refusesClient ? naming(user ?? client.user, forwardedAddress: client.address.forwardedText) : self
     }
 
     /// Returns this response with the name and the address of the request's client.

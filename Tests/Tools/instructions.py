@@ -141,7 +141,10 @@ def profile(program: Path, load: Load) -> Profile:
         port = free_port()
         front = "http" if load.request == turns.HTTP_GET else "listen"
         ports = {"listen": "off", "http": "off", "admin": "off", front: f"{HOST}:{port}"}
-        command = ["valgrind", "--tool=callgrind", "--separate-threads=yes", f"--callgrind-out-file={folder}/profile", str(program)]
+        # Debian 12's valgrind gives up on DWARF 5, and the symbols are enough.
+        copy = Path(folder, "mastergate")
+        subprocess.run(["strip", "--strip-debug", "-o", copy, program], check=True)
+        command = ["valgrind", "--tool=callgrind", "--separate-threads=yes", f"--callgrind-out-file={folder}/profile", str(copy)]
         command += [f"--config={settings}", "--threads=1", *(f"--{name}={address}" for name, address in ports.items())]
         log = Path(folder, "log")
         process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=stack.enter_context(log.open("w"))))
