@@ -72,6 +72,6 @@ def test_crash_is_reported_and_stays_a_crash(cell, name):
     version = subprocess.check_output([program, "--version"], text=True).split()[1]
     report = gate.log().partition(f"mastergate {version} has crashed with {name}")[2]
     expect(report and cell.name not in report and "secret" not in report.replace("secrets", ""), gate.log())
-    offsets = re.findall(r"mastergate\(\+(0x\w+)\)", report)
+    offsets = re.findall(re.escape(program.name) + r"\(\+(0x\w+)\)", report)
     functions = subprocess.check_output([shutil.which("llvm-addr2line") or "addr2line", "-f", "-e", program, *offsets], text=True, input="")
     expect(re.search("EventLoop|Server", functions), f"the backtrace resolves to {functions}")
