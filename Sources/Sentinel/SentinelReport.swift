@@ -35,6 +35,8 @@ package struct SentinelReport: Sendable, Equatable {
     package var failoverTimeoutMilliseconds = 0
     /// How long ago the master last answered its PING, in milliseconds; nil if it does not say.
     package var reachedAgoMilliseconds: Int?
+    /// For how long it has called the master down; nil if it does not say. Valkey begins that anew at each SENTINEL FAILOVER.
+    package var downMilliseconds: Int?
     package var replicas: [ReplicaState] = []
     /// How many replicas it counts without listing them, as with `replica-announced no`.
     package var unlistedReplicaCount = 0
@@ -80,7 +82,7 @@ package struct SentinelReport: Sendable, Equatable {
     /// Returns whether `replica` has been without its master for too long. The time for which the master is down does not count.
     func isTooOld(_ replica: ReplicaState) -> Bool {
         let downAfter = min(max(0, downAfterMilliseconds ?? .max), 1 << 40)
-        let down = callsMasterDown ? max(0, min(reachedAgoMilliseconds ?? 0, 1 << 40) - downAfter) : 0
+        let down = callsMasterDown ? max(0, min(downMilliseconds ?? (reachedAgoMilliseconds ?? 0) - downAfter, 1 << 40)) : 0
         return replica.linkDownMilliseconds > downAfter * Self.linkDownFactor + down
     }
 }
@@ -142,6 +144,7 @@ extension SentinelReport {
             downAfterMilliseconds = fields["down-after-milliseconds"].flatMap(Int.init)
             parallelSyncs = max(1, fields["parallel-syncs"].flatMap(Int.init) ?? 1)
             failoverTimeoutMilliseconds = fields["failover-timeout"].flatMap(Int.init) ?? 0
+            downMilliseconds = fields["s-down-time"].flatMap(Int.init)
             reachedAgoMilliseconds = fields["last-ok-ping-reply"].flatMap(Int.init).map { max(0, $0) }
         }
         for fields in (replicas.elements ?? []).prefix(Self.replicasMax).compactMap(\.fields) {

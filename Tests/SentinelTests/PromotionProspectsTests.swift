@@ -38,6 +38,14 @@ import Testing
         #expect(!mayAsk(among: [replica("whole", offset: 9, linkDown: 11_000), replica("empty", offset: 0)], for: ["whole"]))
     }
 
+    @Test("a replica's age counts from the time at which the sentinel says that the master went down") func downTime() {
+        var report = SentinelReport(flags: ["s_down"], downAfterMilliseconds: 1000, reachedAgoMilliseconds: 20_000)
+        let old = replica("old", offset: 9, linkDown: 20_000)
+        #expect(!report.isTooOld(old))
+        report.downMilliseconds = 10
+        #expect(report.isTooOld(old))
+    }
+
     @Test("one that trusts no replica only if no other one does") func lateStarter() {
         var prospects = PromotionProspects()
         for (name, linkDown) in [("late", 11_000), ("survivor", 0)] {
