@@ -7,7 +7,8 @@ import Testing
 @Suite("The real proxy finishes a change of master") struct FinishedChangeTests {
     @Test("a planned failover disconnects the direct clients of the former master", arguments: ["redis", "mastergate"])
     func directClient(leader: String) throws {
-        try play({ $0.flags["failover-leader"] = leader }) { scene in
+        let prepare = { (world: World) in world.flags["failover-leader"] = leader }
+        try play(prepare) { scene in
             let (world, former) = (scene.world, scene.world.servers[0])
             guard case .connected(let end) = world.network.connect(from: former.host, to: .init(former.host.addresses[0], port: former.port)) else {
                 throw CancellationError()
