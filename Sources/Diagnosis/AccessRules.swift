@@ -60,10 +60,11 @@ struct AccessRules {
     /// Mastergate does not know as whom applications log in, so every user of the master counts.
     private func checkUsers(at server: String, _ access: AccessEvidence) {
         guard !list.all.contains(where: { $0.id == FindingKind.userMissing.rawValue && $0.server == server }) else { return }
-        guard let users = access.users, let wanted = group.master.access?.users?.filter(\.value.isEnabled) else {
+        guard let users = access.users, let wanted = group.master.access?.users?.filter(\.value.login.isEnabled) else {
             return list.add(.notChecked, .unchecked, "whether the replicas have the master's users is not checked", cure: Self.auditCure)
         }
-        let lacking = wanted.filter { users[$0]?.acceptsLogins(of: $1) != true || users[$0]?.missingPatterns(of: $1).isEmpty != true }.keys.sorted()
+        let lacking = wanted.filter { $1.login.mismatch(with: users[$0]?.login) != nil || users[$0]?.missingPatterns(of: $1).isEmpty != true }.keys
+            .sorted()
         if !lacking.isEmpty {
             list.add(
                 .usersDiffer, .warning, at: server,

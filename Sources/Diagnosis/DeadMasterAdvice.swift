@@ -1,5 +1,5 @@
 import Observability
-import Sentinel
+import Servers
 
 /// Says why a silent master is not replaced, and what to do. Silence does not prove that a master is dead, and a replica that is promoted
 /// beside a living one splits the writes. So each promotion by hand has its condition.

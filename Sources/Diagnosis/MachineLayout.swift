@@ -1,4 +1,4 @@
-import Sentinel
+import Servers
 
 /// Which members of a pool share a machine, as far as their addresses tell.
 struct MachineLayout {

@@ -1,28 +1,20 @@
+import Servers
+
 /// A user of one server, from its line in `ACL LIST`.
 package struct RedisUser {
     private static let everything: [Character: String] = ["~": "~*", "%": "~*", "&": "&*"]
 
-    let isEnabled: Bool
-    private let needsPassword: Bool
-    /// Hashed once more, so that nothing of a password is kept.
-    private let passwords: Set<Int>
+    let login: UserLogin
     private let patterns: [String]
     /// The rules for commands, and selectors.
     let commands: Set<String>
 
     /// - Parameter rules: the words after the user's name.
     package init(rules: [String]) {
-        isEnabled = rules.contains("on")
-        needsPassword = !rules.contains("nopass")
-        passwords = Set(rules.filter { $0.hasPrefix("#") }.map(\.hashValue))
+        login = UserLogin(flags: rules, passwordHashes: rules.filter { $0.hasPrefix("#") })
         let base = rules.prefix { !$0.hasPrefix("(") }
         patterns = base.filter { $0.first.map(Self.everything.keys.contains) == true }
         commands = Set(base.filter { $0.hasPrefix("+") || $0.hasPrefix("-") } + rules.dropFirst(base.count))
-    }
-
-    /// Returns whether every login that works for `other` works for this user.
-    func acceptsLogins(of other: RedisUser) -> Bool {
-        isEnabled && (!needsPassword || other.needsPassword && other.passwords.isSubset(of: passwords))
     }
 
     /// Returns the patterns for keys and channels that `other` has, and this user lacks.

@@ -1,4 +1,5 @@
 import Sentinel
+import Servers
 
 /// Finds the sentinels that could not take part in a failover.
 struct SentinelRules {

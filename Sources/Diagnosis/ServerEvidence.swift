@@ -1,5 +1,5 @@
 import Bytes
-import Sentinel
+import Servers
 
 /// What the last checkup has learned of one Redis server.
 package struct ServerEvidence {

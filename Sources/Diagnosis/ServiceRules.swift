@@ -1,5 +1,5 @@
 import Observability
-import Sentinel
+import Servers
 
 /// Finds what holds up a pool's commands now, from what the watch knows at every moment.
 struct ServiceRules {

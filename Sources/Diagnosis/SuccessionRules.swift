@@ -1,5 +1,5 @@
 import Observability
-import Sentinel
+import Servers
 
 /// Finds where a replica differs from its master, so that something would fail once it has taken over.
 struct SuccessionRules {
@@ -77,9 +77,7 @@ struct SuccessionRules {
         guard let wanted = group.master.configuration[setting], let present = replica.configuration[setting], Set(wanted) != Set(present) else {
             return
         }
-        // A is short for most classes of events.
-        let classes = { (flags: String) in Set(flags.contains("A") ? flags.filter { $0 != "A" } + "g$lshzxetd" : flags) }
-        let losesEvents = !classes(wanted).isSubset(of: classes(present))
+        let losesEvents = !KeyEventClasses(wanted).areCovered(by: KeyEventClasses(present))
         let consequence = losesEvents ? "key events will end without a word when it takes over" : "key events differ after a failover"
         let both = String(Set(wanted + present).sorted())
         list.add(

@@ -10,6 +10,10 @@ package enum FailoverCause: Sendable, Equatable {
     case planned
     /// The master lacks writes that these servers have.
     case rescue([Endpoint])
+
+    /// Whether nobody has asked for the failover.
+    var isSign: Bool { self == .processEnded || self == .shutdown }
+    var isRescue: Bool { if case .rescue = self { true } else { false } }
 }
 
 /// A place in the stream of writes that a master sends to its replicas.

@@ -70,7 +70,7 @@ package struct FailoverEvidence: Sendable {
     ///
     /// - Parameter historyID: that of the master; nil for a rescue.
     func obstacle(to cause: FailoverCause, historyID: String?) -> LeadObstacle? {
-        if cause == .processEnded || cause == .shutdown, let obstacle = obstacleToOwnInitiative { return obstacle }
+        if cause.isSign, let obstacle = obstacleToOwnInitiative { return obstacle }
         if cause == .processEnded, master != .refuses { return LeadObstacle(.masterReached, "the master does not refuse connections") }
         // This stays the reason when the sentinels begin their own failover.
         if let replica = replicas.first(where: { $0.refusal != nil }), let refusal = replica.refusal {

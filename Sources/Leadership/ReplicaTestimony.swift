@@ -1,5 +1,5 @@
 import Bytes
-import Sentinel
+import Servers
 
 /// What a server beside the master says of itself when it is asked whether it could take over.
 package struct ReplicaTestimony: Sendable, Equatable {

@@ -1,6 +1,7 @@
 import Bytes
 import RESP
 import Sentinel
+import Servers
 
 /// What sentinels say to each other and to servers in a failover. Redis promises none of it, so only tested versions hear it.
 ///
@@ -10,13 +11,13 @@ package enum SentinelProtocol {
     private static let redisMajors = 7...8
     private static let valkeyMajors = 7...9
 
-    /// Returns whether the sentinel with these fields of INFO is one whose protocol has been tested.
-    static func isTested(_ information: [String: String]) -> Bool {
-        func numbers(_ field: String) -> [Int] { (information[field] ?? "").split(separator: ".").prefix(2).map { Int($0) ?? -1 } }
-        guard information["redis_mode"] ?? information["server_mode"] == "sentinel" else { return false }
-        switch information["server_name"] ?? "redis" {
-        case "valkey": return numbers("valkey_version").first.map(valkeyMajors.contains) == true
-        case "redis": return numbers("redis_version") == [6, 2] || numbers("redis_version").first.map(redisMajors.contains) == true
+    /// Returns whether the sentinel with this INFO is one whose protocol has been tested.
+    static func isTested(_ information: ServerInformation) -> Bool {
+        func numbers(_ field: StaticString) -> [Int] { (information[field] ?? "").split(separator: ".").prefix(2).map { Int($0) ?? -1 } }
+        guard information.identity.isSentinel else { return false }
+        switch information["server_name:"] ?? "redis" {
+        case "valkey": return numbers("valkey_version:").first.map(valkeyMajors.contains) == true
+        case "redis": return numbers("redis_version:") == [6, 2] || redisMajors.contains(information.majorVersion)
         default: return false
         }
     }

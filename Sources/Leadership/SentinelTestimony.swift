@@ -1,6 +1,7 @@
 import Bytes
 import RESP
 import Sentinel
+import Servers
 
 /// What one sentinel says when it is asked whether Mastergate could lead a failover.
 package struct SentinelTestimony: Sendable {
@@ -43,9 +44,9 @@ package struct SentinelTestimony: Sendable {
         self.runID = runID
         self.masterName = masterName
         self.master = master
-        let information = Self.fields(of: replies[4].text ?? "")
+        let information = ServerInformation(replies[4])
         voteEpoch = SentinelProtocol.voteEpoch(in: replies[5]) ?? 0
-        isInTilt = information["sentinel_tilt"] != "0"
+        isInTilt = information.isInTilt ?? true
         hidesReplicas = fields["num-slaves"].flatMap(Int.init) ?? 0 > replies[2].elements?.count ?? 0
         hasReconfigurationScript = fields["client-reconfig-script"] != nil
         report.claim = report.claim.map { MasterClaim(spelling($0.endpoint), epoch: $0.epoch) }
@@ -77,14 +78,5 @@ package struct SentinelTestimony: Sendable {
     package func announcement(of claim: MasterClaim) -> [String]? {
         let peer = report.peers.first { !report.lostPeers.contains($0.id) } ?? report.peers.first
         return peer.map { SentinelProtocol.hello(from: $0, masterName: masterName, claim) }
-    }
-
-    private static func fields(of information: String) -> [String: String] {
-        var fields: [String: String] = [:]
-        for line in information.utf8.split(separator: ASCII.lineFeed) {
-            let parts = line.prefix { $0 != ASCII.carriageReturn }.split(separator: UInt8(ascii: ":"), maxSplits: 1)
-            if parts.count == 2 { fields[String(decoding: parts[0], as: UTF8.self)] = String(decoding: parts[1], as: UTF8.self) }
-        }
-        return fields
     }
 }

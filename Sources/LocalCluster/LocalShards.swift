@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Glibc
 import RESP
+import Servers
 
 /// A real Redis Cluster on free ports of 127.0.0.1, for the demo and for tests: three masters, each with replicas.
 ///
@@ -86,7 +87,7 @@ package final class LocalShards {
         for node in nodes.dropFirst(Self.masterCount) {
             let client = try client(node)
             try Patience.wait("\(node.name) to have its master's data") {
-                try client.command("INFO", "replication").text?.components(of: "master_link_status:up").count == 2
+                try ServerInformation(client.command("INFO", "replication")).replication.map { !$0.isMaster && $0.isConnected } == true
             }
         }
     }

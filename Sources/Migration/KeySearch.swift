@@ -1,4 +1,5 @@
 import RESP
+import Servers
 
 /// Finds out, one command at a time, whether moved clients would see any key at one master of the target.
 ///
@@ -32,7 +33,7 @@ package struct KeySearch {
     package mutating func answered(_ reply: ReplyValue) {
         switch stage {
         case .listing:
-            databases = InfoFields(reply).keyCounts.keys.sorted()
+            databases = ServerInformation(reply).keyCounts.keys.sorted()
             beginDatabase()
         case .selecting: scan(from: "0")
         case .scanning: pageArrived(reply.items)

@@ -1,4 +1,5 @@
 import Migration
+import Servers
 
 /// The source's streams. Their groups change without a report, so all are copied again whenever a command for groups has run.
 struct KnownStreams {
@@ -13,7 +14,7 @@ struct KnownStreams {
     private var hasOverflowed = false
     private var statistics: [String]
 
-    init(_ fields: InfoFields) { statistics = fields.statistics(of: Self.silentCommands) }
+    init(_ fields: ServerInformation) { statistics = fields.statistics(of: Self.silentCommands) }
 
     mutating func note(_ key: Key, in database: Int, isStream: Bool) {
         if count > 0, keys[database]?.remove(key) != nil { count -= 1 }
@@ -27,7 +28,7 @@ struct KnownStreams {
     }
 
     /// Returns the streams that may have changed since ``takeOutdated(_:)``, by database.
-    func outdated(_ fields: InfoFields) throws -> [Int: Set<Key>] {
+    func outdated(_ fields: ServerInformation) throws -> [Int: Set<Key>] {
         guard fields.statistics(of: Self.silentCommands) != statistics else { return [:] }
         guard !hasOverflowed else {
             throw Obstacle("the source has more than \(Self.countMax) streams, and consumer groups at work; stop the consumers for the migration")
@@ -35,7 +36,7 @@ struct KnownStreams {
         return keys
     }
 
-    mutating func takeOutdated(_ fields: InfoFields) throws -> [Int: Set<Key>] {
+    mutating func takeOutdated(_ fields: ServerInformation) throws -> [Int: Set<Key>] {
         defer { statistics = fields.statistics(of: Self.silentCommands) }
         return try outdated(fields)
     }

@@ -2,6 +2,7 @@ import Durability
 import EventLoop
 import Migration
 import RESP
+import Servers
 
 /// A pause of the source's writes, with a proof that it has lasted: a watched key, the lease.
 ///
@@ -38,8 +39,7 @@ final class LeasedPause {
         try link.call("WATCH", lease)
         guard try link.call("EXISTS", lease) == .integer(1) else { return false }
         while MonotonicClock.nowMilliseconds() < deadline {
-            let fields = try link.call("CLIENT", "LIST", "ID", "\(tripwireID)").text?.split(separator: " ") ?? []
-            if fields.contains(where: { $0.hasPrefix("flags=") && $0.contains("b") }) { return true }
+            if ClientListEntry.all(in: try link.call("CLIENT", "LIST", "ID", "\(tripwireID)"))?.first?.isBlocked == true { return true }
         }
         return false
     }

@@ -1,6 +1,7 @@
 import EventLoop
 import Migration
 import Observability
+import Servers
 
 /// The copy of a dataset that is being written to: one pass over all keys, and then rounds over those that have changed.
 final class LiveCopy {
@@ -105,7 +106,7 @@ final class LiveCopy {
     }
 
     /// Asks the source for what tracking does not report.
-    private func survey() throws -> InfoFields {
+    private func survey() throws -> ServerInformation {
         let fields = try source.link.information("replication", "persistence", "keyspace", "commandstats")
         guard fields.isMaster else { throw Obstacle("\(source.title) is no longer the master; run again after its failover") }
         guard fields.statistics(of: ["swapdb"]) == swaps else { throw Obstacle("\(source.title) has run SWAPDB, so the copy is outdated; run again") }

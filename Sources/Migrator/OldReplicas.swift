@@ -20,7 +20,7 @@ enum OldReplicas {
                 let link = try source.connector.impatient.server(endpoint)
                 guard try processes.insert(link.processID()).inserted else { continue }
                 candidates += try replicas(of: link)
-                if try link.attempt(["DBSIZE"]).errorText?.hasPrefix("MASTERDOWN") != true { answering.append(endpoint) }
+                if try link.attempt(["DBSIZE"]).errorCode != .masterDown { answering.append(endpoint) }
             } catch {
                 answering.append(endpoint)
             }
@@ -29,6 +29,6 @@ enum OldReplicas {
     }
 
     private static func replicas(of link: ServerLink) throws -> [Endpoint] {
-        try link.information("replication").replicas.map { Endpoint(host: $0.host, port: $0.port) }
+        try link.information("replication").attachedReplicas.compactMap(\.endpoint)
     }
 }

@@ -1,6 +1,7 @@
 import EventLoop
 import Migration
 import RESP
+import Servers
 
 /// The checks before the first write at the target.
 struct Preflight {
@@ -13,7 +14,8 @@ struct Preflight {
     static func requireVersion(of link: ServerLink) throws {
         let server = try link.information("server")
         guard server.majorVersion < 7 else { return }
-        throw Obstacle("\(link.title) is Redis \(server["redis_version"]), and a migration needs 7.0 or later; upgrade it by native replication")
+        throw Obstacle(
+            "\(link.title) is Redis \(server["redis_version:"] ?? ""), and a migration needs 7.0 or later; upgrade it by native replication")
     }
 
     func check() throws {
@@ -21,7 +23,7 @@ struct Preflight {
         try requireFence(fields)
         let sourceClock = try clockOffset(of: source.link)
         for master in target.masters {
-            guard try master.information("server")["run_id"] != fields["run_id"] else {
+            guard try master.information("server")["run_id:"] != fields["run_id:"] else {
                 throw Obstacle("\(master.title) is the source itself; name other servers in moves_to")
             }
             let clock = try clockOffset(of: master)
@@ -39,7 +41,7 @@ struct Preflight {
     }
 
     func requireConfigurationFile() throws {
-        if try source.link.information("server")["config_file"].isEmpty { throw fenceWouldNotLast("has no configuration file") }
+        if try source.link.information("server")["config_file:"] ?? "" == "" { throw fenceWouldNotLast("has no configuration file") }
     }
 
     /// Only an attempt shows whether the server may write its file.
@@ -54,8 +56,8 @@ struct Preflight {
     }
 
     /// An error within the fence's transaction would undo nothing, so whatever can be known is asked before.
-    private func requireFence(_ fields: InfoFields) throws {
-        guard fields["cluster_enabled"] != "1" else { throw Obstacle("\(source.title) is a node of a cluster; only a single master can be moved") }
+    private func requireFence(_ fields: ServerInformation) throws {
+        guard fields["cluster_enabled:"] != "1" else { throw Obstacle("\(source.title) is a node of a cluster; only a single master can be moved") }
         _ = try source.transaction(SourceFence.commands + [["CLIENT", "PAUSE", "0", "WRITE"], ["CLIENT", "UNPAUSE"]], end: "DISCARD").get()
         try source.sentinels?.requireAll()
         if source.sentinels == nil, try source.link.call("PUBSUB", "NUMSUB", "__sentinel__:hello").items.last != .integer(0) {

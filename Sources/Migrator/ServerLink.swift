@@ -3,6 +3,7 @@ import Durability
 import EventLoop
 import Migration
 import RESP
+import Servers
 
 typealias Key = [UInt8]
 
@@ -73,10 +74,10 @@ final class ServerLink {
         database = wanted
     }
 
-    func information(_ sections: String...) throws -> InfoFields { InfoFields(try call(["INFO"] + sections)) }
+    func information(_ sections: String...) throws -> ServerInformation { ServerInformation(try call(["INFO"] + sections)) }
 
     /// Returns the ID of the server's process, which is the same by every address.
-    func processID() throws -> String { try information("server")["run_id"] }
+    func processID() throws -> String { try information("server")["run_id:"] ?? "" }
 
     /// Returns the server's time in milliseconds since 1970.
     func time() throws -> Int { try time(in: call("TIME")) }
@@ -103,10 +104,8 @@ final class ServerLink {
     /// Returns the IDs of the other connections with one of these names.
     func otherClients(named names: [String]) throws -> [String] {
         let own = try call("CLIENT", "ID").wholeNumber
-        let clients = try call("CLIENT", "LIST", "TYPE", "normal").argument.split(separator: ASCII.lineFeed).map { $0.split(separator: ASCII.space) }
-        let fields = names.map { ArraySlice("name=\($0)".utf8) }
-        let ids = clients.filter { fields.contains(where: $0.contains) }.map { String(decoding: $0[0].dropFirst("id=".count), as: UTF8.self) }
-        return ids.filter { Int($0) != own }
+        let clients = ClientListEntry.all(in: try call("CLIENT", "LIST", "TYPE", "normal")) ?? []
+        return clients.filter { names.contains($0.name) }.compactMap(\.id).filter { $0 != own }.map(\.description)
     }
 
     /// Takes `name`, and closes the other connections that have it.

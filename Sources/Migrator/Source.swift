@@ -1,6 +1,7 @@
 import Bytes
 import Migration
 import RESP
+import Servers
 
 /// The master whose data moves, held by one run at a time.
 final class Source: Keyspace {
@@ -33,8 +34,8 @@ final class Source: Keyspace {
         isFenced = SourceFence.isShown(byRole: role)
         guard isFenced || role.items.first?.text == "master" else { throw Obstacle("\(link.title) is no master; run again after its failover") }
         let fields = try link.information("server", "replication")
-        processID = fields["run_id"]
-        replicas = fields.replicas.map { Endpoint(host: $0.host, port: $0.port) }
+        processID = fields["run_id:"] ?? ""
+        replicas = fields.attachedReplicas.compactMap(\.endpoint)
     }
 
     var title: String { link.title }
@@ -46,11 +47,12 @@ final class Source: Keyspace {
     func openLink() throws -> ServerLink { try connector.server(link.endpoint) }
 
     /// - Parameter fields: with the sections `replication`, `persistence` and `keyspace`.
-    func stamp(_ fields: InfoFields, _ placement: KeyPlacement) -> SourceStamp {
+    func stamp(_ fields: ServerInformation, _ placement: KeyPlacement) -> SourceStamp {
         // One key may be the lease.
         let hasKeys = fields.keyCounts.values.reduce(0, &+) > 1
-        let changeCount = Int(fields["rdb_changes_since_last_save"]) ?? 0
-        return SourceStamp(.init(processID: processID, placement), replicationID: fields["master_replid"], changeCount: changeCount, hasKeys: hasKeys)
+        let changeCount = fields.number("rdb_changes_since_last_save:") ?? 0
+        let replicationID = fields["master_replid:"] ?? ""
+        return SourceStamp(.init(processID: processID, placement), replicationID: replicationID, changeCount: changeCount, hasKeys: hasKeys)
     }
 
     func stamp(_ placement: KeyPlacement) throws -> SourceStamp { stamp(try link.information("replication", "persistence", "keyspace"), placement) }
@@ -63,13 +65,14 @@ final class Source: Keyspace {
         for (command, reply) in zip(commands + [[end]], replies) {
             guard let text = reply.errorText else { continue }
             return .failure(
-                text.hasPrefix("OOM") ? try lackOfMemory() : Obstacle("\(title) refuses \(command.prefix(2).joined(separator: " ")): \(text)"))
+                reply.errorCode == .outOfMemory
+                    ? try lackOfMemory() : Obstacle("\(title) refuses \(command.prefix(2).joined(separator: " ")): \(text)"))
         }
         return .success(replies[commands.count])
     }
 
     private func lackOfMemory() throws -> Obstacle {
-        let used = try Int(link.information("memory")["used_memory"]) ?? 0
+        let used = try link.information("memory").number("used_memory:") ?? 0
         return Obstacle(
             "\(title) has reached its maxmemory, and so refuses the transactions of a cutover; raise that for the time of the move: "
                 + "CONFIG SET maxmemory \((used &+ max(Self.headroomBytes, used / 8)) >> 20)mb")

@@ -1,11 +1,12 @@
 import Migration
+import Servers
 
 /// Notices whatever may have cost the target a part of the copy.
 struct TargetHealth {
     private static let wipingCommands = ["flushall", "flushdb", "swapdb"]
 
     private let target: Target
-    private let baselines: [(master: ServerLink, fields: InfoFields)]
+    private let baselines: [(master: ServerLink, fields: ServerInformation)]
 
     init(_ target: Target) throws {
         self.target = target
@@ -24,7 +25,7 @@ struct TargetHealth {
             guard fields.isMaster, fields.onlineReplicaCount >= baseline.onlineReplicaCount else {
                 throw Obstacle("\(master.title) has lost its role or a replica, as in a failover; run again when that is over")
             }
-            guard fields["evicted_keys"] == baseline["evicted_keys"] else {
+            guard fields["evicted_keys:"] == baseline["evicted_keys:"] else {
                 throw Obstacle("\(master.title) has evicted keys; raise its maxmemory, and run again")
             }
             guard fields.statistics(of: Self.wipingCommands) == baseline.statistics(of: Self.wipingCommands) else {
@@ -48,5 +49,9 @@ struct TargetHealth {
         return lagging.first?.master
     }
 
-    private static func fields(of master: ServerLink) throws -> InfoFields { try master.information("replication", "stats", "commandstats") }
+    private static func fields(of master: ServerLink) throws -> ServerInformation { try master.information("replication", "stats", "commandstats") }
+}
+
+extension ServerInformation {
+    fileprivate var onlineReplicaCount: Int { attachedReplicas.count(where: \.isOnline) }
 }

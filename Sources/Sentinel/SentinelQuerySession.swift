@@ -1,4 +1,5 @@
 import RESP
+import Servers
 
 /// The protocol of the command connection to a sentinel. Pure.
 ///
@@ -128,9 +129,7 @@ package struct SentinelQuerySession: ~Copyable {
             case .authentication:
                 if case .error(let text) = reply { answers.append(.refused(ErrorText.withoutArguments(text))) }
             case .runID: identity?.runID = reply.text
-            case .processID:
-                let line = reply.text?.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") }
-                identity?.processID = line.map { String($0.dropFirst("run_id:".count)) }
+            case .processID: identity?.processID = ServerInformation(reply).identity.processID
             case .failover:
                 if case .error(let text) = reply {
                     answers.append(.failoverAnswered(refusal: text))
@@ -139,8 +138,9 @@ package struct SentinelQuerySession: ~Copyable {
                 }
                 continue
             case .tilt:
-                isTiltWithheld = reply.text?.contains("sentinel_tilt:") != true
-                answers.append(.tiltAnswered(isInTilt: reply.text?.contains("sentinel_tilt:1") == true))
+                let isInTilt = ServerInformation(reply).isInTilt
+                isTiltWithheld = isInTilt == nil
+                answers.append(.tiltAnswered(isInTilt: isInTilt == true))
                 continue
             case .reply:
                 answers.append(.replied(reply))

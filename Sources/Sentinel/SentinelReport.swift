@@ -1,5 +1,6 @@
 import Bytes
 import RESP
+import Servers
 
 /// A sentinel's answer about one master at one moment.
 package struct SentinelReport: Sendable, Equatable {

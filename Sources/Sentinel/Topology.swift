@@ -1,4 +1,5 @@
 import Bytes
+import Servers
 
 /// An immutable snapshot of a monitored master and everything around it.
 package struct Topology: Sendable, Equatable {

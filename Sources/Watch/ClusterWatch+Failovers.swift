@@ -1,7 +1,7 @@
 import Bytes
 import Cluster
 import Observability
-import Sentinel
+import Servers
 
 /// The failovers of each shard, for the status page, the log and the metrics.
 extension ClusterWatch {

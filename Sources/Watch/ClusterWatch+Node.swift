@@ -2,7 +2,7 @@ import Bytes
 import Cluster
 import EventLoop
 import Routing
-import Sentinel
+import Servers
 
 extension ClusterWatch {
     /// One address at which a node is asked. A node that has moved, or is a seed by name, has several.

@@ -1,9 +1,11 @@
 import Bytes
 import Cluster
 import EventLoop
+import Leadership
 import Logging
 import Routing
 import Sentinel
+import Servers
 
 /// Follows the masters of a Redis Cluster and their slots.
 ///
@@ -164,7 +166,7 @@ final class ClusterWatch: PoolWatch {
         context.publishPause(topology)
     }
 
-    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {
         done(
             .failed(
                 "a cluster has many masters: send CLUSTER FAILOVER to the replica that shall take over; for a dead master, see `mastergate status`"))

@@ -1,9 +1,11 @@
 import Bytes
 import EventLoop
 import Forwarding
+import Leadership
 import Logging
 import Observability
 import Sentinel
+import Servers
 
 /// Serves configured servers without sentinels. A single server is used as soon as it answers. Of several servers, the one that reports
 /// being the master is used. Names are followed to new addresses.
@@ -115,7 +117,7 @@ final class FixedUpstream: PoolWatch {
 
     var candidates: [Endpoint] { current == nil ? servers : [] }
 
-    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {
         done(.failed("the upstream is fixed, so there is nothing to fail over to"))
     }
 

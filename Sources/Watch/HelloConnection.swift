@@ -3,6 +3,7 @@ import Bytes
 import EventLoop
 import RESP
 import Sentinel
+import Servers
 
 /// A connection that listens for sentinels' hellos on one Redis server. It is re-established for ever, because the server cuts it
 /// whenever its role changes.

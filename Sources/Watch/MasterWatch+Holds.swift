@@ -19,11 +19,18 @@ extension MasterWatch {
         context.replication.holdMilliseconds = topology.holdMilliseconds
     }
 
+    func expectFailover(_ isExpected: Bool) {
+        guard isExpected, let limit = groupState.handoverMilliseconds else { return apply(policy.handoverEnded(.aborted)) }
+        holdCommands(forMilliseconds: limit)
+    }
+
+    func holdCommands(forMilliseconds limit: Int) { apply(policy.handoverBegan(limitMilliseconds: limit, now: context.loop.nowMilliseconds)) }
+
     func noteHold(_ reason: HoldPolicy.Reason) {
         switch reason {
         case .promotion: failovers.note("commands wait: a replica is being promoted")
         case .succession: failovers.note("commands wait until the sentinels confirm the change")
-        case .handover where leader?.holdsCommands == true: failovers.note("commands wait: the master may be replaced at once")
+        case .handover where changes.expectsQuickFailover: failovers.note("commands wait: the master may be replaced at once")
         case .handover: failovers.note("commands wait: the replicas get the last writes")
         // A doubt is reported together with its cause.
         case .unconfirmed: break

@@ -1,5 +1,6 @@
 import Logs
 import Sentinel
+import Servers
 
 /// Explains why there is no master, in the log and to clients.
 extension MasterWatch {

@@ -5,6 +5,7 @@ import Logging
 import Logs
 import Observability
 import Sentinel
+import Servers
 
 /// Watches one monitored master. Passes what sentinels and servers say to the ``MasterAgreement`` and the ``HoldPolicy``, and
 /// carries out what they decide.
@@ -47,14 +48,7 @@ final class MasterWatch: PoolWatch {
     let failovers: FailoverRecorder
     var recorder: FailoverRecorder? { failovers }
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
-    var planned: PlannedFailover?
-    private var change: MasterChange?
-    var isChangingMaster: Bool { change?.isOver == false }
-    /// The master that this instance has made a replica, until its successor is adopted.
-    var demoted: Endpoint?
-    private var finisher: ChangeFinisher?
-    /// Nil with `failover.leader: redis`, and until a master is adopted.
-    private(set) var leader: SentinelLeader?
+    private(set) lazy var changes = ChangeDriver(self)
     /// When a majority has last named the adopted master, and the master before it; in monotonic milliseconds.
     private var backedAt = Int.min
     private(set) var predecessorBackedAt = Int.min
@@ -114,17 +108,13 @@ final class MasterWatch: PoolWatch {
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
             failovers.timePassed { _ in !isAnswering || isSilenceRecorded }
-            adaptLeader()
-            if finisher?.isOver == true { finisher.take()?.stop() }
-            finisher?.review()
+            changes.adaptLeader()
+            changes.reviewMembers()
         }
     }
 
     func stop() {
-        planned?.watchEnded()
-        change.take()?.end(successor: nil)
-        leader.take()?.stop()
-        finisher.take()?.stop()
+        changes.stop()
         context.replication.follow(nil)
         tick = nil
         inheritance = nil
@@ -147,7 +137,7 @@ final class MasterWatch: PoolWatch {
         } else if event.masterName ?? name == name {
             failovers.note(text, from: "sentinel \(address)")
         }
-        if event.name == "+new-epoch", let epoch = UInt64(event.details) { leader?.lead.epochHeard(epoch) }
+        if event.name == "+new-epoch", let epoch = UInt64(event.details) { changes.leader?.lead.epochHeard(epoch) }
         guard event.masterName == name else { return }
         switch PromotionHint(event) {
         case .begins:
@@ -158,15 +148,14 @@ final class MasterWatch: PoolWatch {
             if subject == master, agreement.knows(aliases[replica]) { prepareLinks(to: aliases[replica]) }
         case .isGivenUp:
             apply(policy.promotionAborted(by: sentinel, now: now))
-            planned?.aborted()
-            change.take()?.end(successor: nil)
+            changes.advance { change, _ in change.sentinelAborted() }
         case nil: break
         }
     }
 
     /// Handles a hello on a server's channel. If it names a newer master, all sentinels are asked.
     private func helloReceived(_ hello: SentinelHello, from server: Endpoint) {
-        if hello.masterName == name { leader?.lead.epochHeard(hello.currentEpoch) }
+        if hello.masterName == name { changes.leader?.lead.epochHeard(hello.currentEpoch) }
         guard hello.masterName == name, let adopted = topology.master, hello.claim.epoch > adopted.epoch, hello.claim.endpoint != adopted.endpoint
         else { return }
         // A server that no majority of the sentinels has ever named is not one of this master's replicas.
@@ -208,12 +197,7 @@ final class MasterWatch: PoolWatch {
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }
         adaptHold()
         publishIfChanged()
-        finisher?.review()
-    }
-
-    /// Returns whether `replica` follows the master. A sentinel's word on that may be ten seconds old, so the master's counts too.
-    func follows(_ replica: ReplicaState) -> Bool {
-        replica.isLinkUp || isAnswering && monitor?.observer.record.role?.replicaOffsets[replica.endpoint] != nil
+        changes.reviewMembers()
     }
 
     /// Returns whether `sentinel` names the adopted server, in any spelling.
@@ -341,18 +325,30 @@ final class MasterWatch: PoolWatch {
         apply(policy.masterDoubted(reason))
     }
 
-    /// Returns the change of `master` that is under way, or begins one.
-    func changeMaster(_ master: Endpoint) -> MasterChange {
-        if let change, !change.isOver, change.master == master { return change }
-        let next = MasterChange(self, from: master)
-        exchange(&change, with: next)?.end(successor: nil)
-        return next
+    // MARK: Changes of master
+
+    var groupState: GroupState {
+        var group = GroupState(now: now)
+        let observer = presumedMaster.flatMap { context.observers[$0.endpoint] }
+        group.master = presumedMaster
+        group.isServed = topology.master != nil && context.routes.isOpen
+        group.isPaused = topology.isPaused
+        group.isMasterSilent = observer.map { !$0.state.isServing && $0.state != .loading } ?? true
+        group.lastReply = observer?.record.report(on: .role).map(RoleReply.init)
+        group.replicas = replicas
+        group.hasFormerReplicas = hasFormerReplicas
+        group.prospects = prospects
+        group.hasAnsweringSentinel = canBeAsked
+        group.canLead = changes.leader != nil
+        group.earlyHoldMilliseconds = context.settings.failover.earlyHoldMilliseconds
+        return group
     }
 
-    private func adaptLeader() {
-        guard context.settings.redis.leadsFailovers, let master = topology.master else { return leader.take()?.stop() ?? () }
-        leader = leader ?? SentinelLeader(self, of: master)
-        leader?.follow(master)
+    func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) { changes.failOver(isForced: isForced, done) }
+
+    func pause(_ isPaused: Bool) {
+        topology.isPaused = isPaused
+        context.publishPause(topology)
     }
 
     // MARK: Decisions
@@ -404,11 +400,7 @@ final class MasterWatch: PoolWatch {
             hellos.forget(old.endpoint)
         }
         if old?.endpoint != claim.endpoint {
-            if change?.master != claim.endpoint {
-                change.take()?.end(successor: claim.endpoint)
-                planned.take()?.adopted(claim)
-            }
-            finishChange(to: claim, from: old?.endpoint)
+            changes.adopted(claim, after: old?.endpoint)
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
             context.log.notice(
                 "master adopted",
@@ -417,15 +409,7 @@ final class MasterWatch: PoolWatch {
         isSilenceRecorded = false
         startMonitor(claim.endpoint)
         hellos.follow(claim.endpoint, replicas)
-        adaptLeader()
-    }
-
-    /// An instance that starts cannot tell how long ago the last change was, and its leader may have died.
-    private func finishChange(to claim: MasterClaim, from old: Endpoint?) {
-        let demoted = demoted.take()
-        finisher.take()?.stop()
-        guard !context.isReadOnly, old != nil || claim.epoch > 0 else { return }
-        finisher = ChangeFinisher(self, to: claim.endpoint, from: demoted ?? old, isDemoted: demoted != nil)
+        changes.adaptLeader()
     }
 
     func apply(_ actions: [HoldPolicy.Action]) {

@@ -2,7 +2,7 @@ import Bytes
 import EventLoop
 import Observability
 import RESP
-import Sentinel
+import Servers
 
 /// Asks the servers of a pool for their load and their slow commands, but only while an operator looks.
 package final class NodeSurvey {

@@ -1,7 +1,9 @@
 import Bytes
+import Leadership
 import Observability
 import Routing
 import Sentinel
+import Servers
 
 /// Finds the master of one pool and opens the route to it: ``MasterWatch`` with sentinels, ``FixedUpstream`` without.
 package protocol PoolWatch: AnyObject {
@@ -42,7 +44,7 @@ package protocol PoolWatch: AnyObject {
     /// Moves the master to a replica. `done` is called once.
     ///
     /// - Parameter isForced: whether to go on if nothing shows that the replicas have the last writes.
-    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void)
+    func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void)
 }
 
 extension PoolWatch {

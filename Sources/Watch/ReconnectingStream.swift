@@ -1,6 +1,6 @@
 import Bytes
 import EventLoop
-import Sentinel
+import Servers
 
 /// The owner of a ``ReconnectingStream``. It is called on the control loop, never from within ``ReconnectingStream/connect()`` and never
 /// after ``ReconnectingStream/close()``.

@@ -3,7 +3,7 @@ import Bytes
 import EventLoop
 import Logging
 import Routing
-import Sentinel
+import Servers
 import Settings
 
 /// Learns from the observers how much of the master's data each replica has, and tells every loop which of them may answer reads.

@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Leadership
 import Observability
 import Routing
 import Sentinel
@@ -54,7 +55,7 @@ final class RoutedPools: PoolWatch {
         context.publishPause(topology)
     }
 
-    func failOver(isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {
         done(.failed("this service routes to several pools: name one of them"))
     }
 }

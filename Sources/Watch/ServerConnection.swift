@@ -3,7 +3,7 @@ import Bytes
 import EventLoop
 import Forwarding
 import RESP
-import Sentinel
+import Servers
 
 /// A control connection to one Redis server, on which the same questions are asked again and again.
 final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDelegate, RenewingConnection {

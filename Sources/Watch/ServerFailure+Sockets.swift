@@ -1,5 +1,5 @@
 import EventLoop
-import Sentinel
+import Servers
 
 extension ServerFailure {
     init(_ error: IOError) {

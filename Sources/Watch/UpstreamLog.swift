@@ -1,6 +1,6 @@
 import Bytes
 import Logging
-import Sentinel
+import Servers
 
 /// Logs what is wrong with the servers of a ``FixedUpstream``, without repeating itself.
 struct UpstreamLog {

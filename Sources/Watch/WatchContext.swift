@@ -8,6 +8,7 @@ import Observability
 import RESP
 import Routing
 import Sentinel
+import Servers
 import Settings
 
 /// Receives the watch's findings, and provides the loops' counters.

@@ -1,7 +1,7 @@
 import Bytes
 import Durability
 import RESP
-import Sentinel
+import Servers
 import Testing
 
 @Suite("Replicas in step") struct ReplicasInStepTests {

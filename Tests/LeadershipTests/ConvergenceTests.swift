@@ -28,7 +28,7 @@ import Testing
 
     private func master(_ number: Int, process: String? = nil, continuing history: String = "stream") -> ReplicaTestimony {
         ReplicaTestimony(
-            endpoint(number), id: process ?? "r\(number)", ReplicationReport("role:master\nmaster_replid:own\nmaster_replid2:\(history)")!)
+            endpoint(number), id: process ?? "r\(number)", replicationReport("role:master\nmaster_replid:own\nmaster_replid2:\(history)")!)
     }
 
     @Test("a former master is demoted each time that it returns, but only after the sentinels have been asked again") func formerMaster() {

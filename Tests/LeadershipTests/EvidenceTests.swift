@@ -1,7 +1,7 @@
 import Bytes
 import Cluster
 import RESP
-import Sentinel
+import Servers
 import Testing
 
 @testable import Leadership

@@ -1,6 +1,7 @@
 import Bytes
 import RESP
 import Sentinel
+import Servers
 
 @testable import Leadership
 
@@ -36,14 +37,14 @@ struct Witness {
 
 func replica(_ number: Int, offset: Int = 100, priority: Int = 100, history: String = "stream", link: String = "down") -> ReplicaTestimony {
     let text = "role:slave\nmaster_replid:\(history)\nslave_repl_offset:\(offset)\nmaster_link_status:\(link)"
-    var testimony = ReplicaTestimony(endpoint(number), id: "r\(number)", ReplicationReport(text)!)
+    var testimony = ReplicaTestimony(endpoint(number), id: "r\(number)", replicationReport(text)!)
     testimony.priority = priority
     return testimony
 }
 
 func promoted(_ number: Int, at offset: UInt64 = 100) -> ReplicaTestimony {
     let text = "role:master\nmaster_replid:next\nmaster_replid2:stream\nmaster_repl_offset:500"
-    var testimony = ReplicaTestimony(endpoint(number), id: "r\(number)", ReplicationReport(text)!)
+    var testimony = ReplicaTestimony(endpoint(number), id: "r\(number)", replicationReport(text)!)
     testimony.formerOffset = offset
     return testimony
 }
@@ -85,3 +86,5 @@ extension FailoverLead.Action {
         }
     }
 }
+
+func replicationReport(_ text: String) -> ReplicationReport? { ServerInformation(.bulkString(Array(text.utf8))).replication }

@@ -1,5 +1,6 @@
 import Migration
 import RESP
+import Servers
 import Testing
 
 @Suite("What clients need at the target") struct ClientTests {
@@ -23,12 +24,12 @@ import Testing
     @Test("the target must take every password that the source takes")
     func logins() throws {
         let original = try #require(user(["on"], ["1", "2"]))
-        #expect(original.loginProblem(at: UserRules(.null)) == "does not exist")
-        #expect(original.loginProblem(at: user(["off"], ["1", "2"])) == "is switched off")
-        #expect(original.loginProblem(at: user(["on"], ["1"])) == "has other passwords")
-        #expect(original.loginProblem(at: user(["on"], ["1", "2", "3"])) == nil)
-        #expect(original.loginProblem(at: user(["on", "nopass"], [])) == nil)
-        #expect(user(["on", "nopass"], [])?.loginProblem(at: original) == "has other passwords")
+        #expect(original.login.mismatch(with: UserRules(.null)?.login)?.rawValue == "does not exist")
+        #expect(original.login.mismatch(with: user(["off"], ["1", "2"])?.login)?.rawValue == "is switched off")
+        #expect(original.login.mismatch(with: user(["on"], ["1"])?.login)?.rawValue == "has other passwords")
+        #expect(original.login.mismatch(with: user(["on"], ["1", "2", "3"])?.login)?.rawValue == nil)
+        #expect(original.login.mismatch(with: user(["on", "nopass"], [])?.login)?.rawValue == nil)
+        #expect(user(["on", "nopass"], [])?.login.mismatch(with: original.login)?.rawValue == "has other passwords")
     }
 
     @Test("rights are tried on keys with the tag, and on channels without it")

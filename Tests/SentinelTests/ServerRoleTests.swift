@@ -1,5 +1,5 @@
 import Bytes
-import Sentinel
+import Servers
 import Testing
 
 @Suite("A server's role") struct ServerRoleTests {

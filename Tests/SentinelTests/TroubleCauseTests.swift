@@ -1,3 +1,4 @@
+import Servers
 import Testing
 
 @testable import Sentinel

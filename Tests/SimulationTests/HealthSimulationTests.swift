@@ -1,4 +1,4 @@
-import Sentinel
+import Servers
 import TestSupport
 import Testing
 

@@ -1,5 +1,6 @@
 import Bytes
 import Sentinel
+import Servers
 import Testing
 
 @testable import EventLoop

@@ -1,3 +1,4 @@
+import Leadership
 import Testing
 
 @testable import Proxy
@@ -6,7 +7,7 @@ import Testing
 @Suite("The real proxy moves the master when an operator asks") struct PlannedFailoverTests {
     /// Asks for a failover. Returns the reason of its failure, or nil if the master has moved.
     private func failOver(_ scene: Scene) throws -> String? {
-        var outcome: PlannedFailover.Outcome?
+        var outcome: FailoverOutcome?
         scene.proxy.operate { $0.pools.all[0].watch.failOver(isForced: false) { outcome = $0 } }
         try #require(scene.world.timeline.run(atMost: 31_000) { outcome != nil }, "\(scene.world.lastEvents)")
         guard case .failed(let reason)? = outcome else { return nil }
@@ -59,7 +60,7 @@ import Testing
             world.timeline.run(for: 4000)
             try #require(proxy.master == nil)
 
-            var outcome: PlannedFailover.Outcome?
+            var outcome: FailoverOutcome?
             proxy.operate { $0.pools.all[0].watch.failOver(isForced: true) { outcome = $0 } }
             #expect(world.timeline.run(atMost: 31_000) { outcome != nil }, "\(world.lastEvents)")
             #expect(world.servers.dropFirst().count(where: \.isMaster) == 1, "\(String(describing: outcome))\n\(world.lastEvents)")

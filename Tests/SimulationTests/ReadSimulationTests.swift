@@ -1,6 +1,6 @@
 import Bytes
 import Routing
-import Sentinel
+import Servers
 import TestSupport
 import Testing
 
@@ -40,7 +40,7 @@ private struct ReadWorld {
     private func endpoint(_ index: Int) -> Endpoint { Endpoint(host: "10.0.0.\(index + 1)", port: 6379) }
 
     private func report(_ server: Server, isMaster: Bool) -> ReplicationReport? {
-        ReplicationReport(
+        replicationReport(
             """
             role:\(isMaster ? "master" : "slave")\r
             master_link_status:\(server.isConnected ? "up" : "down")\r
@@ -150,3 +150,5 @@ private struct ReadWorld {
         for what in ["replica", "master", "resyncs", "promotions"] { #expect(counts[what, default: 0] > 100, "\(what): \(counts)") }
     }
 }
+
+private func replicationReport(_ text: String) -> ReplicationReport? { ServerInformation(.bulkString(Array(text.utf8))).replication }

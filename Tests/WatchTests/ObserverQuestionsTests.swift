@@ -1,5 +1,5 @@
 import RESP
-import Sentinel
+import Servers
 import Testing
 
 @testable import Watch

@@ -1,4 +1,5 @@
 import RESP
+import Servers
 
 /// What the applications' connections to a server use, from CLIENT LIST.
 package struct ConnectedClients {
@@ -10,18 +11,13 @@ package struct ConnectedClients {
 
     /// - Parameter ownName: that of the connection that has asked.
     package init(_ reply: ReplyValue, ownName: String) {
-        for line in reply.argument.split(separator: UInt8(ascii: "\n")) {
-            let parts = line.split(separator: UInt8(ascii: " "))
-            let field = { (name: String) in
-                parts.first { $0.starts(with: name.utf8) }.map { String(decoding: $0.dropFirst(name.count), as: UTF8.self) } ?? ""
+        // A connection that has sent nothing has not chosen its user yet.
+        for client in ClientListEntry.all(in: reply) ?? [] where client.name != ownName && client.hasSentCommand {
+            if client.isSentinel || client.isReplica {
+                serviceUsers.insert(client.user ?? "")
+            } else {
+                databasesByUser[client.user ?? "", default: []].insert(client.database)
             }
-            // A connection that has sent nothing has not chosen its user yet.
-            guard field("name=") != ownName, field("cmd=") != "NULL" else { continue }
-            if field("name=").hasPrefix("sentinel-") || field("flags=").contains("S") {
-                serviceUsers.insert(field("user="))
-                continue
-            }
-            databasesByUser[field("user="), default: []].insert(Int(field("db=")) ?? 0)
         }
     }
 }

@@ -1,13 +1,11 @@
 import RESP
+import Servers
 
 /// The reply to ACL GETUSER.
 package struct UserRules {
     private static let samplesMax = 8
 
-    package let isOn: Bool
-    package let takesAnyPassword: Bool
-    /// Hashes, which are never printed.
-    private let passwords: Set<String>
+    package let login: UserLogin
     /// Names that the user's patterns allow.
     private let keys: [String]
     private let channels: [String]
@@ -15,20 +13,10 @@ package struct UserRules {
     /// Returns nil if there is no such user.
     package init?(_ reply: ReplyValue) {
         guard reply.elements != nil else { return nil }
-        let flags = reply["flags"].items.compactMap(\.text)
-        isOn = flags.contains("on")
-        takesAnyPassword = flags.contains("nopass")
-        passwords = Set(reply["passwords"].items.compactMap(\.text))
+        login = UserLogin(flags: reply["flags"].items.compactMap(\.text), passwordHashes: reply["passwords"].items.compactMap(\.text))
         let rules = [reply] + reply["selectors"].items
         keys = Self.samples(of: rules.map { $0["keys"] }, after: "~")
         channels = Self.samples(of: rules.map { $0["channels"] }, after: "&")
-    }
-
-    /// Returns why a login as this user may fail with its namesake at the target; nil if all succeed.
-    package func loginProblem(at namesake: UserRules?) -> String? {
-        guard let namesake else { return "does not exist" }
-        guard namesake.isOn else { return "is switched off" }
-        return namesake.takesAnyPassword || !takesAnyPassword && passwords.isSubset(of: namesake.passwords) ? nil : "has other passwords"
     }
 
     /// Returns calls of `commands` for ACL DRYRUN, each as the source and as the target would get it.

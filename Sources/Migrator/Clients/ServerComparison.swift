@@ -1,5 +1,6 @@
 import Migration
 import RESP
+import Servers
 
 /// Compares what clients use at the source with what the target offers: databases, key events, and the commands of modules and versions.
 struct ServerComparison {

@@ -38,13 +38,13 @@ struct UserComparison {
     private func problem(of name: String, in databases: Set<Int> = [0], isLoginOnly: Bool = false) throws -> String? {
         let reply = try source.link.attempt(["ACL", "GETUSER", name])
         if let text = reply.errorText { return isLoginOnly ? nil : "cannot be looked up at \(source.title) (\(text))" }
-        guard let user = UserRules(reply), user.isOn, !isLoginOnly || !user.takesAnyPassword else { return nil }
+        guard let user = UserRules(reply), user.login.isEnabled, !isLoginOnly || !user.login.takesAnyPassword else { return nil }
         let trials = isLoginOnly ? [] : user.trials(of: commands, in: databases, target.placement)
         let allowed = zip(trials, try dryRun(trials.map(\.original), as: name, at: source.link)).filter(\.1).map(\.0.moved)
         for master in target.masters {
             let namesake = try master.attempt(["ACL", "GETUSER", name])
             if let text = namesake.errorText { return "cannot be looked up at \(master.title) (\(text))" }
-            if let problem = user.loginProblem(at: UserRules(namesake)) { return "\(problem) at \(master.title)" }
+            if let mismatch = user.login.mismatch(with: UserRules(namesake)?.login) { return "\(mismatch.rawValue) at \(master.title)" }
             if let denied = zip(allowed, try dryRun(allowed, as: name, at: master)).first(where: { !$0.1 })?.0 {
                 return "lacks the command or the pattern for `\(denied.joined(separator: " "))` at \(master.title)"
             }

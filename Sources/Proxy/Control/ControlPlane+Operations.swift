@@ -1,4 +1,5 @@
 import EventLoop
+import Leadership
 import Observability
 import Sentinel
 import Watch
@@ -11,11 +12,11 @@ extension ControlPlane {
     private static let handoverLimitMilliseconds = 500
 
     /// Moves the master of `pool` to a replica.
-    func planFailover(_ pool: WatchedPool, isForced: Bool, _ done: @escaping (PlannedFailover.Outcome) -> Void) {
+    func planFailover(_ pool: WatchedPool, isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {
         pool.context.log.notice("an operator asks for a failover", metadata: ["master": "\(pool.name)"])
         // The refusal of a second request must not end the hold for the first.
-        guard plannedFailovers.insert(pool.name).inserted else { return done(.failed("a failover is already in progress")) }
-        let end = { [self] (outcome: PlannedFailover.Outcome) in
+        guard plannedFailovers.insert(pool.name).inserted else { return done(.failed(FailoverOutcome.inProgress)) }
+        let end = { [self] (outcome: FailoverOutcome) in
             plannedFailovers.remove(pool.name)
             if case .failed = outcome { former.give(.release, pool: pool.name) }
             done(outcome)

@@ -70,7 +70,7 @@ final class ChangeFinisher {
 
     /// Nil while nothing may be done. A member that follows a master drops its own data, so that master must be beyond doubt.
     private var situation: Situation? {
-        guard let claim = watch.topology.master, !watch.prospects.isContested(claim), !watch.isChangingMaster, !watch.topology.isPaused else {
+        guard let claim = watch.topology.master, !watch.prospects.isContested(claim), !watch.changes.isChangingMaster, !watch.topology.isPaused else {
             return nil
         }
         guard context.routes.isOpen, context.routes.holds.isEmpty, context.replication.isMasterAdmitted, watch.isAnswering else { return nil }

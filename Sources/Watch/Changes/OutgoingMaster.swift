@@ -1,6 +1,7 @@
 import Bytes
 import EventLoop
 import RESP
+import Servers
 
 /// Stops all writes at a master that is being replaced, also those of other instances and of clients that bypass the proxy.
 ///

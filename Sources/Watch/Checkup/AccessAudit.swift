@@ -4,6 +4,7 @@ import Diagnosis
 import EventLoop
 import Forwarding
 import RESP
+import Servers
 
 /// Gathers the ``AccessEvidence`` of one server, on connections of its own: a list of clients can be too long for the observer's.
 final class AccessAudit {
@@ -75,10 +76,7 @@ final class AccessAudit {
     private func askForSentinels() {
         ask([["COMMAND", "LIST"], ["CLIENT", "LIST"]]) { [unowned self] replies in
             evidence.commands = replies[0].elements.map { Set($0.compactMap(\.text)) }
-            let clients = (replies[1].text ?? "").split(separator: "\n").map { $0.split(separator: " ") }
-            let fields = clients.filter { $0.contains { $0.hasPrefix("name=sentinel-") && $0.hasSuffix("-cmd") } }.joined()
-            let users = Set(fields.filter { $0.hasPrefix("user=") }.map { String($0.dropFirst("user=".count)) })
-            checkSentinels(replies[1].text == nil ? nil : users)
+            checkSentinels(ClientListEntry.all(in: replies[1]).map { Set($0.filter(\.carriesSentinelCommands).compactMap(\.user)) })
         }
     }
 

@@ -83,7 +83,7 @@ package final class Checkup {
             awaitedSentinelCount += 1
             sentinel.checkFitness { [weak self] _ in self?.awaitedSentinelCount -= 1 }
         }
-        guard let leader = (pool.watch as? MasterWatch)?.leader else { return }
+        guard let leader = (pool.watch as? MasterWatch)?.changes.leader else { return }
         awaitedSentinelCount += 1
         leader.survey { [weak self] in self?.awaitedSentinelCount -= 1 }
     }

@@ -4,7 +4,7 @@ import Diagnosis
 import EventLoop
 import Forwarding
 import RESP
-import Sentinel
+import Servers
 
 /// Tries one login at one server, and then commands as that user.
 ///

@@ -47,7 +47,7 @@ package struct PoolInspector {
         if evidence.outage == nil { Self.noteStraySentinels(in: &evidence.topology) }
         let groups = pool.watch.shards.compactMap { pool.checkup.evidence(of: $0, pools.all[$0.pool].context, isFinal: isFinal) }
         evidence.groups = groups.sorted { $0.master.address < $1.master.address }
-        evidence.leadPanel = (pool.watch as? MasterWatch)?.leader?.lastPanel
+        evidence.leadPanel = (pool.watch as? MasterWatch)?.changes.leader?.lastPanel
         evidence.candidates = pool.checkup.evidenceOfCandidates
         evidence.sentinels = witnesses(of: pool).sorted { $0.address < $1.address }
         return evidence

@@ -29,7 +29,7 @@ final class SentinelCheckup {
         let address = sentinel.peer?.endpoint ?? sentinel.address
         trial = LoginTrial(context, address, login, options: options, commands: commands) { [unowned self] outcome in
             guard triesFailover, case .accepted(let replies) = outcome else { return }
-            isFailoverForbidden = replies[0].errorText?.hasPrefix("NOPERM") == true
+            isFailoverForbidden = replies[0].errorCode == .noPermission
         }
     }
 

@@ -1,7 +1,7 @@
 import Bytes
 import Diagnosis
 import RESP
-import Sentinel
+import Servers
 
 /// Gathers the evidence of one server through its observer: INFO in every round, an audit and the logins in some.
 final class ServerCheckup {
@@ -104,7 +104,7 @@ final class ServerCheckup {
             guard case .accepted(let replies) = outcome else { return }
             for (right, reply) in zip(rights, replies) {
                 guard let error = reply.errorText else { continue }
-                if error.hasPrefix("NOPERM") { known.missingRights[account.user, default: []].append(right.narrowed(to: error)) }
+                if ErrorCode(error: error) == .noPermission { known.missingRights[account.user, default: []].append(right.narrowed(to: error)) }
                 if error.hasPrefix("ERR unknown command") { known.unknownCommands.append(right) }
             }
         }

@@ -1,6 +1,7 @@
 import Bytes
 import EventLoop
 import Leadership
+import Servers
 
 /// Looks at one master for the signs that its process ends, and keeps the last that it has told.
 final class MasterSigns {
@@ -50,13 +51,5 @@ final class MasterSigns {
         position = information.isUsableMaster ? information.position : nil
         let wasShuttingDown = exchange(&isShuttingDown, with: information.isShuttingDown)
         if isShuttingDown, !wasShuttingDown, position != nil { seen(.shutdown) }
-    }
-}
-
-extension ServerInformation {
-    /// That of a master; nil if it tells none. A server that keeps no offset may tell 0.
-    var position: StreamPosition? {
-        guard let historyID = self["master_replid:"], let offset = self["master_repl_offset:"].flatMap({ UInt64($0) }) else { return nil }
-        return offset > 0 || number("repl_backlog_histlen:") == 0 ? StreamPosition(historyID: historyID, offset: offset) : nil
     }
 }

@@ -1,7 +1,7 @@
 import Bytes
 import Leadership
 import RESP
-import Sentinel
+import Servers
 
 /// Takes the testimony of one replica, and changes its role on the same connection.
 ///

@@ -8,9 +8,6 @@ import Sentinel
 ///
 /// It exists only once a master is adopted. An instance that has never reached the master leaves the failover to a sentinel.
 final class SentinelLeader: LedShard {
-    /// Makes the master take no more writes, and passes on its last offset; nil if that is unknown.
-    typealias WriteStop = (@escaping (UInt64?) -> Void) -> Void
-
     /// How long a vote or a role change may take.
     private static let stepMilliseconds = 500
 
@@ -23,9 +20,6 @@ final class SentinelLeader: LedShard {
     private let context: WatchContext
     private var claim: MasterClaim
     private var attempt: LeadAttempt?
-    private var change: MasterChange?
-    private var stopWrites: WriteStop = { $0(nil) }
-    private var done: ((LeadObstacle?) -> Void)?
     private var deadlines: [LoopTimer] = []
 
     init(_ watch: MasterWatch, of claim: MasterClaim) {
@@ -38,26 +32,23 @@ final class SentinelLeader: LedShard {
 
     var replicas: [Endpoint] { watch.shards.flatMap(\.replicas).map(\.endpoint) }
     var isPaused: Bool { watch.topology.isPaused }
-    /// Whether commands wait because the master has closed its connections.
-    var holdsCommands: Bool { attempt?.cause == .processEnded }
 
     /// Watches `next` in place of the former master.
     func follow(_ next: MasterClaim) {
         guard exchange(&claim, with: next).endpoint != next.endpoint else { return }
-        endAttempt()
+        cancel()
         signs.take()?.close()
         watchSigns()
     }
 
     func stop() {
-        finish(LeadObstacle(.heldByOperator, "failover.leader has been changed"))
-        endAttempt()
+        if attempt != nil { fail() }
         signs.take()?.close()
     }
 
     private func watchSigns() {
         guard !context.isReadOnly else { return }
-        signs = MasterSigns(context, claim.endpoint, permitTag: "") { [unowned self] in signSeen($0) }
+        signs = MasterSigns(context, claim.endpoint, permitTag: "") { [unowned self] in watch.changes.signSeen($0, at: claim.endpoint) }
     }
 
     /// Asks the sentinels whether a failover could be led, and changes nothing.
@@ -72,33 +63,20 @@ final class SentinelLeader: LedShard {
         }
     }
 
-    /// Leads `change`, in place of any attempt under way.
-    ///
-    /// - Parameter done: gets why that has failed; nil once the sentinels are told. It is not called if the change ends otherwise.
-    func lead(_ change: MasterChange, for cause: FailoverCause, stopWrites: @escaping WriteStop, _ done: @escaping (LeadObstacle?) -> Void) {
-        endAttempt()
-        self.change = change
-        self.stopWrites = stopWrites
-        self.done = done
-        let next = LeadAttempt(context, cause, for: self)
-        attempt = next
+    /// Begins an attempt, in place of any other. Its end goes to the ``MasterChange``, unless it is cancelled.
+    func begin(_ cause: FailoverCause) {
+        cancel()
+        attempt = LeadAttempt(context, cause, for: self)
         watch.failovers.leadDecided(.otherLeader, shard: "", isExpected: true)
-        if holdsCommands { watch.holdCommands(forMilliseconds: FailoverLead.limitMilliseconds) }
-        next.begin()
+        attempt?.begin()
     }
 
-    func isLeading(_ change: MasterChange) -> Bool { attempt != nil && self.change === change }
+    /// - Parameter offset: the master's last one; nil if that is unknown.
+    func writesStopped(at offset: UInt64?) { attempt?.advance { $0.writesStopped(at: offset, now: $1) } }
 
-    func changeEnded(_ change: MasterChange) { if self.change === change { endAttempt() } }
-
-    private func signSeen(_ cause: FailoverCause) {
-        let master = claim.endpoint
-        guard !watch.isChangingMaster || attempt?.cause == .shutdown || attempt?.cause == .processEnded else { return }
-        // The pause would only keep a master from going on whose shutdown fails.
-        if cause == .shutdown, isPaused || !watch.replicas.contains(where: { $0.isOnline && $0.mayBePromoted }) { return }
-        let sign = cause == .shutdown ? "the master is shutting down" : "the master has closed its connections"
-        watch.failovers.noteTrouble(sign, master: master.description)
-        watch.changeMaster(master).begin(for: cause)
+    func cancel() {
+        attempt.take()?.end()
+        deadlines = []
     }
 
     // MARK: Actions
@@ -112,13 +90,13 @@ final class SentinelLeader: LedShard {
     func perform(_ action: FailoverLead.Action, in attempt: LeadAttempt) {
         switch action {
         case .requestVotes(let sentinels, let epoch): for sentinel in sentinels { requestVote(of: sentinel, in: epoch, attempt) }
-        case .stopWrites: stopWrites { [weak attempt] offset in attempt?.advance { $0.writesStopped(at: offset, now: $1) } }
+        case .stopWrites: watch.changes.advance { $0.writeStopRequested(in: $1) }
         case .promote(let successor, let followers): changeRoles(to: successor, followers: followers, attempt)
         case .announce(let announcement): announce(announcement, attempt)
         case .leave(let obstacle):
             watch.failovers.leadDecided(obstacle, shard: "")
             context.log.notice("Mastergate leads no failover", metadata: ["master": "\(watch.name)", "reason": "\(obstacle)"])
-            finish(obstacle)
+            fail()
         case .examine, .nominate: perform(.leave(.unknownStep), in: attempt)
         }
     }
@@ -187,11 +165,8 @@ final class SentinelLeader: LedShard {
             context.log.warning(
                 "each sentinel runs its client-reconfig-script as observer, and none as leader", metadata: ["master": "\(watch.name)"])
         }
-        let (change, done) = (change, done)
-        // Commands wait until the successor is adopted.
-        endAttempt(releasing: false)
-        change?.promoted(claim.endpoint)
-        done?(nil)
+        cancel()
+        watch.changes.advance { change, _ in change.leadSucceeded(with: claim.endpoint) }
     }
 
     /// Returns a function that passes on its first argument only. After the time of a step, `fallback` is that argument.
@@ -202,19 +177,8 @@ final class SentinelLeader: LedShard {
         return first
     }
 
-    private func finish(_ obstacle: LeadObstacle) {
-        let done = done
-        endAttempt()
-        done?(obstacle)
-    }
-
-    private func endAttempt(releasing: Bool = true) {
-        let held = holdsCommands
-        attempt.take()?.end()
-        change = nil
-        done = nil
-        stopWrites = { $0(nil) }
-        deadlines = []
-        if held, releasing { watch.expectFailover(false) }
+    private func fail() {
+        cancel()
+        watch.changes.advance { $0.leadFailed(in: $1) }
     }
 }

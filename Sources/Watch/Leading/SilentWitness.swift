@@ -3,6 +3,7 @@ import Bytes
 import EventLoop
 import RESP
 import Sentinel
+import Servers
 
 /// A subscribed connection to a master that sends nothing more. With nothing unread, a process that ends closes it by FIN.
 final class SilentWitness: ReconnectingStreamDelegate {

@@ -1,7 +1,7 @@
 import Cluster
 import Forwarding
 import RESP
-import Sentinel
+import Servers
 
 /// Turns the topics of a round into commands, and their replies into a ``ServerReport``. It knows no socket and no clock.
 struct ObserverQuestions: ServerQuestions {
@@ -89,7 +89,7 @@ struct ObserverQuestions: ServerQuestions {
     }
 
     private func isWithheld(_ command: Command) -> Bool { reply(to: command)?.isWithheld == true }
-    private var needsPassword: Bool { [Command.role, .ping].contains { reply(to: $0)?.errorText?.hasPrefix("NOAUTH") == true } }
+    private var needsPassword: Bool { [Command.role, .ping].contains { reply(to: $0)?.errorCode == .noPassword } }
 
     /// The command for a round in which all questions are refused. RESET needs no password.
     private var signOfLife: Command { (needsPassword ? [Command.reset] : [.ping, .hello]).first { !isWithheld($0) } ?? .ping }
@@ -132,7 +132,7 @@ struct ObserverQuestions: ServerQuestions {
 
     private mutating func record(_ reply: ReplyValue, to command: Command) {
         // Some compatible servers report version 7 and take only one section.
-        if command == .info, !report.topics.contains(.information), reply.errorText?.hasPrefix("ERR") == true {
+        if command == .info, !report.topics.contains(.information), reply.errorCode == .generic {
             session.takesSections = false
             return
         }
@@ -174,9 +174,9 @@ struct ObserverQuestions: ServerQuestions {
     }
 
     private var condition: ServerHealth.Condition {
-        let codes = replies.values.compactMap { $0.errorText?.prefix { $0 != " " } }
-        if codes.contains("LOADING") { return .loading }
-        if codes.contains("BUSY") { return .busy }
-        return codes.contains("MISCONF") ? .refusingWrites : .working
+        let codes = replies.values.compactMap(\.errorCode)
+        if codes.contains(.loading) { return .loading }
+        if codes.contains(.busy) { return .busy }
+        return codes.contains(.cannotSave) ? .refusingWrites : .working
     }
 }

@@ -1,5 +1,5 @@
 import EventLoop
-import Sentinel
+import Servers
 
 /// What one part of the watch wants to know of a server, and how often. It lasts until ``cancel()``.
 final class ServerInterest {

@@ -3,7 +3,7 @@ import Bytes
 import EventLoop
 import Logs
 import RESP
-import Sentinel
+import Servers
 
 /// Asks the server behind one address or name, on one connection, what all parts of the watch want to know. The answers go into that server's
 /// ``ServerRecord``. The observer keeps what belongs to the way there: the ``ServerHealth`` and the last failure.

@@ -1,7 +1,7 @@
 import Bytes
 import Cluster
 import EventLoop
-import Sentinel
+import Servers
 
 /// What one Redis server has last said, by whichever address it was asked. Another process at the same address has another record.
 final class ServerRecord {

@@ -1,6 +1,6 @@
 import Cluster
 import RESP
-import Sentinel
+import Servers
 
 /// What a server has answered in one round of its observer. Only the fields of the round's topics are filled.
 struct ServerReport {

@@ -24,8 +24,8 @@ struct AcknowledgementPrompt {
     }
 
     mutating func answered(_ reply: ReplyValue, now: Int) {
-        guard let error = reply.errorText else { return }
-        way = way == .commands && error.hasPrefix("OOM") ? .script : .none
+        guard reply.errorText != nil else { return }
+        way = way == .commands && reply.errorCode == .outOfMemory ? .script : .none
         retrialAt = now + Self.retrialMilliseconds
     }
 }

@@ -3,7 +3,7 @@ import Durability
 import EventLoop
 import Forwarding
 import RESP
-import Sentinel
+import Servers
 
 /// The rounds that confirm writes at one master, for all loops. Each sends:
 ///
@@ -145,7 +145,7 @@ final class ConfirmationRounds {
     /// Returns whether a command of every round is left out, because each refusal would count in the master's errors.
     private func awaitsRetrial(_ name: String) -> Bool {
         guard ["ROLE", "WAIT"].contains(name), let error = refusals[name] else { return false }
-        return error.hasPrefix("NOPERM") || error.hasPrefix("ERR unknown command")
+        return [.forbidden, .unknownCommand].contains(ServerFailure(reply: error).kind)
     }
 
     private func reading(_ marker: Marker, for index: Int, killing linkID: Int?) -> ScriptedQuestions.Script {
@@ -153,9 +153,9 @@ final class ConfirmationRounds {
         asked[index].isPostponed = false
         asked[index].time = nil
         let check: ScriptedQuestions.Question = { [unowned self] reply in
-            guard let code = reply.errorText?.prefix(while: { $0 != " " }) else { return }
+            guard reply.errorText != nil else { return }
             isSound = false
-            if ["CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "MASTERDOWN"].contains(code) { asked[index].isPostponed = true }
+            if reply.errorCode?.isPassing == true { asked[index].isPostponed = true }
         }
         let read = ScriptedQuestions.line("PEXPIRETIME", marker.key) { [unowned self] in
             check($0)

@@ -3,6 +3,7 @@ import Durability
 import EventLoop
 import Observability
 import RESP
+import Servers
 
 /// Follows the replication stream of whichever master the route of one pool leads to. It reports lost writes, and has each master pass
 /// ``MasterAdmission``. It reads the master's observer, unless it runs ``ConfirmationRounds``: these block, and need a connection of their own.

@@ -1,6 +1,5 @@
 import Forwarding
 import RESP
-import Sentinel
 
 /// Rounds whose commands are chosen anew each time. Each comes with what is done with its reply, which must not use the connection.
 struct ScriptedQuestions: ServerQuestions {
@@ -33,11 +32,4 @@ struct ScriptedQuestions: ServerQuestions {
         unanswered -= 1
         return unanswered > 0 ? .wait : .found(())
     }
-}
-
-extension ReplyValue {
-    var failure: ServerFailure? { errorText.map { ServerFailure(reply: $0) } }
-
-    /// Whether the server will go on refusing that command.
-    var isWithheld: Bool { errorText.map { $0.hasPrefix("NOPERM") || $0.hasPrefix("NOAUTH") || $0.hasPrefix("ERR") } ?? false }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import Observability
+import Servers
 
 /// The words and the cure of each concern.
 extension WriteConcern {
@@ -35,10 +36,11 @@ extension WriteConcern {
             cure: error.hasPrefix("ERR") ? "use Redis 7 or later, without a rename-command for \(command)" : rightsCure, isFault: true)
     }
 
-    static func refusedMarker(code: String) -> WriteConcern {
+    static func refusedMarker(code: ErrorCode) -> WriteConcern {
         WriteConcern(
-            "Redis refuses a marker key (\(code)), so those writes in flight end as -UNKNOWN",
-            cure: code == "OOM" ? "raise maxmemory, or delete keys" : "give the users of all clients the rights ~__mastergate:* +set +pexpireat")
+            "Redis refuses a marker key (\(code.rawValue)), so those writes in flight end as -UNKNOWN",
+            cure: code == .outOfMemory
+                ? "raise maxmemory, or delete keys" : "give the users of all clients the rights ~__mastergate:* +set +pexpireat")
     }
 
     static func unreadableReply(to command: String) -> WriteConcern {

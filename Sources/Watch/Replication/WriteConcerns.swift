@@ -2,6 +2,7 @@ import Bytes
 import Diagnosis
 import Observability
 import RESP
+import Servers
 
 /// What confirmed writes need at one master, and do not have.
 struct WriteConcerns {
@@ -14,13 +15,13 @@ struct WriteConcerns {
     /// Whether the master's INFO names neither a master nor a replica.
     var isInformationUnreadable = false
     private var hastySync: [WriteConcern] = []
-    private var markerRefusal: (error: String, at: Int)?
+    private var markerRefusal: (error: ErrorCode, at: Int)?
     /// When each concern was first seen, and whether it has been logged.
     private var seen: [String: (at: Int, isTold: Bool)] = [:]
 
     mutating func markerRefused(_ error: String, now: Int) {
         // The others pass by themselves.
-        if error.hasPrefix("NOPERM") || error.hasPrefix("ERR") || error.hasPrefix("OOM") { markerRefusal = (String(error.prefix { $0 != " " }), now) }
+        if let code = ErrorCode(error: error), [.noPermission, .generic, .outOfMemory].contains(code) { markerRefusal = (code, now) }
     }
 
     /// Reads the reply to `CONFIG GET repl-diskless-sync*`.

@@ -2,6 +2,7 @@ import Bytes
 import Durability
 import Forwarding
 import RESP
+import Servers
 
 /// Asks one server what a rescue needs to know of its data.
 final class DataInquiry {
@@ -68,8 +69,7 @@ final class DataInquiry {
     }
 
     private func markersRead(_ reply: ReplyValue) {
-        let code = reply.errorText?.prefix { $0 != " " } ?? ""
         draft?.markers = MarkerTimes(reply)
-        draft?.areMarkersPostponed = ["LOADING", "CLUSTERDOWN", "TRYAGAIN"].contains(code)
+        draft?.areMarkersPostponed = [.loading, .clusterDown, .tryAgain].contains(reply.errorCode)
     }
 }

@@ -3,6 +3,7 @@ import Durability
 import EventLoop
 import Forwarding
 import Observability
+import Servers
 
 /// Withholds its clearance until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
 ///

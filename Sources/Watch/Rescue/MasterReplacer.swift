@@ -2,7 +2,7 @@ import Bytes
 import Leadership
 import Observability
 import RESP
-import Sentinel
+import Servers
 
 /// An arbiter that can be asked to replace a master.
 protocol MasterReplacer: FailoverArbiter {
@@ -29,8 +29,7 @@ extension MasterWatch: MasterReplacer {
 
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
         sentinels.askAll()
-        if !isChangingMaster { failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
-        changeMaster(master).request(for: .rescue(successors), done)
+        changes.rescue(master, byOneOf: successors, done)
     }
 
     func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }

@@ -2,7 +2,7 @@ import Bytes
 import Durability
 import EventLoop
 import Observability
-import Sentinel
+import Servers
 
 /// The work at the servers while a master is not admitted: it asks them for their data, keeps the replicas from copying the master, and asks
 /// for the failover. ``MasterRescue`` decides.

@@ -11,7 +11,7 @@ enum RestorePermit {
     static func key(tag: String) -> String { Marker(name: "restore", tag: tag, database: 0).key }
 
     /// Reads a reply to EXISTS. Returns nil if the server is a replica that answers no reads without its master.
-    static func isGiven(by reply: ReplyValue) -> Bool? { reply.errorText?.hasPrefix("MASTERDOWN") == true ? nil : reply == .integer(1) }
+    static func isGiven(by reply: ReplyValue) -> Bool? { reply.errorCode == .masterDown ? nil : reply == .integer(1) }
 
     /// Sets or removes the key at the master of `context`.
     ///

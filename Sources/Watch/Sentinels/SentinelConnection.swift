@@ -4,6 +4,7 @@ import EventLoop
 import Logs
 import RESP
 import Sentinel
+import Servers
 
 /// What a ``SentinelConnection`` reports to the watcher.
 protocol SentinelConnectionDelegate: AnyObject {
@@ -227,7 +228,7 @@ final class SentinelConnection {
         case .event(let event): received(event)
         case .refused(let text):
             if context.sentinelRefused(login, text) { return subscription?.reconnect() ?? () }
-            if !hasSubscription { isSubscriptionForbidden = text.hasPrefix("NOPERM") }
+            if !hasSubscription { isSubscriptionForbidden = ErrorCode(error: text) == .noPermission }
             isRefusing = true
             delegate.sentinelFailed(self, ServerFailure(reply: text))
         }

@@ -2,7 +2,7 @@ import Bytes
 import EventLoop
 import Logging
 import Logs
-import Sentinel
+import Servers
 
 /// Logs problems with sentinels. Each is logged once, with the setting to check, and then from time to time with a count.
 struct SentinelTroubles {

@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Logging
 import Sentinel
+import Servers
 
 /// Passes the answers and events of the sentinels to the watches of their masters, as far as each master's ``Electorate`` gives them a vote.
 final class SentinelWatcher: SentinelConnectionDelegate {

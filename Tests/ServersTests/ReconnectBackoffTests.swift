@@ -1,4 +1,4 @@
-import Sentinel
+import Servers
 import Testing
 
 @Suite("Pause between attempts to connect") struct ReconnectBackoffTests {

@@ -15,11 +15,11 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
     /// Parses the reply to `ROLE`, or to `INFO replication` if ROLE is not permitted.
     package init(_ reply: ReplyValue) {
         if case .error(let text) = reply {
-            self = text.hasPrefix("NOAUTH") ? .undisclosed : .refused(text)
+            self = reply.errorCode == .noPassword ? .undisclosed : .refused(text)
         } else if let parts = reply.elements, let kind = parts.first?.text {
             self = Self.role(kind, parts)
-        } else if let text = reply.text {
-            self = Self.role(information: text)
+        } else if reply.text != nil {
+            self = Self.role(in: ServerInformation(reply))
         } else {
             self = .refused("unexpected answer to ROLE")
         }
@@ -58,7 +58,7 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
     /// Whether the server says that it runs no commands now.
     package var isUnusable: Bool {
         guard case .refused(let text) = self else { return false }
-        return text.hasPrefix("LOADING") || text.hasPrefix("MASTERDOWN")
+        return [.loading, .masterDown].contains(ErrorCode(error: text))
     }
 
     /// The offset that each replica of a master has acknowledged.
@@ -93,16 +93,8 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
         }
     }
 
-    private static func role(information: String) -> ServerRole {
-        var fields: [Substring: Substring] = [:]
-        for line in information.split(whereSeparator: \.isNewline) {
-            guard let colon = line.firstIndex(of: ":") else { continue }
-            fields[line[..<colon]] = line[line.index(after: colon)...]
-        }
-        switch fields["role"] {
-        case "master": return .master(offset: fields["master_repl_offset"].flatMap { UInt64($0) }, replicas: [:])
-        case "slave": return .replica(of: nil)
-        default: return .refused("no role in INFO replication")
-        }
+    private static func role(in information: ServerInformation) -> ServerRole {
+        if information.isMaster { return .master(offset: information["master_repl_offset:"].flatMap { UInt64($0) }, replicas: [:]) }
+        return information.isReplica ? .replica(of: nil) : .refused("no role in INFO replication")
     }
 }

@@ -1,4 +1,4 @@
-import Sentinel
+import Servers
 import Testing
 
 @Suite("The state of a server") struct ServerHealthTests {

@@ -1,17 +1,17 @@
 import Bytes
 import Testing
 
-@testable import Sentinel
+@testable import Servers
 
 @Suite("How much replicas have") struct ReplicaProgressTests {
     private let one = Endpoint(host: "10.0.0.1", port: 6379)
 
     private func master(_ offset: Int, history: String = "a") -> ReplicationReport? {
-        ReplicationReport("# Replication\r\nrole:master\r\nmaster_replid:\(history)\r\nmaster_repl_offset:\(offset)\r\n")
+        replicationReport("# Replication\r\nrole:master\r\nmaster_replid:\(history)\r\nmaster_repl_offset:\(offset)\r\n")
     }
 
     private func replica(_ offset: Int, history: String = "a", link: String = "up") -> ReplicationReport? {
-        ReplicationReport(
+        replicationReport(
             "role:slave\r\nmaster_link_status:\(link)\r\nslave_repl_offset:\(offset)\r\nmaster_replid:\(history)\r\nmaster_repl_offset:\(offset)\r\n")
     }
 
@@ -30,10 +30,10 @@ import Testing
             role:master\r\nconnected_slaves:3\r\nslave0:ip=10.0.0.1,port=6379,state=online,offset=5,lag=0\r
             slave1:ip=fe80::1,port=6380,state=wait_bgsave,offset=0,lag=0\r\nslave2:port=1\r\nmaster_replid:x\r\nmaster_repl_offset:5\r\n
             """
-        let report = try #require(ReplicationReport(text))
+        let report = try #require(replicationReport(text))
         #expect(report.isMaster && report.offset == 5 && report.historyID == "x")
         #expect(report.replicas == [one])
-        #expect(ReplicationReport("redis_version:7") == nil)
+        #expect(replicationReport("redis_version:7") == nil)
     }
 
     @Test("a replica that has never followed its master is left out, unless it has the data of an earlier time")
@@ -42,7 +42,7 @@ import Testing
         progress.masterAnswered(try #require(master(5000)), askedAt: 100)
         for (history, downSince, expected) in [("b", "-1", 0), ("b", "3", 0), ("a", "3", 1), ("a", "-1", 1)] {
             let text = "role:slave\r\nmaster_link_status:down\r\nmaster_link_down_since_seconds:\(downSince)\r\nmaster_replid:\(history)\r\n"
-            progress.replicaAnswered(one, try #require(ReplicationReport(text)))
+            progress.replicaAnswered(one, try #require(replicationReport(text)))
             #expect(progress.usable().count == expected, "\(history) \(downSince)")
         }
     }
@@ -97,9 +97,11 @@ import Testing
 
     @Test("without the master's offset, no replica has a write or is within a lag") func unknownOffset() throws {
         var progress = ReplicaProgress()
-        progress.masterAnswered(try #require(ReplicationReport("role:master\r\nmaster_replid:a\r\n")), askedAt: 100)
+        progress.masterAnswered(try #require(replicationReport("role:master\r\nmaster_replid:a\r\n")), askedAt: 100)
         progress.replicaAnswered(one, try #require(replica(50)))
         #expect(progress.usable().map(\.coveredUntil) == [0])
         #expect(progress.usable(lagMax: 1000).isEmpty && progress.usable(bytesMax: 1000).isEmpty)
     }
 }
+
+private func replicationReport(_ text: String) -> ReplicationReport? { ServerInformation(.bulkString(Array(text.utf8))).replication }
