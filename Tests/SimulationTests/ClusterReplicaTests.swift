@@ -10,7 +10,7 @@ import Testing
             let timeline = world.timeline
             for sentinel in world.sentinels { sentinel.crash() }
             for _ in 0..<2 { world.addServer(following: nil) }
-            ModelCluster.form(of: world.servers, timeline)
+            ModelCluster(world.servers, timeline)
             world.flags = ["cluster": "redis\(seed % 3):6379", "writes-confirm": "replicas"]
             let proxy = try world.startProxy()
             let client = world.client(of: proxy)

@@ -44,7 +44,7 @@ import Testing
         try World.run { world in
             for sentinel in world.sentinels { sentinel.crash() }
             for _ in 0..<2 { world.addServer(following: nil) }
-            ModelCluster.form(of: world.servers, world.timeline)
+            ModelCluster(world.servers, world.timeline)
             world.flags = ["cluster": "\(seedHost):6379"]
             let proxy = try world.startProxy()
             world.timeline.run(for: 2000)

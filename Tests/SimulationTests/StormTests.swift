@@ -2,12 +2,10 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The real proxy in seeded worlds with random faults. ``WriteJudge``, ``WatchJudge`` and ``Storm`` have the rules. `STORMS=5000` runs more worlds, and
-/// `STORM_SEED=7` prints all that happens in one.
+/// The real proxy in seeded worlds with random faults. ``WriteJudge``, ``WatchJudge`` and ``Storm`` have the rules. ``Seeds`` says how to run more.
 @Suite("The real proxy in storms") struct StormTests {
     private static let environment = ProcessInfo.processInfo.environment
-    private static let seeds: Range<UInt64> =
-        environment["STORM_SEED"].flatMap(UInt64.init).map { $0..<$0 + 1 } ?? 0..<(environment["STORMS"].flatMap(UInt64.init) ?? 40)
+    private static let seeds = Seeds.range(count: 40)
 
     @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {
         var faults: Set<Storm.Fault> = []

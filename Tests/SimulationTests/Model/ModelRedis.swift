@@ -49,8 +49,8 @@ final class ModelRedis: ModelListener {
     var hasConfigurationFile = true
     /// Some compatible servers keep no offset as a master.
     var tellsOffset = true
-    /// The reply to CLUSTER NODES; nil outside of a cluster.
-    var clusterNodes: (() -> String)?
+    var cluster: ModelCluster?
+    private(set) var restartedAt: Int?
     /// Commands, and subcommands of CLIENT, that the ACL forbids.
     var forbidden: Set<String> = []
     /// Called for each write of a client.
@@ -89,6 +89,8 @@ final class ModelRedis: ModelListener {
     var replicas: [ModelRedis] { network.servers.filter { $0.source === self && $0.sourceRunID == runID } }
     var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
 
+    func count(of value: String) -> Int { data.lists.values.joined().count { $0 == value } }
+
     func accept(_ end: WireEnd) {
         let connection = ModelConnection(end, in: process)
         connection.valueArrived = { [unowned self, unowned connection] in RedisCommands(server: self, connection: connection).answer($0.words) }
@@ -115,6 +117,7 @@ final class ModelRedis: ModelListener {
         if process.isAlive { crash() }
         timeline.note("\(host.label) restarts")
         process = ModelProcess(timeline)
+        restartedAt = timeline.now
         if !hasConfigurationFile { master = firstMaster }
         data = snapshot ?? Dataset()
         if hasAppendOnlyFile { data = Dataset(lists: data.lists, expiries: data.expiries) }

@@ -45,6 +45,7 @@ struct RedisCommands {
         if server.forbidden.contains(name) { return .error("NOPERM this user has no permissions to run that command") }
         if server.isBusy, !Self.allowedWhileBusy.contains(name) { return Self.busy }
         let isWrite = Self.writes.contains(name)
+        if name == "RPUSH", !server.isLoading, let refusal = server.cluster?.refusal(ofWriteAt: server) { return refusal }
         if isWrite, !server.isMaster { return Self.readOnly }
         if isWrite, !server.isLoading, server.replicas.count < server.replicasMin { return .error("NOREPLICAS Not enough good replicas to write.") }
         if name == "EXISTS", !server.isMaster, server.source == nil, !server.servesStaleData { return .error("MASTERDOWN Link with MASTER is down") }
@@ -131,7 +132,8 @@ struct RedisCommands {
         case "ROLE": return role
         case "INFO": return .bulk(information)
         case "CONFIG":
-            let settings = ["min-replicas-to-write": "\(server.replicasMin)", "replica-serve-stale-data": server.servesStaleData ? "yes" : "no"]
+            var settings = ["min-replicas-to-write": "\(server.replicasMin)", "replica-serve-stale-data": server.servesStaleData ? "yes" : "no"]
+            settings["cluster-node-timeout"] = server.cluster?.nodeTimeoutMilliseconds.description
             return .bulks(settings[words.last ?? ""].map { [words[2], $0] } ?? [])
         case "REPLICAOF": server.follow(UInt16(words[2]).map { Endpoint(host: words[1], port: $0) }, keepingClients: true)
         case "EXISTS": return .integer(server.data.expiries[words[1]] == nil ? 0 : 1)
@@ -147,8 +149,10 @@ struct RedisCommands {
             return .array(fields.map(ReplyValue.bulk) + [.integer(Int64(connection.id))])
         case "WAIT": return .error("ERR WAIT cannot be used with replica instances.")
         case "SCRIPT": server.busyUntil = 0
-        case "CLUSTER": return server.clusterNodes.map { .bulk($0()) } ?? .error("ERR This instance has cluster support disabled")
-        case "SELECT": break
+        case "CLUSTER":
+            guard let cluster = server.cluster else { return .error("ERR This instance has cluster support disabled") }
+            return words[1] == "FAILOVER" ? cluster.failOver(at: server, isForced: words.last == "FORCE") : .bulk(cluster.map(at: server))
+        case "SELECT", "READONLY": break
         default: return .error("ERR unknown command '\(words[0])'")
         }
         return .ok

@@ -65,6 +65,7 @@ final class ModelClient {
         let index = replies.count
         replies.append(reply)
         guard index < commands.count else { return }
+        judge.clientIsTold(reply, of: commands[index].values)
         if case .integer = reply { acknowledged += commands[index].values }
         commands[index].waitedMilliseconds = timeline.now - sentAt[index]
         timeline.note("client\(number) gets \(reply) for \(commands[index].kind) \(commands[index].key)\(commands[index].values)")

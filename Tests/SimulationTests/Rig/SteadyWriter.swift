@@ -38,7 +38,7 @@ final class SteadyWriter {
         direct("the client that checks roles", in: world) { [unowned world] in world.servers.first { $0.process.isRunning && $0.isMaster } }
     }
 
-    private static func direct(_ name: String, in world: World, find: @escaping () -> ModelRedis?) -> SteadyWriter {
+    static func direct(_ name: String, in world: World, find: @escaping () -> ModelRedis?) -> SteadyWriter {
         let host = world.addHost("application", "10.0.6.\(world.network.hosts.count)")
         return SteadyWriter(name, world.timeline) { [network = world.network] in
             guard let server = find(), case .connected(let end) = network.connect(from: host, to: .init(server.host.addresses[0], port: server.port))

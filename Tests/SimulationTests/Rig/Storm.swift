@@ -27,6 +27,8 @@ final class Storm {
     private let watchJudge: WatchJudge
     private var clients: [ModelClient]
     private var isOver = false
+    /// A source of its own leaves the faults of each seed as they are.
+    private var features: SeededGenerator
 
     init(_ world: World) throws {
         self.world = world
@@ -34,17 +36,26 @@ final class Storm {
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
-        // A source of its own leaves the faults of each seed as they are.
-        var features = SeededGenerator(seed: world.seed)
-        world.flags["failover-leader"] = features.chance(25) ? "mastergate" : "redis"
-        world.flags["failover-empty-master"] = features.chance(25) ? "replace" : "serve"
+        features = SeededGenerator(seed: world.seed)
+        world.flags.merge(Self.actions(drawnBy: &features)) { $1 }
         seeding = Seeding.allCases[world.timeline.random.number(0...Seeding.allCases.count - 1)]
         world.timeline.note("seeds: \(seeding)")
         seeding.apply(to: world)
         let proxy = try world.startProxy()
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
+        if world.flags["writes-confirm"] == "replicas" {
+            world.judge.confirmingMaster = { [unowned world, unowned proxy] in world.servers.first { $0.endpoint == proxy.master } }
+        }
         clients = (0..<3).map { _ in world.client(of: proxy) }
+    }
+
+    /// Draws the settings by which an instance acts.
+    private static func actions(drawnBy random: inout SeededGenerator) -> [String: String] {
+        [
+            "failover-leader": random.chance(35) ? "mastergate" : "redis", "failover-empty-master": random.chance(25) ? "replace" : "serve",
+            "writes-confirm": random.chance(25) ? "replicas" : "none",
+        ]
     }
 
     private var timeline: Timeline { world.timeline }
@@ -56,11 +67,27 @@ final class Storm {
     func play() -> [String] {
         for index in clients.indices { keepSending(index) }
         for _ in 0..<timeline.random.number(2...7) { timeline.after(timeline.random.number(200...Self.stormMilliseconds - 1)) { [self] in strike() } }
+        for _ in 0..<[0, 0, 0, 1, 2][features.number(0...4)] { addInstance() }
         timeline.run(for: Self.stormMilliseconds)
         heal()
         let failure = awaitRecovery()
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         return watchJudge.violations + world.judge.verdict(on: world.clients) + (failure.map { [$0] } ?? [])
+    }
+
+    /// Starts another instance without clients at some moment. That instance acts by settings of its own, and dies at some moment.
+    private func addInstance() {
+        let flags = Self.actions(drawnBy: &features)
+        let startsAt = features.number(0...Self.stormMilliseconds / 2)
+        let lifetime = features.number(1...Self.stormMilliseconds - startsAt)
+        timeline.after(startsAt) { [self] in
+            timeline.note("another instance starts")
+            guard let other = try? world.startProxy(flags) else { preconditionFailure("Cannot start an instance with \(flags)") }
+            timeline.after(lifetime) { [self] in
+                timeline.note("another instance dies")
+                for thread in other.threads { thread.process.end() }
+            }
+        }
     }
 
     /// Returns what is still wrong when the world has been healthy for long enough.
@@ -195,6 +222,8 @@ final class Storm {
         }
         for server in world.servers {
             server.lagMilliseconds = 1
+            // No write can be confirmed without an offset.
+            if world.judge.confirmingMaster != nil { server.tellsOffset = true }
             if !server.process.isAlive { server.restart(from: server.data) }
         }
         for sentinel in world.sentinels where !sentinel.process.isAlive { sentinel.restart() }

@@ -22,6 +22,8 @@ final class VirtualProxy: ModelListener {
     private let system: VirtualSystem
     private let workers: [Worker]
     private(set) var acceptedCount = 0
+    /// The connections from its own machine.
+    private(set) var localCount = 0
 
     /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
     init(_ system: VirtualSystem, on host: ModelHost, flags: @escaping () -> [String: String]) throws {
@@ -68,6 +70,7 @@ final class VirtualProxy: ModelListener {
 
     func accept(_ end: WireEnd) {
         acceptedCount += 1
+        if end.peer?.host === host { localCount += 1 }
         let index = acceptedCount % workers.count
         let peer = SocketAddress(end.peer?.host.addresses[0] ?? host.addresses[0], port: 50_000)
         system.turn(of: threads[index + 1].loop) { [self] in

@@ -106,7 +106,7 @@ final class World {
 
     @discardableResult func addServer(following master: ModelRedis?, on host: ModelHost? = nil) -> ModelRedis {
         let server = ModelRedis(network, host ?? addHost("redis\(servers.count)", "10.0.1.\(servers.count + 1)"), following: master?.endpoint)
-        server.wrote = judge.serverRan
+        server.wrote = { [judge, unowned server] in judge.serverRan($0, at: server, on: $1) }
         servers.append(server)
         network.listeners.append(server)
         return server

@@ -9,6 +9,8 @@ import RESP
 /// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
 /// - a write that was held when its client left is never sent;
 /// - no write is sent to a new master before every loop has cut its links to the old one.
+///
+/// With `writes.confirm`, a run does not count if the next master lacks it: the write then runs again, or is reported as not run.
 final class WriteJudge {
     private struct Link { weak var wire: SocketWire? }
 
@@ -18,6 +20,8 @@ final class WriteJudge {
     /// How often each outcome occurred, so that a test can check that all did.
     private(set) var counts: [String: Int] = [:]
     var holdMilliseconds = 15_000
+    /// With `writes.confirm`, returns the master that the proxy has adopted.
+    var confirmingMaster: (() -> ModelRedis?)?
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
     /// Called before a write goes to a server.
@@ -64,8 +68,17 @@ final class WriteJudge {
         writingLinks.append(Link(wire: wire))
     }
 
-    func serverRan(_ value: String, on connection: ModelConnection) {
+    /// Forgets the runs of writes that are reported as not run, if the proxy's master lacks them.
+    func clientIsTold(_ reply: ReplyValue, of values: [String]) {
+        guard let master = confirmingMaster?(), reply == .null || reply.errorText.map({ !$0.hasPrefix("UNKNOWN") }) == true else { return }
+        for value in values where master.count(of: value) == 0 { runs[value] = nil }
+    }
+
+    func serverRan(_ value: String, at server: ModelRedis, on connection: ModelConnection) {
+        // A former master that wakes runs what it had been sent, and loses that with its role.
+        guard confirmingMaster?() ?? server === server else { return }
         runCount += 1
+        if confirmingMaster != nil, server.count(of: value) == 1 { runs[value] = nil }
         runs[value, default: []].append(runCount)
         if runCount(of: value) > 1 { violations.append("\(value) ran twice") }
         if watchedValues.contains(value), connection.watched.isEmpty { violations.append("\(value) ran behind a watch that was lost") }
@@ -98,7 +111,8 @@ final class WriteJudge {
         let code = errorCode(reply)
         counts[code ?? (reply == .null ? "null EXEC" : "success"), default: 0] += 1
         switch (command.kind, code) {
-        case (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.write, "BUSY"), (.discard, nil):
+        case (.write, "NOREPLICAS") where confirmingMaster != nil, (.exec, "NOREPLICAS") where confirmingMaster != nil,
+            (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.write, "BUSY"), (.discard, nil):
             return ran == [0] ? nil : "so nothing of it may have run"
         case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
         case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
