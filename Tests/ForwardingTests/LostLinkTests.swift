@@ -176,6 +176,13 @@ extension ClientSession {
         #expect(third.session.answers("EXEC") == ["_\r\n"])
     }
 
+    @Test("a WATCH on its way is lost too, so that no transaction behind it runs unwatched") func watchInFlight() {
+        let inFlight = ["UNWATCH", "MULTI", "DISCARD", "WATCH k", "MULTI", "SET k 1", "EXEC"]
+        var client = lost(before: [("WATCH j", ok)], inFlight: inFlight, unsentBytes: 1)
+        #expect(client.returned == Array(repeating: .reply(Array(ok.utf8)), count: 4) + inFlight.suffix(3).map { .resend(request($0)) })
+        #expect(client.session.answers("MULTI", "SET k 1", "EXEC") == [ok, queued, "*-1\r\n"])
+    }
+
     @Test("MULTI without a master begins a transaction that will not run, so that no later command runs outside it")
     func refusedTransaction() {
         var session = session()

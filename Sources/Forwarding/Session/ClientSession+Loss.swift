@@ -244,9 +244,15 @@ private struct LostLink {
             returned.append(ending(sent[index], ranNot: firstRanNot && index == 0, &lostTransaction))
             index += 1
         }
+        // After an error for a WATCH, a transaction right behind it would run unwatched. So that WATCH succeeds, and is lost. Nothing before
+        // it may be sent again that would end the loss.
+        let lastWatch = sent.indices.last { sent[$0].entry.kind == .watch && (sent[$0].wasHandedOver || sent[$0].request == nil) } ?? -1
         while index < sent.count {
-            guard sent[index].entry.kind == .multi else {
-                returned.append(verdict(sent[index], index: index, ranNot: firstRanNot && index == 0))
+            let kind = sent[index].entry.kind
+            guard kind == .multi else {
+                let isAnswered = index <= lastWatch && (kind == .watch || kind == .unwatch)
+                returned.append(isAnswered ? .reply(LocalReply.ok) : verdict(sent[index], index: index, ranNot: firstRanNot && index == 0))
+                if index == lastWatch { lostTransaction = .watchLost }
                 index += 1
                 continue
             }
@@ -255,6 +261,8 @@ private struct LostLink {
             if let end, sent[end].entry.kind == .exec, sent[end].wasHandedOver {
                 returned += ReturnedRequest.transaction(commandCount: end - index + 1, endingIn: .unknown)
                 lostTransaction = .none
+            } else if let end, end < lastWatch, sent[end].entry.kind == .discard {
+                returned += ReturnedRequest.transaction(commandCount: end - index + 1, endingIn: .reply(LocalReply.ok))
             } else {
                 // None of it can have run, so all of it runs again, or nothing does.
                 for request in sent[index...last] {
