@@ -9,6 +9,8 @@ package struct AccessEvidence {
     package var commands: Set<String>?
     /// The commands of ``sentinelRights`` that the server does not know by their original names.
     package var unknownCommands: Set<String> = []
+    /// Whether the sentinels' users were looked for, which only an operator's command does.
+    package var hasListedClients = false
     /// For each user of a sentinel that could be checked.
     package var rightsMissingForSentinels: [String: [RedisRight]] = [:]
     /// For the server's own `masteruser`; nil if it has none, or if ACL DRYRUN is refused.

@@ -84,7 +84,7 @@ struct AccessRules {
     }
 
     private func checkSentinelRights(at server: String, _ access: AccessEvidence) {
-        if access.rightsMissingForSentinels.isEmpty {
+        if access.hasListedClients, access.rightsMissingForSentinels.isEmpty {
             list.add(
                 .notChecked, .unchecked, "the rights of the sentinels at the servers are not checked",
                 cure: "\(Self.auditCure), and +client|setname to the sentinels' auth-user")

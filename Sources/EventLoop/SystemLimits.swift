@@ -3,8 +3,8 @@ import Glibc
 
 /// Limits of the machine and the process, as needed at startup.
 public enum SystemLimits {
-    /// Number of processor cores online.
-    public static var coreCount: Int { max(1, Int(sysconf(Int32(_SC_NPROCESSORS_ONLN)))) }
+    /// Number of processor cores that the process may use.
+    public static var coreCount: Int { max(1, min(Int(sysconf(Int32(_SC_NPROCESSORS_ONLN))), ControlGroup().coresMax ?? .max)) }
 
     /// Raises the soft limit on open files to the hard limit. Returns the limit then in force.
     @discardableResult

@@ -1,5 +1,6 @@
 import Bytes
 import Sentinel
+import Servers
 
 /// Finishes a change of master: it decides which members of the group are made to follow the new master, and when. Pure: it receives the time.
 ///
@@ -49,6 +50,7 @@ package struct Convergence {
 
     private let beganAt: Int
     private var endsAt: Int
+    private var calledDown: Set<Endpoint> = []
     private var members: [Endpoint: Member] = [:]
     /// A master that follows already, but whose clients have not been disconnected. They would get `-READONLY` for ever.
     private var demoted: Endpoint?
@@ -72,14 +74,17 @@ package struct Convergence {
     /// Returns how often a member is to be asked. A master that returns takes writes until it is noticed.
     package func pollMilliseconds(for endpoint: Endpoint) -> Int {
         switch members[endpoint]?.standing ?? .unheard {
-        case .following, .leftAlone: 500
-        case .unheard, .silent: 100
-        case .astray, .syncing: strayedAt == nil ? 100 : 20
+        case .following, .leftAlone: Pace.calm
+        // The sentinels list every address that a replica has ever had.
+        case .silent where calledDown.contains(endpoint) && members[endpoint]?.wasMaster != true: Pace.slow
+        case .unheard, .silent: Pace.returning
+        case .astray, .syncing: strayedAt == nil ? Pace.returning : Pace.quick
         }
     }
 
     /// Forgets the servers that the sentinels no longer list, and awaits the others.
-    package mutating func membersListed(_ listed: Set<Endpoint>) {
+    package mutating func membersListed(_ listed: Set<Endpoint>, calledDown: Set<Endpoint> = []) {
+        self.calledDown = calledDown
         for endpoint in listed where members[endpoint] == nil { members[endpoint] = Member() }
         for endpoint in members.keys where !listed.contains(endpoint) { members[endpoint]?.standing = .silent }
     }

@@ -47,14 +47,15 @@ package struct SentinelQuerySession: ~Copyable {
     private var replies = ReplyStream(bytesMax: 4 << 20)
     private var awaited: [Awaited] = []
     private var collected: [ReplyValue] = []
-    private var isAskingAgainDue = false
+    /// The masters to ask about when the queries in flight are answered.
+    private var dueNames: Set<String> = []
+    /// The master of the replies in ``collected``.
+    private var reportedName = ""
     /// Whether the sentinel has refused the last question about TILT mode.
     package private(set) var isTiltWithheld = false
     /// Nil once it has been reported.
     private var identity: Identity? = Identity()
     private var hasAskedForMasters = false
-    /// Number of complete answers received. The masters take turns, so it identifies the master of the next one.
-    private var answeredRounds = 0
 
     package init(masterNames: [String]) { self.masterNames = masterNames }
 
@@ -69,19 +70,17 @@ package struct SentinelQuerySession: ~Copyable {
         CommandWriter.append("SENTINEL", "MYID", to: &output)
         CommandWriter.append("INFO", "server", to: &output)
         awaited += [.ignored, .runID, .processID]
-        appendQuestions(to: &output)
+        appendQuestions(about: masterNames, to: &output)
         return output
     }
 
-    /// Returns the bytes that repeat all queries. While queries are in flight it returns nothing, and new ones follow at once
+    /// Returns the bytes that repeat the queries about `names`, or about all masters. While queries are in flight it returns nothing, and new ones follow at once
     /// after the answers, which may be outdated.
-    package mutating func ask() -> [UInt8] {
-        guard awaited.isEmpty else {
-            isAskingAgainDue = true
-            return []
-        }
+    package mutating func ask(about names: Set<String>? = nil) -> [UInt8] {
+        dueNames.formUnion(names ?? Set(masterNames))
+        guard awaited.isEmpty else { return [] }
         var output: [UInt8] = []
-        appendQuestions(to: &output)
+        appendQuestions(about: masterNames.filter(exchange(&dueNames, with: []).contains), to: &output)
         return output
     }
 
@@ -104,8 +103,8 @@ package struct SentinelQuerySession: ~Copyable {
         return commands.flatMap { CommandWriter.encode($0.map { Array($0.utf8) }) }
     }
 
-    private mutating func appendQuestions(to output: inout [UInt8]) {
-        for name in masterNames {
+    private mutating func appendQuestions(about names: [String], to output: inout [UInt8]) {
+        for name in names {
             // Ask for the epoch and the address in one write; see SentinelReport.
             CommandWriter.append("SENTINEL", "MASTER", name, to: &output)
             CommandWriter.append("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name, to: &output)
@@ -148,15 +147,17 @@ package struct SentinelQuerySession: ~Copyable {
             case .masters:
                 answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))
                 continue
-            case .master, .address, .replicas:
+            case .master(let name):
+                reportedName = name
+                collected.append(reply)
+                continue
+            case .address, .replicas:
                 collected.append(reply)
                 continue
             case .sentinels:
                 collected.append(reply)
             }
             if collected.count == 4 {
-                let name = masterNames[answeredRounds % masterNames.count]
-                answeredRounds += 1
                 if case .error(let text) = collected[0], !text.hasPrefix(Self.unknownMaster) {
                     // A sentinel that refuses to answer has no vote, unlike one that does not know the master.
                     answers.append(.refused(text))
@@ -164,7 +165,7 @@ package struct SentinelQuerySession: ~Copyable {
                     if let identity = identity.take() { answers.append(.identified(identity)) }
                     answers.append(
                         .reported(
-                            masterName: name,
+                            masterName: reportedName,
                             SentinelReport(
                                 master: collected[0], address: collected[1], replicas: collected[2], sentinels: collected[3])))
                 }
@@ -178,9 +179,7 @@ package struct SentinelQuerySession: ~Copyable {
             CommandWriter.append("SENTINEL", "MASTERS", to: &output)
             awaited.append(.masters)
         }
-        guard awaited.isEmpty, isAskingAgainDue else { return (answers, output) }
-        isAskingAgainDue = false
-        return (answers, ask())
+        return (answers, awaited.isEmpty && !dueNames.isEmpty ? ask(about: []) : output)
     }
 
 }

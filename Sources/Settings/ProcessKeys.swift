@@ -5,7 +5,8 @@ extension SettingKey {
     package static let logFormat = SettingKey(
         "log.format", .choice(["text", "json"]), default: "text", isReloadable: false, "The format of log lines")
     package static let threads = SettingKey(
-        "threads", .integer(0...256), default: "0", isReloadable: false, "Worker threads; 0 for one per core")
+        "threads", .integer(0...256), default: "0", isReloadable: false,
+        "Worker threads; 0 for one per core that the CPU limit and the affinity allow")
     package static let threadFill = SettingKey(
         "thread_fill", .integer(0...100), default: "50", isReloadable: true,
         "The load of a busy thread, in percent, up to which it gets the new clients, which saves CPU; 0 distributes them evenly")

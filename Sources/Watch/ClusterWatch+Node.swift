@@ -11,7 +11,16 @@ extension ClusterWatch {
         /// The endpoint's name leads to several nodes. It helps to find them, and stands for none of them.
         var isShared = false
         var id: String?
+        /// For its map, and for its role.
         var interest: ServerInterest?
+        var pulse: ServerInterest?
+        /// Its last role, without offsets; nil if it has not told that.
+        var role: ServerRole?
+        /// When and on which connection it was last asked for the map.
+        var mapAskedAt = 0
+        var mapConnectionNumber = 0
+        /// What it has said of itself in that map.
+        var ownEntry: ClusterReport.Node?
         /// Whether the server there is no node of this cluster.
         var isShutOut = false
         var record: ServerRecord? { interest?.observer.record }
@@ -29,6 +38,9 @@ extension ClusterWatch {
         var address: SocketAddress?
         /// Whether it tells the map, if only slowly.
         var isAnswering: Bool { interest?.observer.isAnswering == true && record?.cluster != nil }
+        var isPrompt: Bool { isAnswering && state.isAnswering }
+        /// The id of its master, or its own.
+        var shardID: String? { masterID ?? id }
         /// The id of its master, if it is a replica.
         var masterID: String?
         /// The id of the master that has taken its slots.
@@ -76,6 +88,11 @@ extension ClusterWatch {
         init(_ endpoint: Endpoint, now: Int) {
             self.endpoint = endpoint
             namedAt = now
+        }
+
+        func cancelQuestions() {
+            interest?.cancel()
+            pulse?.cancel()
         }
 
         /// Orders the addresses of one node: the best one answers, and was named last.

@@ -6,27 +6,29 @@ extension ClusterWatch {
     /// Each node once, without the addresses that it had before.
     private var presentNodes: [Node] { Dictionary(grouping: nodes.values, by: \.id).compactMap { $0 == nil ? nil : $1.max(by: Node.isWorse) } }
 
+    /// The nodes beside each master, by its id. A master that has failed returns as a replica of its successor.
+    private var followers: [String?: [Node]] { Dictionary(grouping: presentNodes) { $0.masterID ?? $0.successorID } }
+
     var shards: [Shard] {
-        let present = presentNodes
+        let present = followers
         return claims.owners.compactMap { id, _ in node(id).flatMap { shard(of: $0, among: present) } }
     }
 
-    func shard(at links: WatchContext) -> Shard? { nodes.values.first { $0.links === links }.flatMap { shard(of: $0, among: presentNodes) } }
+    func shard(at links: WatchContext) -> Shard? { nodes.values.first { $0.links === links }.flatMap { shard(of: $0, among: followers) } }
 
     var candidates: [Endpoint] {
         guard topology.master == nil || cluster?.unservedSlotCount != 0 else { return [] }
         return nodes.values.filter { $0.id == nil && $0.trouble != nil }.map(\.endpoint)
     }
 
-    private func shard(of master: Node, among present: [Node]) -> Shard? {
+    private func shard(of master: Node, among present: [String?: [Node]]) -> Shard? {
         guard let id = master.id, isOwner(id), let pool = master.links?.pool else { return nil }
         return Shard(pool: pool, master: master.endpoint, replicas: replicas(of: id, among: present), source: .deciders)
     }
 
-    private func replicas(of id: String, among present: [Node]) -> [Replica] {
+    private func replicas(of id: String, among present: [String?: [Node]]) -> [Replica] {
         let listed = node(id)?.report?.nodes.filter { $0.masterID == id && $0.mayFailOver && !$0.hasFailed } ?? []
-        // A master that has failed returns as a replica of its successor.
-        let heard = present.filter { $0.masterID ?? $0.successorID == id && $0.id.map(isOwner) != true }.map { node in
+        let heard = present[id, default: []].filter { $0.id.map(isOwner) != true }.map { node in
             var replica = Replica(node.endpoint, isOnline: node.isAnswering)
             replica.isFormerMaster = node.masterID == nil
             replica.isCandidate = !replica.isFormerMaster && node.report?.myself?.mayFailOver != false
@@ -43,10 +45,10 @@ extension ClusterWatch {
     }
 
     var cluster: ClusterState? {
-        let present = presentNodes
+        let present = followers
         // An owner's claim outlasts its word, so that no slot is without one while it changes hands.
         var served = claims
-        for node in present { if let id = node.id { served.withdraw(node.record?.cluster?.unassignedSlots ?? [], of: id) } }
+        for id in claims.ownerIDs { served.withdraw(node(id)?.record?.unassignedSlots ?? [], of: id) }
         let ranges = served.ranges
         let slots = Dictionary(grouping: ranges) { $0.owner }.mapValues { $0.map(\.slots) }
         let shards = claims.owners.map { id, _ in

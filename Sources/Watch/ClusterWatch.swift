@@ -9,14 +9,12 @@ import Servers
 
 /// Follows the masters of a Redis Cluster and their slots.
 ///
-/// Every node is asked, and believed only about itself (``SlotClaims``). ``PollPace`` says how often.
+/// Every node is asked, and believed only about itself (``SlotClaims``). ``ClusterPolling`` says when.
 ///
 ///     a slot has a new owner ──▶ former owners without slots get nothing more ──▶ every loop gets the new map ──▶ their links are cut
 final class ClusterWatch: PoolWatch {
     /// How often the seeds' names are resolved.
     private static let resolveMilliseconds = 2000
-    /// How long a failover is expected at least, also if no node tells its timeout.
-    private static let failoverMillisecondsMin = 35_000
     /// How long after a slot has left a master the next one is expected to follow.
     private static let reshardingMilliseconds = 2000
     /// How long a former owner that answers may still complete what it was sent. Usually it refuses it within a few milliseconds.
@@ -37,7 +35,9 @@ final class ClusterWatch: PoolWatch {
     private var ownAddress: SocketAddress?
     private var timer: LoopTimer?
     private var resolvedAt = 0
-    private var pace = PollPace()
+    private lazy var polling = ClusterPolling(self)
+    /// The addresses of each node; nil after an id or an address has changed.
+    private var nodesByID: [String?: [Node]]?
     private var holdTime = HoldTime()
     /// When an owner of slots answered last.
     private var ownerAnsweredAt = 0
@@ -65,13 +65,13 @@ final class ClusterWatch: PoolWatch {
         context.publish(topology)
         for seed in seeds { add(seed) }
         resolveSeeds()
-        pace.changeNoticed(now: now)
-        timer = LoopTimer(context.loop, milliseconds: PollPace.quickMilliseconds, repeating: true) { [unowned self] in
+        timer = LoopTimer(context.loop, milliseconds: Pace.jittered(Pace.mapTurn, by: context.random()), repeating: true) { [unowned self] in
             closeFormerOwners()
             failovers.timePassed { id in isOwner(id) && node(id)?.state.isAnswering == false }
             leaders.review()
             if now - resolvedAt > Self.resolveMilliseconds { resolveSeeds() }
-            adaptPace()
+            polling.adapt()
+            polling.takeTurn()
         }
     }
 
@@ -79,20 +79,11 @@ final class ClusterWatch: PoolWatch {
         timer = nil
         leaders.stop()
         for node in nodes.values {
-            node.interest?.cancel()
+            node.cancelQuestions()
             node.standbyLinks?.routes.close()
             node.links?.replication.follow(nil)
             mapChecks.heard(node.endpoint, isLost: true)
         }
-    }
-
-    private func adaptPace() {
-        let prompt = nodes.values.filter { $0.isAnswering && $0.state.isAnswering }
-        let sound = Set(prompt.compactMap(\.id)).subtracting(prompt.flatMap(\.suspects))
-        pace.ownersChecked(
-            troubled: Set(claims.owners.map(\.id)).subtracting(sound), isComplete: claims.isComplete,
-            failoverMilliseconds: max(Self.failoverMillisecondsMin, failoverMilliseconds ?? 0), now: now)
-        for node in nodes.values { node.interest?.intervalMilliseconds = pace.intervalMilliseconds(shard: node.masterID ?? node.id, now: now) }
     }
 
     /// Adds all addresses of the seeds that are names: behind the name of a headless service in Kubernetes are all nodes. They may
@@ -132,28 +123,27 @@ final class ClusterWatch: PoolWatch {
         guard !node.isShared else { return }
         node.isShared = true
         (node.id, node.masterID, node.successorID) = (nil, nil, nil)
+        nodesByID = nil
         node.links?.routes.facts.verdict.doubts = [.succession]
         node.closesAt = now + Self.farewellMilliseconds
         if !claims.owners.isEmpty { ownersChanged() }
         context.log.notice("this name leads to several nodes of the cluster", metadata: ["name": "\(node.endpoint)"])
     }
 
-    private func suspect() {
-        // While a shard is down, links fail all the time, and that is no news.
-        guard pace.isHealthy else { return }
-        pace.changeNoticed(now: now)
-        for node in nodes.values { node.interest?.ask() }
-    }
-
     /// Asks often for a while, because `replica` is about to take over.
     func expectElection(of replica: Endpoint) {
-        pace.changeNoticed(now: now)
+        polling.expectChange(at: nodes[replica]?.id.map { [$0] } ?? [])
         nodes[replica]?.interest?.ask()
     }
 
-    func confirmAfterSleep() { suspect() }
-    func masterDoubted(_ reason: String) { suspect() }
-    func linkFailed() { suspect() }
+    func askOwners() { for id in claims.ownerIDs where node(id)?.state.isAnswering == true { node(id)?.interest?.ask() } }
+
+    func confirmAfterSleep() { askOwners() }
+    func masterDoubted(_ reason: String) { polling.takeTurn() }
+
+    func linkFailed(at links: WatchContext) {
+        if let node = nodes.values.first(where: { $0.links === links }) { polling.doubt(node) } else { polling.takeTurn() }
+    }
 
     func checkMap(_ done: @escaping () -> Void) {
         let masters = timer == nil ? [] : masterIDs.compactMap(node).filter { $0.isAnswering && $0.state.isAnswering }
@@ -179,9 +169,16 @@ final class ClusterWatch: PoolWatch {
         let node = nodes[endpoint] ?? Node(endpoint, now: now)
         node.namedAt = now
         let isNew = nodes.updateValue(node, forKey: endpoint) == nil
-        if isNew { node.interest = context.observers.observe(endpoint, .clusterNodes) { [unowned self, unowned node] in observed($0, node) } }
+        if isNew { observe(node) }
         if let name { node.interest?.observer.addServerName(name) }
         if isNew { node.interest?.ask() }
+    }
+
+    private func observe(_ node: Node) {
+        node.interest = context.observers.observe(node.endpoint, .clusterNodes) { [unowned self, unowned node] in observed($0, node) }
+        node.pulse = context.observers.observe(node.endpoint, .role) { [unowned self, unowned node] event in
+            if case .answered(let report, _) = event { polling.roleAnswered(report, by: node) }
+        }
     }
 
     private func observed(_ event: ServerInterest.Event, _ node: Node) {
@@ -200,6 +197,8 @@ final class ClusterWatch: PoolWatch {
     }
 
     private func answered(_ answer: ServerReport, _ node: Node, _ address: SocketAddress) {
+        node.mapAskedAt = answer.askedAt
+        node.mapConnectionNumber = answer.connectionNumber
         guard answer.identity?.isSentinel != true else { return failed(node, .sentinelAsServer, isStranger: true) }
         guard let report = answer.cluster else {
             let reason = answer.clusterNodes?.failure ?? ServerFailure(.other, "unreadable answer to CLUSTER NODES")
@@ -230,7 +229,7 @@ final class ClusterWatch: PoolWatch {
     private func failed(_ node: Node, _ reason: ServerFailure, isStranger: Bool = false) {
         recordSilence(of: node, reason)
         let wasEmptyMaster = exchange(&node.isEmptyMaster, with: false)
-        node.state.isAnswering = false
+        if exchange(&node.state.isAnswering, with: false), node.id.map(isOwner) == true { polling.adapt() }
         if !exchange(&node.state.isUnreachable, with: true) && node.id.map(isOwner) == true || wasEmptyMaster { ownersChanged() }
         var manner = context.mannerTowardsServers.unproven(node.address == nil, isAnnounced: !seeds.contains(node.endpoint))
         manner.isAddressTrusted = node.address != nil
@@ -269,9 +268,11 @@ final class ClusterWatch: PoolWatch {
 
     private func forgetIfGone(_ node: Node) {
         guard now - node.namedAt > Self.forgetMilliseconds, !(seeds + seedAddresses.values.joined()).contains(node.endpoint) else { return }
-        node.interest?.cancel()
-        node.links?.routes.close()
+        node.cancelQuestions()
+        for links in [node.links, node.standbyLinks].compactMap(\.self) { context.events.dropNode(links) }
         nodes[node.endpoint] = nil
+        nodesByID = nil
+        if node.links != nil || node.standbyLinks != nil, topology.master != nil { publishMap() }
     }
 
     func port(of node: ClusterReport.Node) -> UInt16 { context.settings.redis.tls == nil ? node.port : node.tlsPort ?? node.port }
@@ -288,12 +289,13 @@ final class ClusterWatch: PoolWatch {
             // The address that it was reached by may be shared as well. A node that knows none of its own is found through the others.
             if !myself.host.isEmpty { add(Endpoint(host: myself.host, port: port(of: myself)), named: myself.hostname) }
         } else {
+            if wasAnotherNode { nodesByID = nil }
             (node.id, node.masterID, node.hostname) = (myself.id, myself.masterID, myself.hostname)
         }
         for other in report.nodes where !other.isMyself && other.isReachable && !other.hasFailed {
             let port = port(of: other)
             let host = other.host.isEmpty ? node.endpoint.host : other.host
-            if !nodes.values.contains(where: { $0.id == other.id && $0.endpoint.port == port && $0.address?.ip?.description == host }) {
+            if !addresses(of: other.id).contains(where: { $0.endpoint.port == port && $0.address?.ip?.description == host }) {
                 add(Endpoint(host: host, port: port), named: other.hostname)
             }
         }
@@ -301,13 +303,17 @@ final class ClusterWatch: PoolWatch {
         forgetVanishedOwners(report, myself)
         // A node that has moved is named by its new address alone.
         for other in report.nodes {
-            for known in nodes.values where known.id == other.id && [other.host, other.hostname].contains(known.endpoint.host) { known.namedAt = now }
+            for known in addresses(of: other.id) where known.endpoint.port == port(of: other) {
+                if known.endpoint.host == other.host || known.endpoint.host == other.hostname { known.namedAt = now }
+            }
         }
         let hasMoved = node.address != address
         node.address = address
         let wasOwner = isOwner(myself.id)
         let losers = claims.heard(myself) ?? claims.heardAgreement(on: myself, in: nodes.values.compactMap(\.report))
-        if losers != nil { pace.changeNoticed(now: now) }
+        if let losers, !losers.isEmpty { polling.expectChange(at: [myself.id] + losers) }
+        let former = exchange(&node.ownEntry, with: myself)
+        polling.compare(report, isNews: former.map { $0.slots != myself.slots || $0.masterID != myself.masterID } == true)
         if losers?.isEmpty == false, wasOwner || node.isEmptyMaster { node.gainedAt = MonotonicClock.nowMilliseconds() + 1 }
         if let losers, !wasOwner { recordPromotion(of: myself, at: node.endpoint, over: losers) }
         let named = Set(report.nodes.filter { !$0.slots.isEmpty }.map(\.id))
@@ -332,7 +338,7 @@ final class ClusterWatch: PoolWatch {
         state.givesSlots = now < node.givesSlotsUntil
         // The next slot is about to move.
         if hasLostSlots || state.migrating != node.state.migrating || state.importing != node.state.importing {
-            pace.changeNoticed(now: now)
+            polling.expectChange(at: [myself.id] + myself.partners)
         }
         let isEmptyMaster = myself.isMaster && myself.slots.isEmpty && !isAlone
         defer { (node.state, node.isEmptyMaster) = (state, isEmptyMaster) }
@@ -342,7 +348,7 @@ final class ClusterWatch: PoolWatch {
     /// Returns whether the node belongs to another cluster: it may have got the address of a former node. While this cluster has an owner of
     /// slots, each of its nodes knows one.
     private func isForeign(_ report: ClusterReport, _ myself: ClusterReport.Node) -> Bool {
-        let ids = Set(claims.owners.map(\.id))
+        let ids = claims.ownerIDs
         return !ids.isEmpty && !ids.contains(myself.id) && now - ownerAnsweredAt < Self.vacancyMilliseconds
             && !report.nodes.contains { ids.contains($0.id) }
     }
@@ -353,6 +359,7 @@ final class ClusterWatch: PoolWatch {
         node.isShutOut = true
         node.displacedID = node.id ?? node.displacedID
         (node.id, node.masterID, node.hostname) = (nil, nil, nil)
+        nodesByID = nil
         node.links?.routes.close()
         if exchange(&node.isEmptyMaster, with: false) { ownersChanged() }
         noteTrouble(node, reason)
@@ -361,6 +368,7 @@ final class ClusterWatch: PoolWatch {
 
     /// Chooses another master for channels if that is necessary. Returns whether it is another one.
     private func chooseChannelMaster() -> Bool {
+        if let channelMaster, isOwner(channelMaster), node(channelMaster)?.isPrompt == true { return false }
         let answering = claims.owners.map(\.id).filter { node($0)?.isAnswering == true }
         // Any master can carry the channels, so a stalled one does only if all are.
         let prompt = answering.filter { node($0)?.state.isAnswering == true }
@@ -373,10 +381,13 @@ final class ClusterWatch: PoolWatch {
 
     // MARK: The map
 
-    func isOwner(_ id: String) -> Bool { claims.owners.contains { $0.id == id } }
+    func isOwner(_ id: String) -> Bool { claims.ownerIDs.contains(id) }
 
-    func node(_ id: String) -> Node? {
-        nodes.values.filter { $0.id == id && $0.address != nil }.max(by: Node.isWorse)
+    func node(_ id: String) -> Node? { addresses(of: id).lazy.filter { $0.address != nil }.max(by: Node.isWorse) }
+
+    private func addresses(of id: String) -> [Node] {
+        if nodesByID == nil { nodesByID = Dictionary(grouping: nodes.values, by: \.id) }
+        return nodesByID?[id] ?? []
     }
 
     /// The ids of the owners, and of the masters without slots.
@@ -384,6 +395,7 @@ final class ClusterWatch: PoolWatch {
 
     private func ownersChanged() {
         let ids = masterIDs
+        let holdMilliseconds = holdMilliseconds
         for id in claims.owners.map(\.id) + ids.filter({ !isOwner($0) }).sorted() {
             guard let node = node(id), let address = node.address else { continue }
             if node.links == nil {
@@ -395,7 +407,7 @@ final class ClusterWatch: PoolWatch {
                 // It is back before its links were cut. As a replica, it may have dropped what they wrote.
                 if replication.hasEnded, isOwner(id) { node.links?.routes.close() }
                 if let former = node.predecessor.take(), former !== node.links { replication.succeed(former.replication) }
-                for other in nodes.values where other.id == id && other !== node {
+                for other in addresses(of: id) where other !== node {
                     if let former = other.links?.replication { replication.nodeMoved(from: former) }
                 }
                 (replication.markerTag, replication.holdMilliseconds) = (markerTag(of: node, former: replication.markerTag), holdMilliseconds)
@@ -436,7 +448,7 @@ final class ClusterWatch: PoolWatch {
     var nodeTimeoutMilliseconds: Int? { nodes.values.compactMap { $0.record?.report(on: .clusterNodes)?.nodeTimeoutMilliseconds }.max() }
 
     /// How long a failover may take: a master is suspected, declared failed and replaced after each other.
-    private var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }
+    var failoverMilliseconds: Int? { nodeTimeoutMilliseconds.map { 2 * min(max(0, $0), 1 << 40) + 5000 } }
 
     /// How long commands wait for the next master of some slots; nil if the configured time applies.
     var holdMilliseconds: Int? {

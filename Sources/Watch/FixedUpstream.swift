@@ -97,7 +97,7 @@ final class FixedUpstream: PoolWatch {
         ask()
     }
 
-    func linkFailed() { ask() }
+    func linkFailed(at links: WatchContext) { ask() }
 
     /// Does nothing: there are no sentinels that could have chosen another master meanwhile.
     func confirmAfterSleep() {}

@@ -8,9 +8,6 @@ import Servers
 /// A connection that listens for sentinels' hellos on one Redis server. It is re-established for ever, because the server cuts it
 /// whenever its role changes.
 final class HelloConnection: ReconnectingStreamDelegate {
-    /// How often a PING is sent, by which the kernel notices a dead machine.
-    private static let pingMilliseconds = 1000
-
     private let context: WatchContext
     private let helloReceived: (SentinelHello) -> Void
     private var session = HelloSession()
@@ -43,7 +40,8 @@ final class HelloConnection: ReconnectingStreamDelegate {
         isRefused = false
         login = context.redisLogin.shown
         stream.send(session.opened(user: login.user, password: login.password))
-        pingTimer = LoopTimer(context.loop, milliseconds: Self.pingMilliseconds, repeating: true) { [unowned self] in
+        // By the PING, the kernel notices a dead machine.
+        pingTimer = LoopTimer(context.loop, milliseconds: Pace.jittered(Pace.slow, by: context.random()), repeating: true) { [unowned self] in
             stream.checkSilence()
             // A subscriber cannot send AUTH, and sentinels repeat the hellos that it misses.
             let isOutdated = isRefused || context.redisLogin.configured.renews(login)

@@ -18,11 +18,14 @@ final class HelloListeners {
 
     /// Listens on these servers and no others.
     func follow(_ master: Endpoint, _ replicas: [ReplicaState]) {
-        let known = Set([master] + replicas.prefix(Self.replicasMax).map(\.endpoint))
+        let known = Set([master] + replicas.map(\.endpoint))
         for endpoint in connections.keys where !known.contains(endpoint) { forget(endpoint) }
         // A former master that does not replicate yet has no news. A replica that is already listened to may just have lost its master.
-        let online = replicas.prefix(Self.replicasMax).filter(\.isOnline).map(\.endpoint)
-        for endpoint in [master] + online where connections[endpoint] == nil {
+        for endpoint in [master] + replicas.filter(\.isOnline).map(\.endpoint) where connections[endpoint] == nil {
+            if connections.count > Self.replicasMax, let dead = replicas.first(where: { $0.isDown && connections[$0.endpoint] != nil }) {
+                forget(dead.endpoint)
+            }
+            guard endpoint == master || connections.count <= Self.replicasMax else { return }
             connections[endpoint] = HelloConnection(context, endpoint) { [unowned self] in helloReceived($0, endpoint) }
         }
     }

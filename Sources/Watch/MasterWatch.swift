@@ -161,7 +161,7 @@ final class MasterWatch: PoolWatch {
         // A server that no majority of the sentinels has ever named is not one of this master's replicas.
         guard agreement.knows(hello.claim.endpoint), helloPace.takes(now: now) else { return }
         failovers.noteTrouble("hello: \(hello.claim)", from: "server \(server)", master: adopted.endpoint.description)
-        sentinels.askAll()
+        askArbiters()
         let before = agreement.pendingHello
         follow(agreement.helloReceived(hello.claim, now: now))
         guard let pending = agreement.pendingHello, pending != before else { return }
@@ -190,7 +190,9 @@ final class MasterWatch: PoolWatch {
             (replicas, hasFormerReplicas) = (report.replicas.filter { agreement.knows($0.endpoint) }, false)
             if let master = topology.master { hellos.follow(master.endpoint, replicas) }
         }
-        sightings.reported(report, by: sentinel, askedAt: askedAt)
+        // A sentinel of another group promotes no replica of this one, so confirmed writes must not wait for its trust.
+        let isOfOtherGroup = isOutsider && topology.master.map { $0.endpoint != report.claim?.endpoint } == true
+        if !isOfOtherGroup { sightings.reported(report, by: sentinel, askedAt: askedAt) }
         if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.knownCount / 2 + 1) {
             monitor?.observer.calledDown()
         }
@@ -272,7 +274,7 @@ final class MasterWatch: PoolWatch {
             if hasStoppedServing { context.log.warning("master does not answer", metadata: ["master": "\(name)", "error": "\(reason)"]) }
         case .interrupted: break
         }
-        if hasStoppedServing { sentinels.askAll() }
+        if hasStoppedServing { askArbiters() }
         publishIfChanged()
     }
 
@@ -294,7 +296,7 @@ final class MasterWatch: PoolWatch {
     private func masterStayedSilent(_ reason: ServerFailure) {
         guard exchange(&isSilenceRecorded, with: true) else {
             failovers.noteTrouble("the master does not answer: \(reason)", master: topology.master?.endpoint.description)
-            return sentinels.askAll()
+            return askArbiters()
         }
         if let monitor, now - monitor.observer.answeredAt > Self.silenceMilliseconds { follow(agreement.masterAnswered(isMaster: false, now: now)) }
     }
@@ -311,7 +313,7 @@ final class MasterWatch: PoolWatch {
         if exchange(&address, with: current) != current { publishVerdict() }
     }
 
-    func linkFailed() { sentinels.askAll() }
+    func linkFailed(at links: WatchContext) { askArbiters() }
 
     /// Drops what was learned before a loop was suspended: the process may have missed anything meanwhile.
     func confirmAfterSleep() {
@@ -436,7 +438,7 @@ final class MasterWatch: PoolWatch {
         monitor?.topics = [.role, .condition]
         monitor?.askAfresh()
         monitor?.observer.checkAddress()
-        sentinels.askAll()
+        askArbiters()
     }
 
     /// Hands over what the policy says of the master now.

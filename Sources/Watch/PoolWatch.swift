@@ -31,8 +31,8 @@ package protocol PoolWatch: AnyObject {
     /// Confirms the master after a worker loop received a reply that only an unusable master gives. The loop has stopped sending. So the
     /// route must then be opened again, closed, or led to another master.
     func masterDoubted(_ reason: String)
-    /// Called when a link to the master was lost or could not be established.
-    func linkFailed()
+    /// Called when a link of `links` was lost or could not be established, or when that node of a cluster has redirected a command.
+    func linkFailed(at links: WatchContext)
     /// Asks the masters of a cluster for their slots now. `done` is called once, after any change has been published.
     func checkMap(_ done: @escaping () -> Void)
     /// Pauses or resumes all commands for an operator.

@@ -13,7 +13,7 @@ import Settings
 /// A frozen replica keeps its connections open. So a slow replica loses its links, but only if a healthy server can take its reads.
 final class ReplicaWatch {
     /// The wait between two reports of a master, in milliseconds. Reads stay with the master that long after a write.
-    private static let intervalMilliseconds = ServerObserver.informationMilliseconds
+    private static let intervalMilliseconds = Pace.information
     private static let firstIntervalMilliseconds = 10
     /// How long to wait for the first answers before there are no replicas, in milliseconds.
     private static let introductionMilliseconds = 2000
@@ -26,6 +26,8 @@ final class ReplicaWatch {
         var master: Endpoint?
         /// The replicas that the master names itself.
         var named: [Endpoint] = []
+        /// Those that the watch takes for sound.
+        var online: [Endpoint] = []
         var servers: [Endpoint: ServerInterest] = [:]
         /// The routes of the loops' links to the replicas that get reads.
         var links: [Endpoint: WatchContext] = [:]
@@ -34,6 +36,9 @@ final class ReplicaWatch {
         var published: ReadServers?
 
         init(_ pool: Int, now: Int) { (self.pool, since) = (pool, now) }
+
+        /// The sentinels list every address that a replica has ever had.
+        func isGone(_ server: Endpoint) -> Bool { server != master && servers[server]?.observer.failure != nil && !(named + online).contains(server) }
     }
 
     private let context: WatchContext
@@ -72,7 +77,7 @@ final class ReplicaWatch {
         let server = group.servers.removeValue(forKey: endpoint)
         server?.observer.identified(asStranger: false)
         server?.cancel()
-        group.links.removeValue(forKey: endpoint)?.routes.close()
+        group.links.removeValue(forKey: endpoint).map(context.events.dropNode)
         group.awaited.remove(endpoint)
         group.progress.lost(endpoint)
     }
@@ -85,6 +90,7 @@ final class ReplicaWatch {
             let group = groups[place.pool] ?? Group(place.pool, now: now)
             groups[place.pool] = group
             let hasOtherMaster = exchange(&group.master, with: place.master) != place.master
+            group.online = place.replicas.filter(\.isOnline).map(\.endpoint)
             // The watch and the master may know the same replica by different names.
             let endpoints = Set((place.followers.isEmpty ? group.named : place.followers) + (place.master.map { [$0] } ?? []))
             for endpoint in endpoints where group.servers[endpoint] == nil { add(endpoint, to: group) }
@@ -97,7 +103,7 @@ final class ReplicaWatch {
             // The master's first report tells its replicas from strangers.
             for (endpoint, server) in group.servers where server === master || place.master.map(group.awaited.contains) != true {
                 // Usually the replicas are asked sooner, when the master has answered.
-                server.intervalMilliseconds = (server === master ? 1 : 2) * Self.intervalMilliseconds
+                server.intervalMilliseconds = group.isGone(endpoint) ? Pace.follower : (server === master ? 1 : 2) * Self.intervalMilliseconds
                 if group.awaited.contains(endpoint) { server.ask() }
             }
             publish(group)
@@ -123,7 +129,7 @@ final class ReplicaWatch {
         guard let report = answer.information.replication, report.isMaster else { return }
         group.named = report.replicas
         group.progress.masterAnswered(report, askedAt: answer.askedAt)
-        for replica in group.servers.values where replica !== server { replica.ask() }
+        for (other, replica) in group.servers where other != endpoint && !group.isGone(other) { replica.ask() }
     }
 
     private func replicaObserved(_ event: ServerInterest.Event, _ endpoint: Endpoint, _ server: ServerInterest, _ group: Group) {
@@ -185,7 +191,7 @@ final class ReplicaWatch {
         group.progress.lost(endpoint)
         guard let links = group.links.removeValue(forKey: endpoint) else { return }
         context.log.notice("a replica no longer gets reads", metadata: ["replica": "\(endpoint)", "error": "\(reason)"])
-        links.routes.close()
+        context.events.dropNode(links)
     }
 
     /// Returns whether every replica that the master knows has answered, or has had time to.

@@ -48,7 +48,7 @@ final class RoutedPools: PoolWatch {
     }
     func confirmAfterSleep() {}
     func masterDoubted(_ reason: String) {}
-    func linkFailed() {}
+    func linkFailed(at links: WatchContext) {}
 
     func pause(_ isPaused: Bool) {
         topology.isPaused = isPaused

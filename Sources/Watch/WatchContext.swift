@@ -20,6 +20,8 @@ package protocol WatchEvents: AnyObject {
     func watchSpeaks(from address: String)
     /// Gives the loops a pool of links to a node of the cluster `pool`, and returns what its watch needs.
     func makeNode(ofPool pool: Int, named name: String, as role: NodeRole) -> WatchContext
+    /// Cuts the links of such a node. A later node may get its pool.
+    func dropNode(_ node: WatchContext)
     /// Other servers may answer reads in place of the master of `pool`; nil for none.
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int)
     /// The masters or slots of the cluster `pool` have changed.

@@ -7,7 +7,7 @@ import Settings
 
 /// One pool with its watch, on the control loop.
 package final class WatchedPool {
-    package let name: String
+    package fileprivate(set) var name: String
     package let context: WatchContext
     /// The pool's settings.
     package fileprivate(set) var settings: Settings.Pool
@@ -29,6 +29,8 @@ package final class WatchedPool {
     private var linkFailureReportedAt = 0
     /// Whether it is no longer in the configuration. It keeps its last settings.
     package fileprivate(set) var isGone = false
+    /// When the node has left, in monotonic milliseconds; nil while it is in use.
+    fileprivate var droppedAt: Int?
 
     fileprivate init(
         _ settings: Settings.Pool, _ context: WatchContext, _ watch: any PoolWatch, nodeOf parent: WatchedPool? = nil, role: NodeRole = .master
@@ -84,7 +86,7 @@ package final class WatchedPool {
     package func linkFailed() {
         guard !isGone, role == .master, context.loop.nowMilliseconds - linkFailureReportedAt >= Self.linkFailureMilliseconds else { return }
         linkFailureReportedAt = context.loop.nowMilliseconds
-        watch.linkFailed()
+        watch.linkFailed(at: context)
     }
 
     /// The shortest time between two reports of failed links.
@@ -297,15 +299,34 @@ package final class WatchedPools {
         let cluster = all[pool]
         var settings = cluster.settings
         settings.name = "\(cluster.name)/\(name)\(role == .master ? "" : " (\(role))")"
-        // A node that comes back keeps its index, so that the tables do not grow.
-        let index = all.firstIndex { $0.name == settings.name && $0.cluster == pool } ?? all.count
+        // A node that comes back keeps its index, and a new one takes that of a former one, so that the tables do not grow.
+        let index = all.firstIndex { $0.name == settings.name && $0.cluster == pool } ?? vacate(in: cluster, role: role) ?? all.count
         if index == all.count {
             let context = makeContext(index, cluster.settings, cluster.context.settings, cluster.context.tls)
             context.observers = cluster.context.observers
             all.append(WatchedPool(settings, context, cluster.watch, nodeOf: cluster, role: role))
         }
         let node = all[index]
+        node.name = settings.name
+        node.droppedAt = nil
         node.configure(asNodeOf: cluster)
         return node.context
+    }
+
+    /// Cuts the links to a node that its watch no longer knows.
+    package func dropNode(_ node: WatchContext) {
+        node.routes.close()
+        all[node.pool].droppedAt = node.loop.nowMilliseconds
+    }
+
+    /// Returns the index of a node that has left so long ago that no command can wait for it; nil if there is none.
+    private func vacate(in cluster: WatchedPool, role: NodeRole) -> Int? {
+        let hold = cluster.watch.holdMilliseconds ?? cluster.context.settings.failover.holdMilliseconds
+        let limit = cluster.context.loop.nowMilliseconds - hold
+        guard let node = all.first(where: { $0.cluster == cluster.context.pool && $0.role == role && $0.droppedAt ?? .max < limit }) else {
+            return nil
+        }
+        node.leaveServers()
+        return node.context.pool
     }
 }

@@ -138,7 +138,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         return false
     }
 
-    func mapIsDoubted() { if mapIsDue == 0 { mapIsDue = now + random.number(1...60) } }
+    func mapIsDoubted(by node: ClusterMap.Node) { if mapIsDue == 0 { mapIsDue = now + random.number(1...60) } }
 
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) { mapChecks.append(done) }
 
@@ -252,7 +252,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         for lost in link.session.ended(unsentBytes: link.unsent.count, now: now) {
             session.returned(lost.requests, replyHasBegun: lost.replyHasBegun, from: link.node, now: now)
         }
-        mapIsDoubted()
+        mapIsDoubted(by: 0)
         session.flush()
     }
 

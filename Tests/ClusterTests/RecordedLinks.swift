@@ -49,7 +49,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: Int) { sent[node, default: ""] += String(decoding: requests, as: UTF8.self) }
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }
     func retractAnswer() -> Bool { true }
-    func mapIsDoubted() {}
+    func mapIsDoubted(by node: ClusterMap.Node) {}
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {}
 }
 

@@ -123,6 +123,7 @@ struct Scene {
         vitals.memoryBytes = 1000
         vitals.evictionPolicy = "noeviction"
         var access = AccessEvidence()
+        access.hasListedClients = true
         access.rightsMissingForSentinels = ["default": []]
         access.clientRules = ["~*", "+@all"]
         access.users = ["shop": RedisUser(rules: ["on", "#1", "~shop:*", "+@all"])]

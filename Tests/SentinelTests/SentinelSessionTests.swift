@@ -190,6 +190,19 @@ enum Captured {
         _ = session.opened(user: nil, password: nil)
         #expect(throws: ReplyError(.unknownMarker(UInt8(ascii: "H")))) { _ = try answers(&session, "HTTP/1.1 400\r\n") }
     }
+
+    @Test("a round asks only about the masters that are named, also one that has to wait") func namedMasters() throws {
+        var session = SentinelQuerySession(masterNames: ["a", "b", "c"])
+        let unknown = "-ERR No such master with that name\r\n"
+        _ = session.opened(user: nil, password: nil)
+        _ = try answers(&session, String(repeating: unknown, count: 15))
+        _ = try answers(&session, "*0\r\n")
+        #expect(session.ask(about: ["b"]).starts(with: CommandWriter.encode("SENTINEL", "MASTER", "b")))
+        #expect(session.ask(about: ["c"]).isEmpty)
+        let (told, next) = try answers(&session, String(repeating: unknown, count: 4))
+        #expect(told == [.reported(masterName: "b", .notMonitoring)])
+        #expect(next.starts(with: CommandWriter.encode("SENTINEL", "MASTER", "c")))
+    }
 }
 
 @Suite("A sentinel's events") struct SentinelEventTests {

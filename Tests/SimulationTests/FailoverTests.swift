@@ -181,4 +181,15 @@ import Testing
             #expect(scene.write(within: 10) === scene.world.servers[isForced ? 1 : 0])
         }
     }
+
+    @Test("a sentinel of another group does not keep confirmed writes waiting for a dead replica") func straySentinel() throws {
+        try play { world in
+            let lone = world.startSentinel(on: world.addHost("lone", "10.9.9.8"), of: world.stranger.endpoint, installation: 2)
+            world.flags["sentinel"] = (world.sentinels + [lone]).map(\.endpoint.description).joined(separator: ",")
+            world.flags["writes-confirm"] = "replicas"
+        } _: { scene in
+            scene.world.servers[2].host.side = 1
+            #expect(scene.write(within: 2000) === scene.world.servers[0], "\(scene.world.lastEvents)")
+        }
+    }
 }

@@ -13,6 +13,7 @@ import Testing
         var outcomes: Set<String> = []
         for seed in Self.seeds {
             try World.run(seed: seed) { world in
+                world.timeline.isTracing = Self.seeds.count == 1
                 let storm = try Storm(world)
                 let violations = storm.play()
                 if !violations.isEmpty { Issue.record("STORM_SEED=\(seed): \(violations.prefix(3).joined(separator: "; "))") }

@@ -7,25 +7,41 @@ import Testing
     /// For how long a master that has returned may take writes, until it is made a replica.
     private static let lossMarginMilliseconds = 300
 
+    private static let pauseMilliseconds = 6000
+    /// The sentinels' `down-after-milliseconds`, and 20 s.
+    private static let masterlessMilliseconds = 23_000
+
     private static let seeds = Seeds.range(count: 16)
 
     private func play(seed: UInt64, acts: Bool, _ run: (World) throws -> IncidentRun.Outcome) rethrows -> IncidentRun.Outcome {
         try World.run(seed: seed) { world in
+            world.timeline.isTracing = Self.seeds.count == 1
             let outcome = try run(world)
             if Self.seeds.count == 1 { print(world.timeline.trace.map { (acts ? "" : "twin ") + $0 }.joined(separator: "\n")) }
             return outcome
         }
     }
 
+    /// Returns for how many milliseconds more a client may wait or lose writes. These are the exceptions of "The price" in the guide.
+    private func price(of incident: Incident) -> (wait: Int, loss: Int) {
+        let first = incident.instances[0]
+        // While no instance with the setting runs, nobody finishes a change.
+        let isAttended = incident.instances.contains { $0.leads && $0.fate == .runs }
+        let unattended = isAttended ? 0 : first.awayMilliseconds + Self.lossMarginMilliseconds
+        // The pause of a planned failover outlasts its instance.
+        if incident.event == .plannedFailover, first.fate == .restarts { return (Self.pauseMilliseconds, unattended) }
+        // A rescue moves the master although no file keeps the roles. The twin loses all data.
+        let isRescued = !incident.keepsData && incident.instances.contains(where: \.replacesEmptyMaster)
+        return (incident.circumstance == .rolesAreFixed && isRescued ? Self.masterlessMilliseconds : unattended, unattended)
+    }
+
     /// Returns in what a client is worse off than in the twin.
-    ///
-    /// - Parameter unattended: for how many milliseconds no instance with the setting runs. The price: then nobody finishes a change.
-    private func harms(_ outcome: IncidentRun.Outcome, beside twin: IncidentRun.Outcome, unattended: Int = 0) -> [String] {
+    private func harms(_ outcome: IncidentRun.Outcome, beside twin: IncidentRun.Outcome, price: (wait: Int, loss: Int) = (0, 0)) -> [String] {
         var harms = outcome.isSettled ? [] : ["there is no one master that all follow"]
-        let lossMargin = (Self.lossMarginMilliseconds + unattended) / SteadyWriter.pauseMilliseconds
+        let lossMargin = (Self.lossMarginMilliseconds + price.loss) / SteadyWriter.pauseMilliseconds
         for (client, other) in zip(outcome.clients, twin.clients) {
             if client.lostCount > other.lostCount + lossMargin { harms.append("\(client.name) loses \(client.lostCount), not \(other.lostCount)") }
-            if client.waitMilliseconds > other.waitMilliseconds + Self.waitMarginMilliseconds + unattended {
+            if client.waitMilliseconds > other.waitMilliseconds + Self.waitMarginMilliseconds + price.wait {
                 harms.append("\(client.name) waits \(client.waitMilliseconds) ms, not \(other.waitMilliseconds)")
             }
         }
@@ -37,9 +53,7 @@ import Testing
         for seed in Self.seeds {
             let incident = Incident(seed: seed)
             let runs = [true, false].map { acts in play(seed: seed, acts: acts) { IncidentRun(incident, in: $0, acts: acts).play() } }
-            let isAttended = incident.instances.contains { $0.leads && $0.fate == .runs }
-            let harms = harms(
-                runs[0], beside: runs[1], unattended: isAttended ? 0 : incident.instances[0].awayMilliseconds + Self.lossMarginMilliseconds)
+            let harms = harms(runs[0], beside: runs[1], price: price(of: incident))
             if !harms.isEmpty { Issue.record("STORM_SEED=\(seed), \(incident.event), \(incident.circumstance): \(harms.joined(separator: "; "))") }
             if Self.seeds.count == 1 { print(incident) }
             ledCount += runs[0].ledCount

@@ -34,6 +34,8 @@ public struct ClusterReport: Equatable, Sendable {
         public let slots: [ClosedRange<Int>]
         /// The slots that it is giving away, and getting. Only the reporting node tells them.
         public let (migrating, importing): ([Int], [Int])
+        /// The ids of the nodes that those slots go to or come from.
+        public let partners: [String]
     }
 
     public let nodes: [Node]
@@ -98,6 +100,7 @@ extension ClusterReport.Node {
         let slot = { (move: ArraySlice<UInt8>) in Int(text(move.dropFirst().prefix(while: ASCII.isDigit))) }
         migrating = moves.filter { $0.contains(UInt8(ascii: ">")) }.compactMap(slot)
         importing = moves.filter { $0.contains(UInt8(ascii: "<")) }.compactMap(slot)
+        partners = moves.compactMap { $0.dropLast().split(separator: UInt8(ascii: "-")).last.map(text) }
     }
 
     /// Reads `7` or `0-5460`. Slots on the move, as in `[93->-id]`, are listed among the owner's as well.

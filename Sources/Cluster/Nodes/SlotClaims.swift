@@ -28,7 +28,7 @@ public struct SlotClaims: Sendable {
 
     /// Notes what `node` claims for itself. Returns the ids of the owners that have lost a slot by it; nil if nothing changed.
     public mutating func heard(_ node: ClusterReport.Node) -> Set<String>? {
-        guard last[node.id] != node else { return nil }
+        if let former = last[node.id], (former.slots, former.epoch, former.isMaster) == (node.slots, node.epoch, node.isMaster) { return nil }
         last[node.id] = node
         return assignSlots(to: node, isAgreed: false)
     }
@@ -111,6 +111,8 @@ public struct SlotClaims: Sendable {
     /// The owners in the order of their first slots, each with its number of slots.
     public private(set) var owners: [(id: String, slotCount: Int)] = []
 
+    public private(set) var ownerIDs: Set<String> = []
+
     /// All slots as ranges with one owner each; nil for nobody.
     public private(set) var ranges: [(slots: ClosedRange<Int>, owner: String?)] = [(0...(HashSlot.count - 1), nil)]
 
@@ -130,6 +132,7 @@ public struct SlotClaims: Sendable {
             counts[Int(node)] += slot - first
         }
         owners = order.map { (ids[$0], counts[$0]) }
+        ownerIDs = Set(owners.map(\.id))
     }
 
     /// Whether every slot has an owner.

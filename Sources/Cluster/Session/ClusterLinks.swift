@@ -70,7 +70,7 @@ public protocol ClusterLinks: AnyObject {
     /// `node` was not there when the others were given a script.
     func missedScript(_ node: ClusterMap.Node)
     /// A node has refused a command for a slot that the map gives it.
-    func mapIsDoubted()
+    func mapIsDoubted(by node: ClusterMap.Node)
     /// Calls `done` once the session has a map with all that has happened to the slots until now.
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void)
     /// Whether the client's reads may go to other links than its writes.

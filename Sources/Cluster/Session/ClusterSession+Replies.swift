@@ -262,7 +262,7 @@ extension ClusterSession {
         // A cursor means nothing to the node that has the key now.
         if Redirection(error)?.slot != nil, let restarted = ScanCursor.restarted(request.span) {
             guard links.restartsScans else {
-                links.mapIsDoubted()
+                links.mapIsDoubted(by: lane.node)
                 return complete(record, ScanCursor.staleReply)
             }
             again.request = restarted
@@ -274,7 +274,7 @@ extension ClusterSession {
         again.since = record.refusedSince
         record.watch?.refused()
         again.redirect(Redirection(error), map, by: lane.node, now: now)
-        if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted() }
+        if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted(by: lane.node) }
         record.refusedScript?.target = again.target
         insert(again)
     }

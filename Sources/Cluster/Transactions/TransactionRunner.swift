@@ -212,7 +212,7 @@ final class TransactionRunner {
         again.since = record.refusedSince
         if error.count > 0 {
             again.redirect(Redirection(error), session.map, by: node, now: session.now)
-            session.links.mapIsDoubted()
+            session.links.mapIsDoubted(by: node)
         }
         session.insert(again)
     }

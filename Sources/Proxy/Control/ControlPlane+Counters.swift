@@ -6,16 +6,23 @@ import Observability
 extension ControlPlane {
     /// Asks every worker loop, and passes all answers to `done` on the control loop.
     func askLoops<Answer: Sendable>(_ question: @escaping @Sendable (Worker) -> Answer, _ done: @escaping ([Answer]) -> Void) {
+        ask(workerMailboxes, question, done)
+    }
+
+    private func ask<Answer: Sendable>(
+        _ workers: [Mailbox<Worker>], _ question: @escaping @Sendable (Worker) -> Answer, _ done: @escaping ([Answer]) -> Void
+    ) {
         var answers: [Answer] = []
-        let count = workerMailboxes.count
+        let count = workers.count
         let number = expectAnswers { (answer: Answer) in
             answers.append(answer)
             guard answers.count == count else { return false }
             done(answers)
             return true
         }
-        for worker in workerMailboxes {
+        for worker in workers {
             worker.post { [mailbox] worker in
+                worker.catchUp()
                 let answer = question(worker)
                 mailbox.post { $0.answered(number, answer) }
             }
@@ -33,7 +40,7 @@ extension ControlPlane {
     /// - Parameter includingBuffers: see ``Worker/snapshot(includingBuffers:)``.
     func collectCounters(includingBuffers: Bool = false, _ done: @escaping (LoopCounters) -> Void) {
         let question: @Sendable (Worker) -> LoopCounters = { $0.snapshot(includingBuffers: includingBuffers) }
-        askLoops(question) { [self] answers in done(sum(answers)) }
+        ask(awakeMailboxes, question) { [self, dormant = dormantLoops.counters.values] answers in done(sum(answers + dormant)) }
     }
 
     /// Returns the sum of the loops' counters, with those of nodes at their clusters.

@@ -34,6 +34,7 @@ final class ControlPlane {
     let startedAtMilliseconds = MonotonicClock.wallMilliseconds()
     /// The worker loops, by index.
     private(set) var workerMailboxes: [Mailbox<Worker>] = []
+    fileprivate(set) var dormantLoops = DormantLoops(loopCount: 0)
     private(set) var tls: TLSContexts
     let listenerNames: ListenerNames
     var listeners: [SocketAddress] = []
@@ -84,6 +85,7 @@ final class ControlPlane {
     /// Starts to watch all pools, and publishes their routes to `workers`.
     func start(workers: [Mailbox<Worker>]) {
         workerMailboxes = workers
+        dormantLoops = DormantLoops(loopCount: workers.count)
         if let first = workers.first {
             for worker in workers { worker.post { $0.http.archives.onFirstLoop = { work in first.post { work($0.http.archives) } } } }
         }
@@ -176,6 +178,7 @@ final class ControlPlane {
             while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
             // Clients that move to a new pool must find it paused at once: they may have waited for longer than a failover may take.
             let topologies = beginning.map { ($0.context.pool, $0.watch.topology) }
+            for (pool, topology) in topologies { _ = dormantLoops.note(topology, ofPool: pool) }
             for worker in workerMailboxes {
                 worker.post { [settings, plan, tls] worker in
                     worker.settingsChanged(settings, plan, tls)
@@ -216,27 +219,36 @@ final class ControlPlane {
         return cluster
     }
 
+    var awakeMailboxes: [Mailbox<Worker>] { workerMailboxes.indices.filter { !dormantLoops.contains($0) }.map { workerMailboxes[$0] } }
+
     func random() -> UInt64 { generator.next() }
 }
 
 extension ControlPlane: WatchEvents {
     func topologyChanged(_ topology: Topology, ofPool pool: Int) {
-        for worker in workerMailboxes { worker.post { $0.topologyChanged(pool: pool, topology) } }
+        let isForAll = dormantLoops.note(topology, ofPool: pool)
+        for worker in isForAll ? workerMailboxes : awakeMailboxes { worker.post { $0.topologyChanged(pool: pool, topology) } }
         statusChanged?()
     }
 
     func makeNode(ofPool pool: Int, named name: String, as role: NodeRole) -> WatchContext {
         let context = pools.addNode(of: pool, named: name, as: role)
         while censuses.count < pools.all.count { censuses.append(ServerCensus()) }
-        for worker in workerMailboxes { worker.post { [plan] in $0.nodesChanged(plan) } }
+        routingChanged()
         return context
     }
 
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {
-        for worker in workerMailboxes { worker.post { $0.readServersChanged(pool: pool, servers) } }
+        dormantLoops.note(servers, ofPool: pool)
+        for worker in awakeMailboxes { worker.post { $0.readServersChanged(pool: pool, servers) } }
     }
 
-    func routingChanged() { for worker in workerMailboxes { worker.post { [plan] in $0.nodesChanged(plan) } } }
+    func dropNode(_ node: WatchContext) { pools.dropNode(node) }
+
+    func routingChanged() {
+        let plan = plan
+        for worker in workerMailboxes { worker.post { $0.nodesChanged(plan) } }
+    }
 
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {
         for worker in workerMailboxes { worker.post { $0.clusterChanged(pool: pool, map) } }
@@ -309,6 +321,10 @@ struct ControlDoor: ControlEvents {
     func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int) {
         mailbox.post { $0.pools.all[pool].context.replication.asked(request, by: loop) }
     }
+
+    func loop(_ loop: Int, isDormantWith counters: LoopCounters) { mailbox.post { $0.dormantLoops.add(loop, counters) } }
+
+    func loopWakes(_ loop: Int) { mailbox.post { $0.workerMailboxes[loop].post($0.dormantLoops.remove(loop)) } }
 
     func linkFailed(toMasterOf pool: Int) { mailbox.post { $0.pools.all[pool].linkFailed() } }
 

@@ -1,6 +1,7 @@
 import Diagnosis
 import EventLoop
 import Observability
+import Servers
 import Watch
 
 /// Paces the checkups of a running instance, and provides its findings.
@@ -8,7 +9,7 @@ final class Health {
     private static let tickMilliseconds = 1000
     /// Servers that were started with Mastergate get this long to find each other.
     private static let firstRoundTick = 5
-    private static let ticksPerRound = Checkup.roundMilliseconds / tickMilliseconds
+    private static let ticksPerRound = Pace.checkup / tickMilliseconds
     private static let roundsPerAudit = 6
     private static let roundsPerRetrial = 60
     /// How long a planned failover waits for its checkup.
@@ -43,13 +44,16 @@ final class Health {
             pools, outage: Readiness.problemOfProcess(control), isDraining: control.isDraining, refusedDocuments: control.documents?.refusals ?? [])
     }
 
-    func start() { timer = LoopTimer(control.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in timePassed() } }
+    func start() {
+        let milliseconds = Pace.jittered(Self.tickMilliseconds, by: Chance.number())
+        timer = LoopTimer(control.loop, milliseconds: milliseconds, repeating: true) { [unowned self] in timePassed() }
+    }
 
     func stop() { timer = nil }
 
     /// Checks `pool` afresh, and passes on why a planned failover would end badly; nil if nothing says so.
     func vetFailover(of pool: WatchedPool, _ done: @escaping (Finding?) -> Void) {
-        pool.checkup.ask(.audit)
+        pool.checkup.ask(.audit, listsClients: true)
         let waiting: Polls.Count = { $0(pool.checkup.isWaiting ? 1 : 0) }
         control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.patienceMilliseconds, of: waiting) { [self] _ in
             let findings = Diagnosis.findings([inspector.evidence(of: pool, isFinal: true)])

@@ -1,4 +1,5 @@
 import Durability
+import Observability
 
 /// Messages from a worker loop to the control loop. Each call returns at once; messages arrive in the order sent.
 protocol ControlEvents: Sendable {
@@ -10,6 +11,10 @@ protocol ControlEvents: Sendable {
     /// The loop received a reply that no usable master gives, and stopped sending to this one. It has done so `count` times.
     func loop(_ loop: Int, doubtedMasterOf pool: Int, count: Int)
     func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int)
+    /// The loop has no client, no link and no timer. Its counters stay as they are until it wakes.
+    func loop(_ loop: Int, isDormantWith counters: LoopCounters)
+    /// The loop serves nobody until ``Worker/woke()``.
+    func loopWakes(_ loop: Int)
     /// A link to the master was lost, or could not be opened.
     func linkFailed(toMasterOf pool: Int)
     /// Asks the masters of a cluster now. `done` is called on the control loop, after a new map has been sent to the workers.

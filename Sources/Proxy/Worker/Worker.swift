@@ -33,6 +33,9 @@ final class Worker {
     /// Nil if this is the only loop.
     private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
+    private var dormancy: Dormancy
+    /// The clients that have come while the loop wakes.
+    private var arrivals: [(socket: AcceptedSocket, front: Front, service: Int)] = []
     private var sweepCount = 0
     /// The pools that a reload has removed. One that returns gets its index again.
     private var gonePools: Set<Int> = []
@@ -61,9 +64,9 @@ final class Worker {
             if peers.mailboxes.indices.contains(other) { peers.mailboxes[other].post { message($0.context) } }
         }
         http = HTTPLoopState(context)
+        dormancy = Dormancy(isFirstLoop: index == 0, idleMilliseconds: settings.redis.idleLinkTimeoutMilliseconds)
         meter = loopCount > 1 ? LoadMeter() : nil
         context.events = self
-        loop.sleepLimitMilliseconds = settings.failover.stallLimitMilliseconds
         loop.slept = { [unowned self] milliseconds in slept(milliseconds) }
         apply(plan)
         context.limitRates(plan.rates)
@@ -71,7 +74,7 @@ final class Worker {
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
         loop.splice(from: settings.spliceBytesMin)
         loop.turnEnded = { [turns] in turns.record($0) }
-        sweepTimer = LoopTicker(loop, milliseconds: Self.sweepMilliseconds) { [unowned self] in sweep() }
+        if index == 0 { beginSweeps() } else { context.demand = .none }
     }
 
     // MARK: Pools and services
@@ -211,6 +214,9 @@ final class Worker {
 
     /// - Parameter service: the index of the service that the client has connected to.
     func serve(_ accepted: AcceptedSocket, _ front: Front, service: Int) {
+        expectClients()
+        guard dormancy.isAwake else { return arrivals.append((accepted, front, service)) }
+        rouseNextLoop()
         let owner = context.clients.reserve()
         context.counters.connections[front] += 1
         context.counters.connectionsTotal[front] += 1
@@ -261,7 +267,7 @@ final class Worker {
     }
 
     private func checkDrained() {
-        guard let drained, context.clients.isEmpty, acceptor?.awaitsHeaders != true else { return }
+        guard let drained, context.clients.isEmpty, arrivals.isEmpty, acceptor?.awaitsHeaders != true else { return }
         self.drained = nil
         context.markers.removeAll(then: drained)
     }
@@ -341,6 +347,55 @@ final class Worker {
 
     // MARK: Time
 
+    /// Keeps the loop and its spare links ready for a while.
+    private func expectClients() {
+        if dormancy.clientExpected(now: loop.nowMilliseconds) {
+            beginSweeps()
+            control.loopWakes(context.index)
+        } else if dormancy.isAwake {
+            context.demand = .expected
+        }
+    }
+
+    /// Called when the control loop has sent all that a dormant loop has missed, such as a hold after a stall of the process.
+    func woke() {
+        dormancy.controlAnswered()
+        context.demand = .expected
+        for pool in context.pools { pool.sweep(now: loop.nowMilliseconds) }
+        for arrival in exchange(&arrivals, with: []) { serve(arrival.socket, arrival.front, service: arrival.service) }
+    }
+
+    /// The acceptor takes the idle loops in order, so the next client's link is ready before that client comes.
+    private func rouseNextLoop() {
+        guard dormancy.rousesNextLoop(now: loop.nowMilliseconds) else { return }
+        if peers.mailboxes.indices.contains(context.index + 1) { peers.mailboxes[context.index + 1].post { $0.expectClients() } }
+    }
+
+    /// Lets a dormant loop forget what is no longer recent, before it is asked.
+    func catchUp() { if sweepTimer == nil { context.traffic.timePassed(now: loop.nowMilliseconds) } }
+
+    private func beginSweeps() {
+        loop.sleepLimitMilliseconds = context.settings.failover.stallLimitMilliseconds
+        sweepTimer = LoopTicker(loop, milliseconds: Self.sweepMilliseconds) { [unowned self] in sweep() }
+    }
+
+    private func reviewDormancy(now: Int) {
+        guard context.clients.isEmpty else {
+            expectClients()
+            return rouseNextLoop()
+        }
+        guard dormancy.isUnneeded(now: now) else { return }
+        context.demand = .fading
+        guard context.releaseUnusedLinks() else { return }
+        dormancy.linksReleased()
+        context.demand = .none
+        loop.sleepLimitMilliseconds = .max
+        control.loop(context.index, isDormantWith: snapshot())
+        // The ticker must outlast its own callback.
+        let ticker = sweepTimer.take()
+        loop.atTurnEnd { withExtendedLifetime(ticker) {} }
+    }
+
     private func sweep() {
         let now = loop.nowMilliseconds
         context.checkMemory()
@@ -356,6 +411,7 @@ final class Worker {
             context.clients[slot: slot]?.sweep(now: now)
         }
         checkDrained()
+        reviewDormancy(now: now)
     }
 
     /// Returns a copy of the counters, including current values.

@@ -581,7 +581,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
         if !writes.isEmpty { writes.lost(.shared) }
         (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)
-        if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted() } }
+        if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted(by: pool.index) } }
         for lost in all { clients[lost.owner]?.requestsReturned(link.resuming(lost.requests), replyHasBegun: lost.replyHasBegun, from: self) }
     }
 

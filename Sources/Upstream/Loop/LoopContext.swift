@@ -61,6 +61,7 @@ public final class LoopContext {
     private(set) lazy var logins = ClientLogins(self)
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
+    public var demand = LoopDemand.expected
 
     package let commands = LearnedCommands()
     public let kinds: CommandKinds

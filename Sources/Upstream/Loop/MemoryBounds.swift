@@ -32,7 +32,7 @@ public struct MemoryBounds {
     private var isProcessLarge = false
 
     package init(_ settings: Settings.Memory) {
-        let limit = MemoryLimit.ofControlGroup()
+        let limit = ControlGroup().memoryBytesMax
         maxBytes = settings.maxBytes > 0 ? settings.maxBytes : limit.map { $0 / 100 * Self.sharePercent }
         processBytesMax = limit.map { $0 / 100 * Self.processSharePercent }
         unfinishedBytesMax = min(settings.unfinishedBytes, maxBytes ?? .max)

@@ -64,6 +64,12 @@ final class AccessProbe: UpstreamLinkOwner {
         ask(link, now)
     }
 
+    func release() {
+        guard let link, link.isReady, askedAt == nil else { return }
+        forget()
+        link.release()
+    }
+
     private func forget() {
         (link, askedAt, wasRefused) = (nil, nil, false)
         replies = ReplyStream(bytesMax: 4 << 10)

@@ -27,6 +27,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Opens another link if there are too few, one at a time.
     func warmUp() {
         guard pool.hasRoute, settling == nil else { return }
+        guard pool.context.demand == .expected || pool.outage.isUnreachable && !pool.outage.isReportedGone else { return }
         guard !pool.outage.isUnreachable else {
             settling = pool.links.open(carrying: SessionState(), for: self)
             return

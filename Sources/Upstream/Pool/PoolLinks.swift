@@ -96,7 +96,7 @@ public final class PoolLinks {
         carrying state: SessionState, to former: MasterRoute? = nil, use: OpenFiles.Use = .sharedLink, isForAccessCheck: Bool = false,
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
-        guard let route = former ?? pool.route, pool.cluster == nil, hasRoomToSettle else { return nil }
+        guard let route = former ?? pool.route, pool.cluster == nil, hasRoomToSettle, pool.context.demand != .none else { return nil }
         guard isForAccessCheck || all.count - pool.access.probe.linkCount < pool.settings.linksMax else {
             pool.context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.

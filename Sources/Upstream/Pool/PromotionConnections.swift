@@ -13,6 +13,7 @@ public final class PromotionConnections {
     /// Connects to a replica that is being promoted, if links have TLS.
     public func prepare(for address: SocketAddress, serverName: String) {
         prepared.removeAll { $0.isOver }
+        guard pool.context.demand == .expected else { return }
         guard pool.tls != nil, prepared.count < Self.preparedMax, !prepared.contains(where: { $0.address == address }) else { return }
         prepared.append(
             PreparedConnections(pool.loop, to: address, pool.connectOptions(serverName: serverName), count: PoolLinks.firstHandshakesMax))

@@ -54,6 +54,7 @@ public final class ServerAccess {
 
     /// Renews what is known of access before new clients have to wait for it.
     func refresh(now: Int) {
+        guard pool.context.demand == .expected else { return }
         if lacksPassword, observed.isDue(now: now) { probe.check(now: now) }
         probe.keepAlive(now: now)
     }

@@ -134,7 +134,7 @@ public final class SharedLinks {
     }
 
     /// Closes the links on which nothing was sent or received since `limit`, in monotonic milliseconds.
-    private func release(unusedSince limit: Int) {
+    func release(unusedSince limit: Int) {
         for group in groups {
             for case let link? in group.links where link.isUnused(since: limit) {
                 link.release()

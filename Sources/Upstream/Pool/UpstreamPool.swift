@@ -412,9 +412,17 @@ public final class UpstreamPool {
         }
     }
 
+    /// Returns whether it led to a node that has left, so long ago that nothing can wait for it.
+    private func isFormerNode(now: Int) -> Bool {
+        guard !hasRoute, gate.hold == nil, settings.isClusterNode || settings.isReplica else { return false }
+        return links.all.isEmpty && waiters.clientCount == 0 && confirmation.isIdle && caches.all.isEmpty
+            && outage.hasLasted(holdMilliseconds, now: now)
+    }
+
     /// Cuts shared links with an overdue reply, and all links after too long a suspension, and notifies waiting clients or lets
     /// them give up.
     public func sweep(now: Int) {
+        if isFormerNode(now: now) { return }
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
         if outage.isUnreachable { reviewOldLinks(now: now) }
         roundTrip.timePassed(now: now)

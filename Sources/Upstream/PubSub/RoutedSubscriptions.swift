@@ -275,7 +275,7 @@ final class RoutedSubscriptions {
         case .refused(let heard), .dropped(let heard):
             // The slot of a shard channel has moved, or the cluster is down.
             listeners[node]?.state.serverLost(heard)
-            if retry == nil { router.links.mapIsDoubted() }
+            if retry == nil { router.links.mapIsDoubted(by: node) }
             retrySoon()
         case .subscribed: heardPools.insert(pool)
         case .progress, .optionRefused: break

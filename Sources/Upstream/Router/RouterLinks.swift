@@ -370,7 +370,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var abortsNestedTransactions: Bool { router.group.servers.contains(where: \.greetings.abortsNestedTransactions) }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
-    func mapIsDoubted() { router.group.mapIsDoubted() }
+    func mapIsDoubted(by node: ClusterMap.Node) { router.group.mapIsDoubted(by: node) }
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {
         server(pool)?.cluster?.checkMap { [weak router] in
             guard let router, !router.isClosed else { return }
@@ -452,7 +452,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             return takeBack(requests, replyHasBegun: replyHasBegun, from: link)
         }
         pool.counters.unknownOutcomes += requests.count
-        mapIsDoubted()
+        mapIsDoubted(by: link.pool.index)
         router.disconnect()
     }
 
@@ -468,7 +468,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         noteAnswer(by: entry.node)
         tracking?.linkWasLost(hasTracked: entry.isTracking)
         session.returned(requests, replyHasBegun: replyHasBegun, from: entry.node, now: context.loop.nowMilliseconds)
-        mapIsDoubted()
+        mapIsDoubted(by: link.pool.index)
         router.sent()
     }
 

@@ -305,8 +305,11 @@ public final class ServerGroup: MasterWaiter {
         pool.waiters.wake()
     }
 
-    /// Asks for a new map, because a node has refused what the current one gives it.
-    public func mapIsDoubted() { for doubted in map.pools where doubted.cluster != nil { context.events?.linkFailed(context.pools[doubted.index]) } }
+    /// Asks for a new map, because `node` has refused what the current one gives it.
+    public func mapIsDoubted(by node: ClusterMap.Node) {
+        guard context.pools.indices.contains(node), let cluster = context.pools[node].clusterPool else { return }
+        context.events?.linkFailed(context.pools[node].settings.isClusterNode ? context.pools[node] : cluster)
+    }
 
     /// Calls `done` once the masters have been asked anew, and the map has their answers.
     func checkMap(_ done: @escaping () -> Void) {

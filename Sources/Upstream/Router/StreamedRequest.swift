@@ -184,7 +184,7 @@ final class StreamedRequest: UpstreamLinkOwner {
 
     private func answered(_ reply: [UInt8], on link: UpstreamLink) {
         let isRefusal = link.pool.settings.isClusterNode ? NotMasterReply.isOfClusterNode(reply.span) : NotMasterReply.matches(reply.span)
-        if isRefusal { router.group.mapIsDoubted() }
+        if isRefusal { router.group.mapIsDoubted(by: link.pool.index) }
         guard case .locating = phase else {
             // A script may have run, and returned these words itself.
             if beginning.callsScript {

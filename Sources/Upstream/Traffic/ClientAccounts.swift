@@ -127,5 +127,7 @@ package struct ClientAccounts: ~Copyable {
         guard let began = periodBegan, now - began >= Self.periodMilliseconds else { return }
         (former, closed, departed, periodBegan) = (present(clients), ClientRanking(), [:], now)
         for slot in accounts.indices { accounts[slot] = Account() }
+        // A dormant loop has missed the periods in between.
+        if now - began >= 2 * Self.periodMilliseconds { former = ClientRanking() }
     }
 }

@@ -37,6 +37,8 @@ public final class MarkerCollector {
 
     private var now: Int { context.loop.nowMilliseconds }
 
+    var isEmpty: Bool { orphans.isEmpty && underWay.isEmpty }
+
     func add(_ markers: [PlacedMarker]) {
         for placed in markers where orphans.count < Self.orphansMax { orphans.append(Orphan(placed: placed, since: now)) }
     }

@@ -95,6 +95,8 @@ public final class WriteConfirmation: TurnEndWorker {
         }
     }
 
+    var isIdle: Bool { waiting.isEmpty && settling.isEmpty }
+
     func sweep(now: Int) {
         askForRound()
         for link in Array(waiting.values) { link.sweep(now: now) }

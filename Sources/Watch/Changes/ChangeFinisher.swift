@@ -59,10 +59,10 @@ final class ChangeFinisher {
     private func adaptMembers() {
         let all: Set<Endpoint> = watch.prospects.servers(beside: master).filter(watch.agreement.knows)
         let listed: Set<Endpoint> = context.settings.redis.leadsFailovers ? all : all.filter { $0 == demoted }
-        convergence.membersListed(listed)
+        convergence.membersListed(listed, calledDown: Set(watch.replicas.filter(\.isDown).map(\.endpoint)))
         for member in lines.keys where !listed.contains(member) { lines.removeValue(forKey: member)?.interest.cancel() }
         for member in listed where lines[member] == nil {
-            let interest: ServerInterest = context.observers.observe(member, .information) { [weak self] in self?.observed(member, $0) }
+            let interest: ServerInterest = context.observers.observe(member, [.replication, .process]) { [weak self] in self?.observed(member, $0) }
             lines[member] = Line(interest: interest)
             interest.ask()
         }
@@ -90,7 +90,7 @@ final class ChangeFinisher {
         masterInterest =
             masterInterest ?? context.observers.observe(master, .replication) { [weak self] in if case .answered = $0 { self?.review() } }
         masterInterest?.ask()
-        watch.sentinels.askAll()
+        watch.askArbiters()
     }
 
     private func observed(_ member: Endpoint, _ event: ServerInterest.Event) {
@@ -111,8 +111,8 @@ final class ChangeFinisher {
         guard let testimony = ReplicaTestimony(member, report), report.identity?.processID != context.observers[master]?.record.id else {
             return convergence.connectionEnded(to: member, isLost: true)
         }
-        // Only a master's shutdown matters, and only the whole of INFO shows it.
-        lines[member]?.interest.topics = testimony.replication.isMaster ? .information : .replication
+        // Only a master's shutdown matters.
+        lines[member]?.interest.topics = testimony.replication.isMaster ? [.replication, .process] : .replication
         let isListedByMaster: Bool = context.observers[master]?.record.role?.replicaOffsets[member] != nil
         let follows: Bool =
             testimony.replication.master.map { watch.aliases[$0] == master || isListedByMaster && testimony.replication.isConnected } ?? false

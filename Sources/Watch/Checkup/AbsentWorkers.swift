@@ -20,6 +20,8 @@ final class AbsentWorkers: RouteSink, WatchEvents {
 
     func makeNode(ofPool pool: Int, named name: String, as role: NodeRole) -> WatchContext { pools.addNode(of: pool, named: name, as: role) }
 
+    func dropNode(_ node: WatchContext) { pools.dropNode(node) }
+
     func collectCounters(ofPool pool: Int, _ done: @escaping (PoolCounters) -> Void) {
         pools.all[pool].context.loop.atTurnEnd { done(PoolCounters()) }
     }

@@ -14,7 +14,7 @@ final class AccessAudit {
     private let hidesRights: Bool
     private var trials: [LoginTrial] = []
     private(set) var evidence = AccessEvidence()
-    /// The users of the sentinels' connections; nil if CLIENT LIST is refused.
+    /// The users of the sentinels' connections; nil if CLIENT LIST is refused, or has not been asked.
     private var sentinelUsers: Set<String>?
 
     private var answeredCount = 0
@@ -26,7 +26,8 @@ final class AccessAudit {
     /// - Parameters:
     ///   - replicationUser: the server's `masteruser`.
     ///   - former: an audit of the same process. What was refused then is not asked again, nor are the long lists.
-    init(_ context: WatchContext, _ server: Endpoint, replicationUser: String, hidesRights: Bool, after former: AccessAudit?) {
+    ///   - listsClients: whether to look for the sentinels' users. That blocks the server for longer the more clients it has.
+    init(_ context: WatchContext, _ server: Endpoint, replicationUser: String, hidesRights: Bool, listsClients: Bool, after former: AccessAudit?) {
         self.context = context
         self.server = server
         self.hidesRights = hidesRights
@@ -35,12 +36,12 @@ final class AccessAudit {
             check(AccessEvidence.replicaRights, of: replicationUser) { [unowned self] in evidence.rightsMissingForReplicas = $0 }
         }
         guard context.hasSentinels else { return }
-        guard let former, former.sentinelUsers?.isEmpty != true else {
-            askForSentinels()
-            return
-        }
-        evidence.commands = former.evidence.commands
-        checkSentinels(former.sentinelUsers)
+        evidence.commands = former?.evidence.commands
+        if former == nil { ask([["COMMAND", "LIST"]]) { [unowned self] in evidence.commands = $0[0].elements.map { Set($0.compactMap(\.text)) } } }
+        // Renamed commands show for any user.
+        check(AccessEvidence.sentinelRights, of: "default") { _ in }
+        evidence.hasListedClients = listsClients || former?.evidence.hasListedClients == true
+        if listsClients { askForSentinels() } else { checkSentinels(former?.sentinelUsers) }
     }
 
     func stop() { for trial in trials { trial.close() } }
@@ -74,9 +75,8 @@ final class AccessAudit {
 
     /// A sentinel does not tell its auth-user, but it names its connections.
     private func askForSentinels() {
-        ask([["COMMAND", "LIST"], ["CLIENT", "LIST"]]) { [unowned self] replies in
-            evidence.commands = replies[0].elements.map { Set($0.compactMap(\.text)) }
-            checkSentinels(ClientListEntry.all(in: replies[1]).map { Set($0.filter(\.carriesSentinelCommands).compactMap(\.user)) })
+        ask([["CLIENT", "LIST"]]) { [unowned self] replies in
+            checkSentinels(ClientListEntry.all(in: replies[0]).map { Set($0.filter(\.carriesSentinelCommands).compactMap(\.user)) })
         }
     }
 

@@ -15,8 +15,6 @@ package final class Checkup {
         case everything
     }
 
-    package static let roundMilliseconds = 10_000
-
     private unowned let pool: WatchedPool
     private var servers: [Endpoint: ServerCheckup] = [:]
     private var sentinels: [SentinelID: SentinelCheckup] = [:]
@@ -51,17 +49,20 @@ package final class Checkup {
         }
     }
 
-    package func ask(_ depth: Depth) {
+    /// - Parameter listsClients: whether an operator waits for the result, so that the servers may be asked for all their clients.
+    package func ask(_ depth: Depth, listsClients: Bool = false) {
         hasBegun = true
         let groups = pool.watch.shards
         masters = Set(groups.compactMap(\.master))
         let endpoints = masters.union(groups.flatMap(\.followers)).union(pool.watch.candidates)
         for endpoint in Set(servers.keys).subtracting(endpoints) { servers.removeValue(forKey: endpoint)?.stop() }
         let accounts = accounts
+        let hasPeers = groups.contains { !$0.followers.isEmpty }
         for endpoint in endpoints {
             let server = servers[endpoint] ?? ServerCheckup(pool.context, endpoint, triesRights: isThorough)
             servers[endpoint] = server
-            server.hasPeers = groups.contains { !$0.followers.isEmpty }
+            server.hasPeers = hasPeers
+            if listsClients { server.listsClients = true }
             server.ask(accounts, depth: depth)
         }
         askSentinels(depth)

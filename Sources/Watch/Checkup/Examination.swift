@@ -57,7 +57,7 @@ package final class Examination {
     private func beginCheckup() {
         for pool in examined {
             pool.checkup.isThorough = true
-            pool.checkup.ask(.everything)
+            pool.checkup.ask(.everything, listsClients: true)
         }
         wait(until: { [self] in !examined.contains(where: \.checkup.isWaiting) }, then: loop.stop)
     }

@@ -17,6 +17,8 @@ final class ServerCheckup {
     private var accessAudit: AccessAudit?
     /// Whether a failover would involve other servers, so that the access of sentinels, replicas and users matters.
     var hasPeers = false
+    /// Whether the next audit lists the clients.
+    var listsClients = false
     /// By the names of the settings.
     private var refusedLogins: Set<String> = []
     private var onceAcceptedLogins: Set<String> = []
@@ -144,10 +146,12 @@ final class ServerCheckup {
         known.hidesRights = audit.hidesRights
         known.unknownCommands = audit.unknownCommands
         if audit.hidesRights, triesRights { accounts.forEach(tryRights) }
-        guard hasPeers, accessAudit?.isOver != false else { return }
+        guard hasPeers, listsClients || accessAudit?.isOver != false else { return }
         known.access = evidence.access
+        accessAudit?.stop()
         accessAudit = AccessAudit(
             context, endpoint, replicationUser: audit.configuration["masteruser"] ?? "", hidesRights: audit.hidesRights,
+            listsClients: exchange(&listsClients, with: false),
             after: isSequel && accessAudit?.isComplete == true ? accessAudit : nil)
     }
 
@@ -162,7 +166,7 @@ final class ServerCheckup {
         vitals.hasExpiringKeys = information.hasExpiringKeys
         let errorCount = information.number("errorstat_OOM:count=") ?? 0
         if errorCount > exchange(&memoryErrorCount, with: errorCount) ?? errorCount { memoryErrorAt = context.loop.nowMilliseconds }
-        vitals.hasRefusedForMemory = memoryErrorAt.map { context.loop.nowMilliseconds - $0 < Checkup.roundMilliseconds } ?? false
+        vitals.hasRefusedForMemory = memoryErrorAt.map { context.loop.nowMilliseconds - $0 < Pace.checkup } ?? false
         vitals.hasFailedToSave = information["rdb_last_bgsave_status:"] == "err" || information["aof_last_write_status:"] == "err"
         vitals.hasAppendOnlyFile = information["aof_enabled:"] == "1"
         let replication = information.replication

@@ -5,9 +5,6 @@ import Servers
 
 /// Looks at one master for the signs that its process ends, and keeps the last that it has told.
 final class MasterSigns {
-    /// A master that shuts down says so for at least a tenth of a second.
-    private static let pollMilliseconds = 50
-
     private let context: WatchContext
     private let seen: (FailoverCause) -> Void
     private var interest: ServerInterest?
@@ -25,8 +22,8 @@ final class MasterSigns {
         permit = PermitWitness(context, master, tag: permitTag)
         self.context = context
         self.seen = seen
-        interest = context.observers.observe(master, .information, every: Self.pollMilliseconds) { [unowned self] event in
-            if case .answered(let report, let address) = event { note(report.information, from: address) }
+        interest = context.observers.observe(master, .process, every: Pace.shutdownSign) { [unowned self] event in
+            if case .answered(let report, let address) = event { note(report, from: address) }
         }
         interest?.ask()
     }
@@ -37,10 +34,11 @@ final class MasterSigns {
         witness.take()?.close()
     }
 
-    private func note(_ information: ServerInformation, from address: SocketAddress) {
+    private func note(_ report: ServerReport, from address: SocketAddress) {
+        let information = report.information
         // A server that withholds INFO need not be asked so often.
         let isWithheld = information.refusal?.isWithheld == true
-        interest?.intervalMilliseconds = isWithheld ? context.settings.redis.probeIntervalMilliseconds : Self.pollMilliseconds
+        interest?.intervalMilliseconds = isWithheld ? context.settings.redis.probeIntervalMilliseconds : Pace.shutdownSign
         guard information.refusal == nil, let serverName = interest?.observer.serverName else { return }
         if exchange(&processID, with: information.identity.processID) != processID || address != place?.address {
             place = (address, serverName)
@@ -48,7 +46,7 @@ final class MasterSigns {
             witness = SilentWitness(context, at: address, serverName: serverName) { [unowned self] in seen(.processEnded) }
         }
         hasConfigurationFile = information.identity.hasConfigurationFile
-        position = information.isUsableMaster ? information.position : nil
+        position = information.isUsableMaster && report.condition != .loading ? information.position : nil
         let wasShuttingDown = exchange(&isShuttingDown, with: information.isShuttingDown)
         if isShuttingDown, !wasShuttingDown, position != nil { seen(.shutdown) }
     }

@@ -17,13 +17,13 @@ final class ShardLeaders {
 
     func review() {
         let context = watch.context
-        let owners = context.settings.redis.leadsFailovers && !context.isReadOnly ? watch.claims.owners.map(\.id) : []
+        let owners = context.settings.redis.leadsFailovers && !context.isReadOnly ? watch.claims.ownerIDs : []
         for (id, leader) in leaders where !owners.contains(id) || watch.node(id)?.endpoint != leader.master {
             leaders.removeValue(forKey: id)?.stop()
             if !watch.isOwner(id) { deposedAt[id] = context.loop.nowMilliseconds }
         }
         deposedAt = deposedAt.filter { wasDeposed($0.key) }
-        for id in owners where leaders[id] == nil { leaders[id] = watch.node(id).map { ShardLeader(watch, id: id, at: $0.endpoint) } }
+        for id in owners.sorted() where leaders[id] == nil { leaders[id] = watch.node(id).map { ShardLeader(watch, id: id, at: $0.endpoint) } }
     }
 
     func stop() { for leader in exchange(&leaders, with: [:]).values { leader.stop() } }

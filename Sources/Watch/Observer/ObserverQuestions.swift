@@ -46,7 +46,6 @@ struct ObserverQuestions: ServerQuestions {
 
     /// A node takes about 150 bytes of CLUSTER NODES.
     static let replyBytesMax = 8 << 20
-    private static let pingMilliseconds = 1000
     private static let slowEntriesMax = 128
 
     private let nextRound: () -> Round
@@ -100,14 +99,15 @@ struct ObserverQuestions: ServerQuestions {
         let lacksRole = isWithheld(.role) && !needsPassword
         if lacksRole, !report.topics.isDisjoint(with: [.role, .replication]) { report.topics.formUnion([.role, .replication]) }
         let needsIdentity = session.identity == nil && (!session.isIdentityWithheld || report.topics.contains(.clusterNodes))
-        if needsIdentity || report.topics.contains(.replication) && !session.takesSections { report.topics.formUnion(.information) }
+        let needsInformation = !report.topics.isDisjoint(with: [.replication, .process])
+        if needsIdentity || needsInformation && !session.takesSections { report.topics.formUnion(.information) }
         let topics = report.topics
         // A server that is loading reports its role all the same, and a change of role may have made it load.
         let hasOtherRole = replies[.role].map { ServerRole($0).isMaster != session.wasMaster } ?? false
         let needs: [(Command, Bool)] = [
             (.role, topics.contains(.role)),
             (.ping, topics.contains(.condition) || report.askedAt >= session.pingDueAt || hasOtherRole),
-            (.info, topics.contains(.replication)),
+            (.info, needsIdentity || needsInformation),
             (.hello, topics.contains(.role) && lacksRole && isWithheld(.info)),
             (.slowLog, topics.contains(.slowLog)),
             (.nodeTimeout, topics.contains(.clusterNodes) && session.nodeTimeout == nil),
@@ -116,12 +116,18 @@ struct ObserverQuestions: ServerQuestions {
         return needs.filter { $1 && reply(to: $0) == nil }.map { line($0.0) }
     }
 
+    /// None stands for all.
+    private var sections: [String] {
+        guard !report.topics.contains(.information) else { return [] }
+        return (report.topics.contains(.process) ? ["server"] : []) + ["replication"] + (report.topics.contains(.replication) ? ["persistence"] : [])
+    }
+
     private func line(_ command: Command) -> (Question, command: [String]) {
         let name = command.rawValue
         let words: [String] =
             switch command {
             case .role, .ping, .reset: [name]
-            case .info: [OwnCommand.spelled(name)] + (report.topics.contains(.information) ? [] : ["replication", "persistence"])
+            case .info: [OwnCommand.spelled(name)] + sections
             case .hello: [name, "2"]
             case .slowLog: [OwnCommand.spelled(name), "GET", "\(Self.slowEntriesMax)"]
             case .nodeTimeout: [name, "GET", "cluster-node-timeout"]
@@ -142,7 +148,7 @@ struct ObserverQuestions: ServerQuestions {
             session.pingDueAt = .min
             return
         }
-        if command == .ping { session.pingDueAt = report.askedAt + Self.pingMilliseconds }
+        if command == .ping { session.pingDueAt = report.askedAt + Pace.slow }
         if command == .nodeTimeout { session.nodeTimeout = reply }
     }
 

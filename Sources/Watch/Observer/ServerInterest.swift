@@ -71,7 +71,7 @@ final class ServerInterest {
     // MARK: For the observer
 
     /// When the next round is needed, in monotonic milliseconds; nil for never.
-    var dueAt: Int? { isWaiting ? 0 : intervalMilliseconds.map { servedAt + $0 } }
+    var dueAt: Int? { isWaiting ? 0 : intervalMilliseconds.map { servedAt + Pace.jittered($0, by: observer.jitter) } }
 
     func join(_ round: inout ObserverQuestions.Round) {
         acceptsRound = true

@@ -10,8 +10,6 @@ import Servers
 ///
 /// One round is in flight at a time, so a slow server gets fewer questions. A late reply is awaited on the same connection.
 final class ServerObserver {
-    /// The shortest regular interval for INFO, which keeps it below ten a second.
-    static let informationMilliseconds = 110
     /// The pause between connection attempts during a gap in the network, or if the server closes one connection after another.
     private static let retryMilliseconds = 100
     private static let serverNamesMax = 4
@@ -29,6 +27,8 @@ final class ServerObserver {
     private var pausedUntil = 0
     private var interruptedAt = 0
     private var connectionNumber = 0
+    /// Drawn anew for each round, and the same for all interests, so that those with one interval share their rounds.
+    private(set) var jitter: UInt64 = 0
     /// When the server last answered, in monotonic milliseconds.
     private(set) var answeredAt = 0
     /// The server that has answered last, and at which address.
@@ -143,6 +143,7 @@ final class ServerObserver {
 
     private func roundEnded(_ answer: ServerConnection<ObserverQuestions>.Answer) {
         overdueTimer = nil
+        jitter = context.random()
         switch answer {
         case .found(var report, let address, _):
             report.receivedAt = MonotonicClock.wallMilliseconds()

@@ -14,6 +14,7 @@ final class ServerRecord {
     private(set) var cluster: ClusterReport?
     /// The ids of the nodes that have failed or are suspected in ``cluster``.
     private(set) var suspects: Set<String> = []
+    private(set) var unassignedSlots: [ClosedRange<Int>] = []
     private var reports: [ServerReport.Topics: ServerReport] = [:]
 
     init(id: String?) { self.id = id }
@@ -33,6 +34,7 @@ final class ServerRecord {
             reports[topic] = report
             guard topic == .clusterNodes else { continue }
             cluster = report.cluster
+            unassignedSlots = cluster?.unassignedSlots ?? []
             suspects = Set((cluster?.nodes ?? []).filter { $0.isSuspected || $0.hasFailed }.map(\.id))
         }
     }

@@ -12,8 +12,10 @@ struct ServerReport {
         static let condition = Topics(rawValue: 1 << 1)
         /// The sections `replication` and `persistence` of INFO.
         static let replication = Topics(rawValue: 1 << 2)
+        /// The sections `server` and `replication`.
+        static let process = Topics(rawValue: 1 << 6)
         /// All default sections of INFO.
-        static let information: Topics = [.replication, Topics(rawValue: 1 << 3)]
+        static let information: Topics = [.replication, .process, Topics(rawValue: 1 << 3)]
         static let slowLog = Topics(rawValue: 1 << 4)
         static let clusterNodes = Topics(rawValue: 1 << 5)
     }

@@ -18,7 +18,7 @@ extension MasterWatch: FailoverArbiter {
 
     func shard(at context: WatchContext) -> Shard? { shards.first }
 
-    func askArbiters() { sentinels.askAll() }
+    func askArbiters() { sentinels.askAll(about: [name]) }
 
     var concerns: [WriteConcern] {
         let priorities = Set(replicas.filter { $0.mayBePromoted && $0.isIdentified }.map(\.priority))
@@ -65,7 +65,7 @@ extension ClusterWatch: FailoverArbiter {
     }
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
-    func askArbiters() { linkFailed() }
+    func askArbiters() { askOwners() }
     var concerns: [WriteConcern] { riskOfEmptyRestart(context).map { [$0] } ?? [] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {

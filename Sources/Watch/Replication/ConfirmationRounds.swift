@@ -64,7 +64,7 @@ final class ConfirmationRounds {
         // If the master has not waited, it would be asked without a break.
         if !asked.isEmpty { return areReplicasAsked && isMaster && asked.contains { $0.goal != nil } ? 1 : 20 }
         if roster.census.isAwaitingAnswers { return 20 }
-        return roster.inStep.areCalm(now: now) || cannotConfirm ? 1000 : ServerObserver.informationMilliseconds
+        return roster.inStep.areCalm(now: now) || cannotConfirm ? Pace.slow : Pace.information
     }
 
     /// When the WAIT in flight is over, if that is before an idle master looks at its timeouts.

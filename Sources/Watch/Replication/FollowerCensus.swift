@@ -2,6 +2,7 @@ import Bytes
 import EventLoop
 import Observability
 import RESP
+import Servers
 
 /// Finds out which of a master's followers could take over. The others neither confirm nor delay writes.
 ///
@@ -16,7 +17,6 @@ final class FollowerCensus {
     }
 
     private static let reviewMilliseconds = 100
-    private static let probeMilliseconds = 2000
     private static let countMax = 256
 
     private unowned let context: WatchContext
@@ -77,7 +77,7 @@ final class FollowerCensus {
 
     private func probe(_ follower: Endpoint) {
         standings[follower] = standings[follower] ?? .asked
-        probes[follower] = context.observers.observe(follower, .replication, every: Self.probeMilliseconds) { [weak self] in
+        probes[follower] = context.observers.observe(follower, .replication, every: Pace.follower) { [weak self] in
             self?.observed(follower, $0)
         }
         probes[follower]?.ask()

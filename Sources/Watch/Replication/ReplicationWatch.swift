@@ -25,7 +25,6 @@ package final class ReplicationWatch {
     private static let reportMilliseconds = 20
     /// How old the last survey may be for a round to count. A master needs longer to become a replica, copy other data and take over again.
     private static let trustMilliseconds = 5
-    private static let syncSettingsMilliseconds = 10_000
     private static let generationsMax = 16
 
     private unowned let context: WatchContext
@@ -47,7 +46,7 @@ package final class ReplicationWatch {
     private var processIDs: [UInt64: String] = [:]
     private var isIdentified = false
     private var survey: ServerInformation?
-    private var (surveyedAt, surveyPause) = (0, ServerObserver.informationMilliseconds)
+    private var (surveyedAt, surveyPause) = (0, Pace.information)
     /// The master's `min-replicas-to-write`, and until when writes wait for a new master to have as many.
     private var (replicasMin, goodReplicasDueAt) = (0, 0)
     private var lastRoundsAt = 0
@@ -299,7 +298,7 @@ package final class ReplicationWatch {
         return [
             ScriptedQuestions.line("CONFIG", "GET", "repl-diskless-sync*") { [unowned self] in
                 concerns.syncSettingsRead($0)
-                syncSettingsDueAt = $0.isWithheld ? .max : now + Self.syncSettingsMilliseconds
+                syncSettingsDueAt = $0.isWithheld ? .max : now + Pace.checkup
             }
         ]
     }
@@ -338,7 +337,7 @@ package final class ReplicationWatch {
         if survey != nil || concerns.isBlind { updateConcerns() }
         publish()
         let untilSurvey = concerns.isBlind ? context.settings.redis.probeIntervalMilliseconds : max(1, surveyedAt + surveyPause - now)
-        ask(after: min(rounds.pauseMilliseconds, untilSurvey))
+        ask(after: Pace.jittered(min(rounds.pauseMilliseconds, untilSurvey), by: context.random()))
     }
 
     private func updateConcerns() {
@@ -407,7 +406,7 @@ package final class ReplicationWatch {
         // While the data change, the surveys show the writes that the loops have not sampled.
         let isBusy = hasChanged && reportsLosses && !confirms && sample.offset > 0
         let calmPause = min(2 * surveyPause, context.settings.redis.probeIntervalMilliseconds)
-        surveyPause = goodReplicasDueAt > now ? Self.urgentMilliseconds : max(ServerObserver.informationMilliseconds, isBusy ? 0 : calmPause)
+        surveyPause = goodReplicasDueAt > now ? Self.urgentMilliseconds : max(Pace.information, isBusy ? 0 : calmPause)
     }
 
     private func publish() {

@@ -28,7 +28,7 @@ extension MasterWatch: MasterReplacer {
     func commonTag(at context: WatchContext) -> String? { "" }
 
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
-        sentinels.askAll()
+        askArbiters()
         changes.rescue(master, byOneOf: successors, done)
     }
 
@@ -52,7 +52,7 @@ extension ClusterWatch: MasterReplacer {
         }
         interest.commands = [ScriptedQuestions.line("CLUSTER", "FAILOVER", "FORCE") { done($0.failure) }]
         interest.askAfresh()
-        askArbiters()
+        expectElection(of: successor.endpoint)
     }
 
     func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }

@@ -1,13 +1,11 @@
 import Bytes
 import RESP
+import Servers
 
 /// Remembers whether a master has the ``RestorePermit``. With `replica-serve-stale-data no`, the replicas do not tell once the master is gone.
 ///
 /// Only a master that has this setting itself is asked, because each question counts as a miss in its statistics.
 final class PermitWitness {
-    static let pollMilliseconds: Int = 100
-    private static let settingMilliseconds: Int = 10_000
-
     private let tag: () -> String
     private var interest: ServerInterest?
     private var hidesStaleData: Bool = false
@@ -37,7 +35,7 @@ final class PermitWitness {
     }
 
     private func prepareQuestion() {
-        interest?.intervalMilliseconds = hidesStaleData ? Self.pollMilliseconds : Self.settingMilliseconds
+        interest?.intervalMilliseconds = hidesStaleData ? Pace.permit : Pace.checkup
         let permit = ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: hidesStaleData ? tag() : "")) { [weak self] in
             self?.reply = RestorePermit.isGiven(by: $0)
         }

@@ -2,6 +2,7 @@ import Bytes
 import Durability
 import EventLoop
 import RESP
+import Servers
 
 /// An operator's word that a master may come back with older data. It is a key at the master, so the replicas have it while the master is
 /// away, and every instance finds it there. The key ends when the replicas copy the backup.
@@ -27,7 +28,7 @@ enum RestorePermit {
         interest = context.observers.observe(master, []) { _ in
             interest.take()?.cancel()
             // A script may stop the master next, so the ``PermitWitness`` of every instance must have seen the key by then.
-            pause = LoopTimer(context.loop, milliseconds: 2 * PermitWitness.pollMilliseconds) { if pause.take() != nil { done(problem) } }
+            pause = LoopTimer(context.loop, milliseconds: 2 * Pace.permit) { if pause.take() != nil { done(problem) } }
         }
         let answered: ScriptedQuestions.Question = { problem = $0.errorText.map { "\(master) refuses the key \(key(tag: tag)): \($0)" } }
         let giving = ScriptedQuestions.line("SET", key(tag: tag), "1", "PX", "\(milliseconds)", answered: answered)

@@ -155,11 +155,11 @@ final class SentinelConnection {
         failoverEnded(ServerFailure(.closed, "the sentinel was lost before it answered"))
     }
 
-    /// Sends all queries now, or after the answers to those in flight.
-    func ask() {
+    /// Sends the queries about `names`, or about all masters: now, or after the answers to those in flight.
+    func ask(about names: Set<String>? = nil) {
         guard let query, query.isOpen else { return }
         if !querySession.isAsking { askedAt = context.loop.nowMilliseconds }
-        query.send(querySession.ask())
+        query.send(querySession.ask(about: names))
     }
 
     /// Requests an immediate failover. `done` receives the sentinel's refusal, or nil if the failover has begun.
@@ -211,6 +211,7 @@ final class SentinelConnection {
 
     private func received(_ event: SentinelEvent) {
         let now = context.loop.nowMilliseconds
+        guard event.masterName.map(context.settings.sentinel.masterNames.contains) ?? true else { return }
         guard eventPace.takes(now: now) else { return events.dropped() }
         (lastEvent, lastEventAt) = ("\(event.name) \(event.details)", MonotonicClock.wallMilliseconds())
         events.received(event, now: now)

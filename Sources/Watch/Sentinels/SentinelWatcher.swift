@@ -19,7 +19,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     private var startWait: LoopTimer?
     /// While this runs, events trigger no further queries. If any have arrived by its end, one more round follows.
     private var eventPause: LoopTimer?
-    private var areEventsPending = false
+    private var pendingNames: Set<String> = []
     private var troubles = SentinelTroubles()
 
     init(_ context: WatchContext) { self.context = context }
@@ -44,8 +44,8 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     }
 
     /// Queries all sentinels now.
-    func askAll() {
-        for connection in contacts.all { connection.ask() }
+    func askAll(about names: Set<String>) {
+        for connection in contacts.all where !names.isEmpty { connection.ask(about: names) }
     }
 
     /// Requests an immediate failover of `master` from one sentinel, which then leads it.
@@ -160,7 +160,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         guard electorate.voters != master.agreement.known || electorate.majority != master.agreement.majority else { return }
         master.sentinelsBecameKnown(electorate.voters, majority: electorate.majority)
         // The agreement counts the votes when a report comes.
-        askAll()
+        askAll(about: [master.name])
     }
 
     private func reviewContacts() {
@@ -221,16 +221,15 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         for master in masters where hasVote(connection, on: master.name) {
             master.eventReceived(event, from: connection.id, at: address(of: connection))
         }
-        // An event of any sentinel triggers queries to all of them, because the others may know more.
-        guard eventPause == nil else {
-            areEventsPending = true
-            return
-        }
-        askAll()
+        // An event of any sentinel triggers queries to all of them, because the others may know more. A new epoch or a vote names no master,
+        // and comes with an event that does.
+        guard let name = event.masterName else { return }
+        pendingNames.insert(name)
+        guard eventPause == nil else { return }
+        askAll(about: exchange(&pendingNames, with: []))
         eventPause = LoopTimer(context.loop, milliseconds: Self.eventPauseMilliseconds) { [unowned self] in
             eventPause = nil
-            if areEventsPending { askAll() }
-            areEventsPending = false
+            askAll(about: exchange(&pendingNames, with: []))
         }
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import RESP
 
 /// Makes servers the nodes of a Redis Cluster, in which the first master has nearly all slots. All nodes learn of a change at once.
@@ -31,11 +32,15 @@ final class ModelCluster {
     var nodeTimeoutMilliseconds = 15_000
     private let timeline: Timeline
     private let nodes: [Node]
+    private let nodesByEndpoint: [Endpoint: Node]
+    /// The lines of the map, for as long as nothing in them can have changed.
+    private var lines: (state: [Int], texts: [(head: String, tail: String)]) = ([], [])
     private var epoch = 0
 
     @discardableResult init(_ servers: [ModelRedis], _ timeline: Timeline) {
         self.timeline = timeline
         nodes = servers.map { Node(id: timeline.newID(), $0) }
+        nodesByEndpoint = Dictionary(uniqueKeysWithValues: nodes.map { ($0.server.endpoint, $0) })
         let masters = nodes.filter(\.server.isMaster)
         for (rank, node) in masters.enumerated() {
             node.slots = [rank == 0 ? masters.count - 1...16_383 : rank - 1...rank - 1]
@@ -62,14 +67,19 @@ final class ModelCluster {
     func map(at server: ModelRedis) -> String {
         let gossipMilliseconds = nodeTimeoutMilliseconds / 2
         let heardAt = timeline.nowMicroseconds / 1000 / gossipMilliseconds * gossipMilliseconds
-        let lines = nodes.map { node in
-            let master = master(of: node)
-            let flags = (node.server === server ? "myself," : "") + (master == nil ? "master" : "slave") + (hasFailed(node) ? ",fail" : "")
-            let link = node.server.process.isAlive ? "connected" : "disconnected"
-            let slots = node.slots.map { $0.count == 1 ? " \($0.lowerBound)" : " \($0.lowerBound)-\($0.upperBound)" }.joined()
-            return "\(node.id) \(node.server.endpoint)@16379 \(flags) \(master?.id ?? "-") 0 \(heardAt) \((master ?? node).epoch) \(link)\(slots)\n"
-        }
-        return lines.joined()
+        let state =
+            [heardAt, epoch]
+            + nodes.map { 8 * Int($0.server.port) + ($0.server.isMaster ? 1 : 0) + ($0.server.process.isAlive ? 2 : 0) + (hasFailed($0) ? 4 : 0) }
+        if state != lines.state { lines = (state, nodes.map { line(of: $0, heardAt: heardAt) }) }
+        return zip(nodes, lines.texts).map { $1.head + ($0.server === server ? "myself," : "") + $1.tail }.joined()
+    }
+
+    private func line(of node: Node, heardAt: Int) -> (head: String, tail: String) {
+        let master = master(of: node)
+        let flags = (master == nil ? "master" : "slave") + (hasFailed(node) ? ",fail" : "")
+        let link = node.server.process.isAlive ? "connected" : "disconnected"
+        let slots = node.slots.map { $0.count == 1 ? " \($0.lowerBound)" : " \($0.lowerBound)-\($0.upperBound)" }.joined()
+        return ("\(node.id) \(node.server.endpoint)@16379 ", "\(flags) \(master?.id ?? "-") 0 \(heardAt) \((master ?? node).epoch) \(link)\(slots)\n")
     }
 
     /// Returns why `server` takes no write to the clients' keys; nil if it does.
@@ -92,7 +102,7 @@ final class ModelCluster {
 
     private func node(_ server: ModelRedis) -> Node { nodes.first { $0.server === server }! }
 
-    private func master(of node: Node) -> Node? { node.server.master.flatMap { master in nodes.first { $0.server.endpoint == master } } }
+    private func master(of node: Node) -> Node? { node.server.master.flatMap { nodesByEndpoint[$0] } }
 
     private func hasFailed(_ node: Node) -> Bool { node.deadSince.map { timeline.now - $0 > nodeTimeoutMilliseconds } == true }
 
@@ -101,7 +111,10 @@ final class ModelCluster {
             node.deadSince = node.server.process.isAlive ? nil : node.deadSince ?? timeline.now
             guard node.server.process.isRunning, !node.server.isLoading else { continue }
             // A node that was away hears who has its slots, or those of its master.
-            if (master(of: node) ?? node).slots.isEmpty, let owner, owner.process.isAlive { node.server.follow(owner.endpoint, keepingClients: true) }
+            if (master(of: node) ?? node).slots.isEmpty, let owner, owner.process.isAlive {
+                node.server.follow(owner.endpoint, keepingClients: true)
+                epoch += 1
+            }
             stand(node)
         }
     }

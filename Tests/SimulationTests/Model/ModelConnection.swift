@@ -80,13 +80,29 @@ extension ReplyValue {
     var words: [String] { elements?.compactMap(\.text) ?? [] }
 
     var encoded: [UInt8] {
+        var bytes: [UInt8] = []
+        append(to: &bytes)
+        return bytes
+    }
+
+    private func append(to output: inout [UInt8]) {
+        func line(_ sign: Unicode.Scalar, _ text: String) {
+            output.append(UInt8(ascii: sign))
+            output.append(contentsOf: text.utf8)
+            output.append(contentsOf: "\r\n".utf8)
+        }
         switch self {
-        case .simpleString(let text): Array("+\(text)\r\n".utf8)
-        case .error(let text): Array("-\(text)\r\n".utf8)
-        case .integer(let number): Array(":\(number)\r\n".utf8)
-        case .bulkString(let bytes): Array("$\(bytes.count)\r\n".utf8) + bytes + [13, 10]
-        case .array(let elements): elements.reduce(into: Array("*\(elements.count)\r\n".utf8)) { $0 += $1.encoded }
-        case .null: Array("*-1\r\n".utf8)
+        case .simpleString(let text): line("+", text)
+        case .error(let text): line("-", text)
+        case .integer(let number): line(":", String(number))
+        case .bulkString(let bytes):
+            line("$", String(bytes.count))
+            output.append(contentsOf: bytes)
+            output.append(contentsOf: "\r\n".utf8)
+        case .array(let elements):
+            line("*", String(elements.count))
+            for element in elements { element.append(to: &output) }
+        case .null: line("*", "-1")
         case .boolean, .number, .map: preconditionFailure("Cannot write \(self) in RESP2")
         }
     }

@@ -4,7 +4,8 @@ import EventLoop
 /// A machine. It may have several addresses and names, and they may change.
 final class ModelHost {
     let label: String
-    var addresses: [IPAddress]
+    var addresses: [IPAddress] { didSet { firstAddress = addresses.first?.description ?? "" } }
+    private(set) var firstAddress: String
     /// Each leads to all addresses of all hosts that have it.
     var names: [String]
     /// Hosts reach each other only on the same side of a partition.
@@ -16,6 +17,7 @@ final class ModelHost {
         self.label = label
         self.addresses = addresses.compactMap { IPAddress($0) }
         self.names = names
+        firstAddress = self.addresses.first?.description ?? ""
     }
 }
 
@@ -49,6 +51,7 @@ final class ModelNetwork {
     var services: [SocketAddress: [any ModelListener]] = [:]
     /// What names lead to before the addresses of their hosts.
     var firstAddresses: [String: [IPAddress]] = [:]
+    private(set) var refusedCount = 0
     private var ends: [WireEnd] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
@@ -71,7 +74,10 @@ final class ModelNetwork {
             return chosen.host.side == host.side ? .connected(wire(from: host, to: chosen, at: chosen.host.addresses[0])) : .silence
         }
         guard let ip = address.ip, let target = hosts.first(where: { $0.addresses.contains(ip) }), target.side == host.side else { return .silence }
-        guard let listener = listeners.first(where: { $0.host === target && $0.port == address.port && $0.process.isAlive }) else { return .refused }
+        guard let listener = listeners.first(where: { $0.host === target && $0.port == address.port && $0.process.isAlive }) else {
+            refusedCount += 1
+            return .refused
+        }
         return .connected(wire(from: host, to: listener, at: ip))
     }
 

@@ -57,6 +57,8 @@ final class ModelRedis: ModelListener {
     var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
     /// Called when a client reads an answer to ROLE, with the time at which it was given.
     var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int) -> Void = { _, _ in }
+    /// How often it has got each command, with its first argument for CLUSTER, CLIENT and INFO.
+    var commandCounts: [String: Int] = [:]
     private(set) var acceptedCount = 0
     private(set) var promotionCount = 0
     private(set) var isShuttingDown = false
@@ -78,7 +80,7 @@ final class ModelRedis: ModelListener {
     }
 
     private var timeline: Timeline { network.timeline }
-    var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
+    var endpoint: Endpoint { Endpoint(host: host.firstAddress, port: port) }
     var isMaster: Bool { master == nil }
     var isPaused: Bool { timeline.now < pausedUntil }
     var isBusy: Bool { timeline.now < busyUntil }
@@ -183,7 +185,9 @@ final class ModelRedis: ModelListener {
 
     private func keepLink() {
         guard let master, !isLoading else { return }
-        guard let found = network.server(at: master, from: host), found.isMaster, !found.isLoading, !found.isPaused else {
+        // The search is slow among hundreds of servers.
+        let known = source.flatMap { $0.process.isRunning && $0.host.side == host.side && $0.endpoint == master ? $0 : nil }
+        guard let found = known ?? network.server(at: master, from: host), found.isMaster, !found.isLoading, !found.isPaused else {
             // A master that only stands still keeps its connections.
             let isLinked = source.map { $0.runID == sourceRunID && $0.process.isAlive && $0.isMaster && $0.host.side == host.side } ?? false
             if !isLinked { dropLink() }

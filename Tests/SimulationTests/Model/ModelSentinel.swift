@@ -31,6 +31,7 @@ final class ModelSentinel: ModelListener {
     private(set) var master: Endpoint
     private(set) var replicas: [Endpoint] = []
     var configEpoch = 0
+    var commandCount = 0
     private(set) var currentEpoch = 0
     private(set) var isObjectivelyDown = false
     /// The failover that it leads.
@@ -59,7 +60,7 @@ final class ModelSentinel: ModelListener {
     }
 
     private var timeline: Timeline { network.timeline }
-    var endpoint: Endpoint { Endpoint(host: "\(host.addresses[0])", port: port) }
+    var endpoint: Endpoint { Endpoint(host: host.firstAddress, port: port) }
     var peers: [ModelSentinel] { network.sentinels.filter { $0.runID != runID && $0.installation == installation } }
     /// The leader names the promoted replica before it switches to it.
     var namedMaster: Endpoint { failover?.promoted ?? master }

@@ -16,6 +16,8 @@ struct RedisCommands {
     func answer(_ words: [String]) {
         let name = words[0].uppercased()
         guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
+        server.commandCounts[
+            ["CLUSTER", "CLIENT", "INFO"].contains(name) ? words.prefix(2).joined(separator: " ").uppercased() : name, default: 0] += 1
         if name == "SUBSCRIBE" {
             let due = server.network.timeline.now + (server.subscriptionDelays[words[1]] ?? 0)
             return block(until: { server.network.timeline.now >= due }, then: { connection.subscribe(to: words.dropFirst()) })

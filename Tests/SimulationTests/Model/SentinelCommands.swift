@@ -8,6 +8,7 @@ struct SentinelCommands {
     let connection: ModelConnection
 
     func answer(_ words: [String]) {
+        sentinel.commandCount += 1
         guard sentinel.forbidden.isDisjoint(with: words.prefix(2)) else { return connection.send(.error("NOPERM no permissions")) }
         switch words[0].uppercased() {
         case "SUBSCRIBE": connection.subscribe(to: words.dropFirst())

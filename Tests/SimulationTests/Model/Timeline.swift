@@ -9,6 +9,8 @@ final class Timeline {
     private(set) var nowMicroseconds = originMicroseconds
     /// What has happened, for a failed test and for the comparison of two runs.
     private(set) var trace: [String] = []
+    /// The trace takes a tenth of the time.
+    var isTracing = true
     private var queue = EventQueue<() -> Void>()
 
     init(seed: UInt64) { random = SeededGenerator(seed: seed) }
@@ -39,7 +41,7 @@ final class Timeline {
         return true
     }
 
-    func note(_ text: String) { trace.append("\(now) \(text)") }
+    func note(_ text: @autoclosure () -> String) { if isTracing { trace.append("\(now) \(text())") } }
 
     /// Returns 40 hexadecimal digits, as Redis has them in its ids.
     func newID() -> String { (0..<5).map { _ in String(random.next() >> 32 | 0x1000_0000, radix: 16) }.joined() }

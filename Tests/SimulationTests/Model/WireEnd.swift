@@ -12,6 +12,7 @@ final class WireEnd {
         case timeout
     }
 
+    private static let packetBytesMin = 536
     private static let retransmissionMilliseconds = 200
 
     let host: ModelHost
@@ -40,8 +41,10 @@ final class WireEnd {
     func send(_ bytes: [UInt8], read: @escaping () -> Void = {}) {
         guard !isClosed, !bytes.isEmpty else { return }
         let cut = random.chance(10) ? random.number(0...bytes.count - 1) : 0
-        if cut > 0 { queue(.bytes(Array(bytes[..<cut]), read: {})) }
-        queue(.bytes(Array(bytes[cut...]), read: read))
+        // A silent marker relies on the first packet of a write, which real networks do not split.
+        let isWhole = cut == 0 || cut < Self.packetBytesMin && bytes.prefix(64).contains("\r\nREPLY\r\n".utf8)
+        if !isWhole { queue(.bytes(Array(bytes[..<cut]), read: {})) }
+        queue(.bytes(Array(bytes[(isWhole ? 0 : cut)...]), read: read))
     }
 
     func close() { finish(with: .end) }

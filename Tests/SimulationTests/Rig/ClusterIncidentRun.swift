@@ -46,11 +46,11 @@ final class ClusterIncidentRun {
             isSettled: isSettled, ledCount: proxies.compactMap { $0.pool.watch.recorder?.ledCount }.reduce(0, +))
     }
 
-    /// A supervisor starts the master again, before or after the cluster would notice.
+    /// A supervisor starts the master again, well before or well after the cluster would replace it.
     private func endMaster() {
         guard let master = cluster.owner else { return }
         if random.chance(50) { master.crash() } else { master.shutDown(after: 100) }
-        world.timeline.run(for: 101 + random.number(0...(random.chance(50) ? 500 : 2 * Self.nodeTimeoutMilliseconds)))
+        world.timeline.run(for: random.number(101...600) + (random.chance(50) ? 0 : 2 * Self.nodeTimeoutMilliseconds))
         master.restart(from: master.data)
     }
 

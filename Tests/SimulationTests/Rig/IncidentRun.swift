@@ -144,8 +144,8 @@ final class IncidentRun {
             kill(index)
             timeline.after(instance.awayMilliseconds) { [self] in start(index) }
         case .reloads:
-            // Other timers make a new watch take over.
-            world.flags["sentinel-start-wait"] = "\(900 + index)ms"
+            // Other seeds make a new watch take over.
+            world.flags["sentinel"] = (0..<3).filter { $0 != index }.map { "sentinel\($0):26379" }.joined(separator: ",")
             proxies[index]?.operate { $0.reloads.demand() }
         }
     }

@@ -10,6 +10,7 @@ final class ModelClient {
         var values: [String] = []
         /// For a read, the key that no other command has.
         var key = ""
+        /// From when the oldest command of all clients was sent that was unanswered at its own sending: the hold counts for all together.
         var waitedMilliseconds = 0
     }
 
@@ -21,7 +22,7 @@ final class ModelClient {
     private let connection: ModelConnection
     private let timeline: Timeline
     private let judge: WriteJudge
-    private var sentAt: [Int] = []
+    private var sentAt: [(own: Int, oldest: Int)] = []
     private var valueCount = 0
 
     init(number: Int, _ end: WireEnd, _ timeline: Timeline, _ judge: WriteJudge) {
@@ -34,6 +35,8 @@ final class ModelClient {
 
     var isOpen: Bool { connection.isOpen }
     var unansweredCount: Int { commands.count - replies.count }
+
+    var oldestUnansweredAt: Int? { isOpen && unansweredCount > 0 ? sentAt[replies.count].own : nil }
 
     /// Sends a write, and returns its value.
     @discardableResult func write(_ key: String = "list") -> String {
@@ -67,7 +70,7 @@ final class ModelClient {
         guard index < commands.count else { return }
         judge.clientIsTold(reply, of: commands[index].values)
         if case .integer = reply { acknowledged += commands[index].values }
-        commands[index].waitedMilliseconds = timeline.now - sentAt[index]
+        commands[index].waitedMilliseconds = timeline.now - sentAt[index].oldest
         timeline.note("client\(number) gets \(reply) for \(commands[index].kind) \(commands[index].key)\(commands[index].values)")
     }
 
@@ -95,8 +98,8 @@ final class ModelClient {
     }
 
     private func send(_ command: Command, _ words: String...) {
+        sentAt.append((timeline.now, judge.oldestUnansweredAt() ?? timeline.now))
         commands.append(command)
-        sentAt.append(timeline.now)
         connection.send(.bulks(words))
     }
 }

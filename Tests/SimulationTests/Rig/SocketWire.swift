@@ -33,7 +33,8 @@ final class SocketWire: StreamCarrier {
     func carry(_ bytes: UnsafeRawBufferPointer) -> Int {
         let copy = Array(bytes)
         system.sent(self, copy)
-        end?.send(copy)
+        // Redis ignores the empty line by which the watch wakes it.
+        end?.send(copy.starts(with: [13, 10]) && remote.port == ModelRedis.usualPort ? Array(copy.dropFirst(2)) : copy)
         return bytes.count
     }
 

@@ -15,6 +15,8 @@ final class Storm {
     }
 
     private static let stormMilliseconds = 6000
+    /// The last lies and hellos are still on their way.
+    private static let healingMilliseconds = 500
     /// The sentinels may need a second election.
     private static let settlingMilliseconds = 12_000
     /// The longest groundless hold: `failover.early_hold`, and a reconnection.
@@ -27,6 +29,7 @@ final class Storm {
     private let watchJudge: WatchJudge
     private var clients: [ModelClient]
     private var isOver = false
+    private var faultsEndAt = 0
     /// A source of its own leaves the faults of each seed as they are.
     private var features: SeededGenerator
 
@@ -94,7 +97,8 @@ final class Storm {
     private func awaitRecovery() -> String? {
         guard awaitSentinels() else { return "the sentinels of the model never agreed" }
         let hasRecovered = { [self] in
-            proxy.isServing && proxy.master == settledMaster?.endpoint && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
+            proxy.isServing && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true && proxy.master == settledMaster?.endpoint
+                && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
         }
         guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {
             return "all is healthy, but the proxy has the master \(proxy.master as Any), the holds \(proxy.holds), and serves: \(proxy.isServing)"
@@ -109,6 +113,8 @@ final class Storm {
 
     /// Sentinels that name two masters in one epoch never agree by themselves, so an operator sets them right.
     private func awaitSentinels() -> Bool {
+        // If the sentinel that was asked dies, only the limit of 30 s ends an operator's failover.
+        _ = timeline.run(atMost: 30_000) { proxy.control.plannedFailovers.isEmpty }
         if timeline.run(atMost: Self.settlingMilliseconds, until: { settledMaster != nil }) { return true }
         let master = world.servers[0]
         for server in world.servers { server.follow(server === master ? nil : master.endpoint) }
@@ -120,6 +126,8 @@ final class Storm {
     private var settledMaster: ModelRedis? {
         guard let master = world.rightMaster, master.isMaster, master.process.isRunning, !master.isLoading else { return nil }
         let agree = world.sentinels.allSatisfy { $0.process.isRunning && $0.master == master.endpoint && $0.failover == nil && !$0.isDown($0.master) }
+        // Confirmed writes need a replica, and wait while a former one calls itself a master.
+        guard world.judge.confirmingMaster == nil || !master.replicas.isEmpty && world.servers.count(where: \.isMaster) == 1 else { return nil }
         return agree && proxy.control.plannedFailovers.isEmpty ? master : nil
     }
 
@@ -142,6 +150,7 @@ final class Storm {
     }
 
     private func inflict(_ fault: Fault, for milliseconds: Int) {
+        faultsEndAt = max(faultsEndAt, timeline.now + milliseconds)
         let master = world.rightMaster ?? world.servers[0]
         let server = timeline.random.chance(50) ? master : pick(world.servers)
         let sentinel = pick(world.sentinels)
@@ -177,9 +186,13 @@ final class Storm {
             proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
             timeline.after(milliseconds) { [proxy] in proxy.operate { $0.resume(nil) { _ in } } }
         case .reload:
-            // Other seeds of the same group, or other timers, make a new watch take over from the present one.
+            // Other seeds of the same group make a new watch take over from the present one.
             let others = world.sentinels.shuffled(using: &timeline.random).prefix(2).map { $0.host.names[0] }.joined(separator: ",")
-            if timeline.random.chance(50) { world.flags["sentinel"] = others } else { world.flags["sentinel-start-wait"] = "\(300 + faults.count)ms" }
+            if timeline.random.chance(50) {
+                world.flags["sentinel"] = others
+            } else {
+                world.flags["failover-leader"] = pick(["redis", "mastergate"])
+            }
             proxy.operate { $0.reloads.demand() }
         // Nothing tells a new watch that a configured address is a stranger's by now, so only names have their former addresses reused.
         case .sentinelIsReplaced: world.replaceSentinel(timeline.random.number(0...1), isAddressReused: seeding != .addresses)
@@ -200,8 +213,11 @@ final class Storm {
             return
         }
         let epoch = timeline.random.chance(30) ? UInt64.max : UInt64(timeline.random.number(0...20))
-        liar.lie = MasterClaim(pick(world.servers + [world.stranger]).endpoint, epoch: epoch)
+        // Together with the lone sentinel, the liar could make a majority for the stranger.
+        let strangers = seeding == .serviceWithLoneSentinel ? [] : [world.stranger]
+        liar.lie = MasterClaim(pick(world.servers + strangers).endpoint, epoch: epoch)
         let event = timeline.random.chance(5) ? "-failover-abort-no-good-slave" : "+selected-slave"
+        if event.hasPrefix("-") { watchJudge.hasAbort = true }
         liar.process.perform { if let replica = liar.replicas.first { liar.announce(event, about: replica) } }
         timeline.after(timeline.random.number(20...400)) { [self] in keepLying() }
     }
@@ -228,6 +244,6 @@ final class Storm {
         }
         for sentinel in world.sentinels where !sentinel.process.isAlive { sentinel.restart() }
         // Freezes and pauses end by themselves.
-        timeline.run(for: 3000)
+        timeline.run(for: max(faultsEndAt - timeline.now, Self.healingMilliseconds))
     }
 }

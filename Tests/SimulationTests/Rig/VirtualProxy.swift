@@ -26,10 +26,10 @@ final class VirtualProxy: ModelListener {
     private(set) var localCount = 0
 
     /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
-    init(_ system: VirtualSystem, on host: ModelHost, flags: @escaping () -> [String: String]) throws {
+    init(_ system: VirtualSystem, on host: ModelHost, workerCount: Int = workerCount, flags: @escaping () -> [String: String]) throws {
         self.system = system
         self.host = host
-        let threads = try (0...Self.workerCount).map { _ in try system.startThread(on: host) }
+        let threads = try (0...workerCount).map { _ in try system.startThread(on: host) }
         self.threads = threads
         process = threads[0].process
         let load = { (_: FollowedObjects) throws(SettingsErrors) -> LoadedSettings in
@@ -43,8 +43,8 @@ final class VirtualProxy: ModelListener {
         self.control = control
         control.listeners = host.addresses.map { SocketAddress($0, port: ModelRedis.usualPort) }
         system.deliver(control.mailbox, to: control, on: control.loop)
-        let mailboxes = try (0..<Self.workerCount).map { _ in try Mailbox<Worker>() }
-        let budget = DescriptorBudget(files: 65_536, loops: Self.workerCount, loaded.settings)
+        let mailboxes = try (0..<workerCount).map { _ in try Mailbox<Worker>() }
+        let budget = DescriptorBudget(files: 65_536, loops: workerCount, loaded.settings)
         workers = mailboxes.enumerated().map { index, mailbox in
             let loop = threads[index + 1].loop
             let worker = Worker(
@@ -69,13 +69,14 @@ final class VirtualProxy: ModelListener {
     func operate(_ command: @escaping (ControlPlane) -> Void) { system.turn(of: control.loop) { [control] in command(control) } }
 
     func accept(_ end: WireEnd) {
+        let index = acceptedCount % workers.count
         acceptedCount += 1
         if end.peer?.host === host { localCount += 1 }
-        let index = acceptedCount % workers.count
         let peer = SocketAddress(end.peer?.host.addresses[0] ?? host.addresses[0], port: 50_000)
         system.turn(of: threads[index + 1].loop) { [self] in
-            system.arriving = end
-            workers[index].serve(AcceptedSocket(descriptor: -1, peer: peer), .resp, service: 0)
+            let descriptor = (system.arriving.keys.min() ?? 0) - 1
+            system.arriving[descriptor] = end
+            workers[index].serve(AcceptedSocket(descriptor: descriptor, peer: peer), .resp, service: 0)
         }
     }
 
@@ -100,7 +101,8 @@ private struct TraceLogHandler: LogHandler {
     }
 
     func log(event: LogEvent) {
+        guard let timeline = (Simulation.current as? VirtualSystem)?.network.timeline, timeline.isTracing else { return }
         let fields = (event.metadata ?? [:]).sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }
-        (Simulation.current as? VirtualSystem)?.network.timeline.note("proxy: \(event.message)\(fields.joined())")
+        timeline.note("proxy: \(event.message)\(fields.joined())")
     }
 }

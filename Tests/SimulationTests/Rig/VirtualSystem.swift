@@ -15,8 +15,8 @@ final class VirtualSystem: Simulator {
 
     /// Called when the real code hands bytes to the kernel.
     var sent: (SocketWire, [UInt8]) -> Void = { _, _ in }
-    /// The connection that the next ``accept(_:on:delegate:)`` takes.
-    var arriving: WireEnd?
+    /// The connections that ``accept(_:on:delegate:)`` takes, by their descriptors, which are negative.
+    var arriving: [Int32: WireEnd] = [:]
     let network: ModelNetwork
     private var chance: SeededGenerator
     private var threads: [ObjectIdentifier: Thread] = [:]
@@ -111,7 +111,7 @@ final class VirtualSystem: Simulator {
     }
 
     func accept(_ accepted: AcceptedSocket, on loop: EventLoop, delegate: any StreamSocketDelegate) -> StreamSocket {
-        guard let end = arriving.take() else { preconditionFailure("Cannot accept when no connection is arriving") }
+        guard let end = arriving.removeValue(forKey: accepted.descriptor) else { preconditionFailure("Cannot accept when no connection is arriving") }
         let wire = SocketWire(self, loop, remote: accepted.peer)
         let socket = StreamSocket(loop, carrier: wire, peer: accepted.peer, delegate: delegate)
         wire.socket = socket

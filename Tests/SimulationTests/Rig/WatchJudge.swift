@@ -31,6 +31,8 @@ final class WatchJudge {
 
     private(set) var violations: [String] = []
     private(set) var occurrences: Set<String> = []
+    /// Whether a sentinel has aborted a promotion during the present hold. The next one can begin in the same turn, unseen.
+    var hasAbort = false
     private unowned let world: World
     private unowned let proxy: VirtualProxy
     private var reports: [[Report]] = []
@@ -151,9 +153,12 @@ final class WatchJudge {
             if heldSince[hold] == nil, groundless[hold, default: 0] > allowance {
                 violated("commands are held again (\(hold)) after too long in vain")
             }
+            if hold == .promotion, heldSince[hold] == nil, world.network.hosts.allSatisfy({ $0.side == 0 }) { hasAbort = false }
             let since = heldSince[hold] ?? now
             heldSince[hold] = since
-            if now - max(since, stallEnd) > limit + Self.latenessMilliseconds { violated("commands are held (\(hold)) since \(since)") }
+            if now - max(since, stallEnd) > (hold == .promotion && hasAbort ? 2 : 1) * limit + Self.latenessMilliseconds {
+                violated("commands are held (\(hold)) since \(since)")
+            }
         }
     }
 }

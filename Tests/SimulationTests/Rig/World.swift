@@ -41,6 +41,7 @@ final class World {
         network.hosts.append(stranger.host)
         system.sent = judge.proxySent
         network.listeners = [stranger]
+        judge.oldestUnansweredAt = { [unowned self] in clients.compactMap(\.oldestUnansweredAt).min() }
         if let layout {
             build(layout)
         } else {
@@ -82,9 +83,9 @@ final class World {
     var lastEvents: String { timeline.trace.suffix(60).joined(separator: "\n") }
 
     /// - Parameter own: flags that this instance has in place of ``flags``.
-    func startProxy(_ own: [String: String] = [:]) throws -> VirtualProxy {
+    func startProxy(_ own: [String: String] = [:], workerCount: Int = VirtualProxy.workerCount) throws -> VirtualProxy {
         let host = addHost("proxy\(proxies.count)", "10.0.3.\(proxies.count + 1)")
-        let proxy = try VirtualProxy(system, on: host) { [unowned self] in flags.merging(own) { $1 } }
+        let proxy = try VirtualProxy(system, on: host, workerCount: workerCount) { [unowned self] in flags.merging(own) { $1 } }
         proxies.append(proxy)
         network.listeners.append(proxy)
         return proxy

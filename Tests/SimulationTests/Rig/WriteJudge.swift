@@ -3,7 +3,7 @@ import RESP
 /// Compares what each client was told with what the servers did:
 ///
 /// - an acknowledged write ran exactly once, one with an unknown outcome at most once, and one reported as not run never ran;
-/// - a command that writes nothing has an unknown outcome only after its second try, or when it is older than `failover.hold`. On each
+/// - a command that writes nothing has an unknown outcome only after its second try, or when `failover.hold` is over. On each
 ///   loop, one for each change of the master gets no second try, because it may have crashed the former one;
 /// - a transaction ran completely or not at all, and not at all if its watch was lost;
 /// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
@@ -22,6 +22,7 @@ final class WriteJudge {
     var holdMilliseconds = 15_000
     /// With `writes.confirm`, returns the master that the proxy has adopted.
     var confirmingMaster: (() -> ModelRedis?)?
+    var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
     /// Called before a write goes to a server.
