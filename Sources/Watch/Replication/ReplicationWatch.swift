@@ -374,6 +374,8 @@ package final class ReplicationWatch {
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
         guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
+        // A master that is being replaced at this moment loses nothing by what it lacks.
+        if hasRestarted, !admission.isOn, !confirms, context.routes.holds.contains(.handover) { return ask(after: Self.retryMilliseconds) }
         if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }
         syncSettingsDueAt = 0
         if id != process?.id || wasReplica { rounds.forgetReplicas() }

@@ -15,8 +15,8 @@ final class Storm {
     }
 
     private static let stormMilliseconds = 6000
-    /// The last lies and hellos are still on their way.
-    private static let healingMilliseconds = 500
+    /// A connection that was begun before the end of a partition takes `redis.connect_timeout` to fail.
+    private static let healingMilliseconds = 1200
     /// The sentinels may need a second election.
     private static let settlingMilliseconds = 12_000
     /// The longest groundless hold: `failover.early_hold`, and a reconnection.
@@ -97,7 +97,8 @@ final class Storm {
     private func awaitRecovery() -> String? {
         guard awaitSentinels() else { return "the sentinels of the model never agreed" }
         let hasRecovered = { [self] in
-            proxy.isServing && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true && proxy.master == settledMaster?.endpoint
+            proxy.isServing && proxy.pool.watch.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
+                && proxy.master == settledMaster?.endpoint
                 && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
         }
         guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {

@@ -97,7 +97,12 @@ final class WatchJudge {
 
     private func turnEnded() {
         guard let current = proxy.control.pools.all.first?.watch as? MasterWatch else { return }
-        if current !== watch { adopted = nil }
+        if current !== watch {
+            adopted = nil
+            // The holds of the former watch last until the new one has found the master, or has given the route up.
+            let settings = proxy.control.settings.sentinel
+            if !heldSince.isEmpty { stallEnd = max(stallEnd, now + settings.startWaitMilliseconds + settings.connectTimeoutMilliseconds) }
+        }
         watch = current
         let agreement = current.agreement
         if world.stranger.acceptedCount > 0 { violated("a server was asked that only liars name") }
