@@ -55,4 +55,22 @@ import Testing
             #expect(client.call("LLEN", "list").reply == .integer(1), "\(world.lastEvents)")
         }
     }
+
+    @Test("a master that is back empty while its successor is announced is no loss") func noFalseLoss() throws {
+        try play { world in
+            world.flags["failover-leader"] = "mastergate"
+            world.servers[0].data.lists["kept"] = ["value"]
+            world.servers[0].propagate(10)
+        } _: { scene in
+            let (world, former) = (scene.world, scene.world.servers[0])
+            former.crash()
+            for _ in 0..<500 where !world.servers.dropFirst().contains(where: \.isMaster) { world.timeline.run(for: 1) }
+            // The hello is late.
+            for sentinel in world.sentinels { sentinel.process.freeze(for: 300) }
+            former.restart()
+            world.timeline.run(for: 1000)
+            #expect(scene.proxy.master != former.endpoint)
+            #expect(!world.timeline.trace.contains { $0.contains("writes were lost") }, "\(world.lastEvents)")
+        }
+    }
 }

@@ -407,7 +407,7 @@ package final class ReplicationWatch {
         if good ?? 0 >= abs(replicasMin) { goodReplicasDueAt = 0 }
         // While the data change, the surveys show the writes that the loops have not sampled.
         let isBusy = hasChanged && reportsLosses && !confirms && sample.offset > 0
-        let calmPause = min(2 * surveyPause, context.settings.redis.probeIntervalMilliseconds)
+        let calmPause = min(2 * surveyPause, max(Pace.calm, context.settings.redis.probeIntervalMilliseconds))
         surveyPause = goodReplicasDueAt > now ? Self.urgentMilliseconds : max(Pace.information, isBusy ? 0 : calmPause)
     }
 
