@@ -85,7 +85,6 @@ import Testing
             for client in clients.dropFirst() { client.leave() }
             world.timeline.run(for: 4000)
             #expect(proxy.control.awakeMailboxes.count == 2)
-            #expect(master.openConnections.count <= 10)
             var turnCount = 0
             proxy.threads[5].loop.turnEnded = { _ in turnCount += 1 }
             clients[0].write()
@@ -95,6 +94,25 @@ import Testing
             proxy.operate { $0.collectCounters { commandCount = $0.commands } }
             world.timeline.run(for: 10)
             #expect(commandCount == 9)
+
+            clients[0].leave()
+            world.timeline.run(for: 4000)
+            #expect(proxy.control.awakeMailboxes.count == 1)
+            #expect(master.openConnections.count <= 10)
+        }
+    }
+
+    @Test("the first client waits for no new connection") func firstClient() throws {
+        try World.run { world in
+            let (master, absent) = (world.servers[0], world.servers[2])
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 2500)
+            // New connections to the master get no answer.
+            absent.host.side = 1
+            world.network.services[.init(master.host.addresses[0], port: master.port)] = [absent]
+            let client = world.client(of: proxy)
+            client.write()
+            #expect(world.timeline.run(atMost: 20) { client.acknowledged.count == 1 }, "\(world.lastEvents)")
         }
     }
 

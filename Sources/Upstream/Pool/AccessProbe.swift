@@ -33,6 +33,14 @@ final class AccessProbe: UpstreamLinkOwner {
     /// How many of them have settled.
     var settledCount: Int { link?.isReady == true ? 1 : 0 }
 
+    /// Takes one of several spare links if it has no connection, so that a waiting client is not also kept by a new one.
+    func takeSpareLink() {
+        guard link == nil, pool.idle.count > 1, let spare = pool.idle.takeQuiet() else { return }
+        spare.isForAccessCheck = true
+        spare.lend(to: self)
+        link = spare
+    }
+
     /// Checks access, unless a check is in progress.
     func check(now: Int) {
         guard let link else {

@@ -31,6 +31,7 @@ public final class ServerAccess {
         guard lacksPassword else { return .served }
         observed.noteNewcomer(at: pool.loop.nowMilliseconds)
         let verdict = observed.verdict(now: pool.loop.nowMilliseconds)
+        if verdict == .unknown, !observed.wasRefused { probe.takeSpareLink() }
         // The first client makes the probe connect, because there may be no room for its connection later.
         if verdict == .unknown || verdict == .served && !probe.hasLink && !pool.links.isServerFull { probe.check(now: pool.loop.nowMilliseconds) }
         return verdict

@@ -154,7 +154,7 @@ struct RedisCommands {
         case "CLUSTER":
             guard let cluster = server.cluster else { return .error("ERR This instance has cluster support disabled") }
             return words[1] == "FAILOVER" ? cluster.failOver(at: server, isForced: words.last == "FORCE") : .bulk(cluster.map(at: server))
-        case "SELECT", "READONLY": break
+        case "SELECT", "READONLY", "AUTH": break
         default: return .error("ERR unknown command '\(words[0])'")
         }
         return .ok
