@@ -85,6 +85,8 @@ import Testing
             for client in clients.dropFirst() { client.leave() }
             world.timeline.run(for: 4000)
             #expect(proxy.control.awakeMailboxes.count == 2)
+            // Each of the two threads also keeps the link that checks Redis's default user.
+            #expect(master.openConnections.count <= 12)
             var turnCount = 0
             proxy.threads[5].loop.turnEnded = { _ in turnCount += 1 }
             clients[0].write()
