@@ -28,8 +28,8 @@ package struct SentinelPanel: Sendable {
     var votesNeeded: Int { informed.reduce(max(2, majority)) { max($0, $1.report.knownCount / 2 + 1, $1.report.quorum) } }
 
     var hasMajority: Bool { voters.count >= votesNeeded }
-    var configEpoch: UInt64 { members.reduce(master.epoch) { max($0, $1.report.claim?.epoch ?? 0) } }
-    var voteEpoch: UInt64 { informed.map(\.voteEpoch).max() ?? 0 }
+    var configEpoch: UInt64 { members.compactMap(\.report.claim?.epoch).filter { $0 <= VoteLedger.epochMax }.reduce(master.epoch, max) }
+    var voteEpoch: UInt64 { informed.map(\.voteEpoch).filter { $0 <= VoteLedger.epochMax }.max() ?? 0 }
     var parallelSyncs: Int { informed.map(\.report.parallelSyncs).min() ?? 1 }
 
     /// Returns whether most sentinels cannot reach `replica`, and so would pass it over.

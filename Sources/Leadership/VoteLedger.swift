@@ -3,8 +3,8 @@ struct VoteLedger {
     /// How long votes count: for their winner, and for all others. With less, a leader under load abandons a replica that it has promoted.
     static let leaseMilliseconds = 1000
 
-    /// The sentinels read an epoch as a signed number.
-    private static let epochMax = UInt64(Int64.max - 1)
+    /// No group holds so many elections. A vote in a later epoch, which one sentinel can claim, would use up the epochs of all others.
+    static let epochMax: UInt64 = 1 << 48
 
     /// How much longer a rival's votes count here, so that two instances that wait do not begin together.
     private let delayMilliseconds: Int
@@ -22,7 +22,7 @@ struct VoteLedger {
 
     func hasRival(now: Int) -> Bool { now < rivalUntil }
 
-    mutating func heard(currentEpoch epoch: UInt64) { currentEpoch = max(currentEpoch, epoch) }
+    mutating func heard(currentEpoch epoch: UInt64) { if epoch <= Self.epochMax { currentEpoch = max(currentEpoch, epoch) } }
 
     mutating func testified(_ panel: SentinelPanel, now: Int) {
         // Those votes have led to the present master.

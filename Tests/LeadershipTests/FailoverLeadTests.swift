@@ -105,9 +105,13 @@ import Testing
         #expect(instance.examine() == "vote s0 in 21")
         #expect(instance.vote(of: 0, in: 21, after: 4) == "examine everybody")
         #expect(instance.examine() == "vote s0 in 22")
+    }
+
+    @Test("an epoch that no group reaches is not passed on to the sentinels") func forgedEpoch() {
+        instance.lead.epochHeard(20)
         instance.lead.epochHeard(.max)
         _ = instance.begin()
-        #expect(instance.examine() == "vote s0 in \(Int64.max)")
+        #expect(instance.examine() == "vote s0 in 21")
     }
 
     @Test("a master that is back is not replaced, and is served when nobody else has votes", arguments: [false, true])

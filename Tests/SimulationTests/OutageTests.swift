@@ -147,4 +147,22 @@ import Testing
             #expect(isNoticed() == (setting == "keep"))
         }
     }
+
+    @Test("a confirmed write that loses its master during a pause is answered once the pause is over") func lostInPause() throws {
+        try withProxy(flags: ["writes-confirm": "replicas"]) { world, proxy in
+            let client = world.client(of: proxy)
+            client.write()
+            world.timeline.run(for: 100)
+            for replica in world.servers.dropFirst() { replica.lagMilliseconds = 60_000 }
+            client.write()
+            world.timeline.run(for: 10)
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 10)
+            for server in world.servers { server.crash() }
+            world.timeline.run(for: 500)
+            proxy.operate { $0.resume(nil) { _ in } }
+            #expect(client.unansweredCount == 1)
+            #expect(world.timeline.run(atMost: Self.holdMilliseconds) { client.unansweredCount == 0 }, "\(world.lastEvents)")
+        }
+    }
 }

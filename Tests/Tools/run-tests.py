@@ -39,7 +39,7 @@ TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 SIMULATION_TARGET = "SimulationTests"
 # This one starts servers, which the lowest priority would starve.
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
-LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "ReadSimulationTests", "CleanLink")
+LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))

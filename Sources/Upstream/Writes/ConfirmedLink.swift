@@ -26,8 +26,8 @@ final class ConfirmedLink: TurnEndWorker {
     private var isPaused = false
     /// Filtering a reply takes up to this many times its size in memory.
     private static let filterOverhead = 4
-    /// Once the socket has ended: what it had not sent, when to give up, and what follows.
-    private var ending: (socketBytes: Int, deadline: Int, done: () -> Void)?
+    /// Once the socket has ended: what it had not sent, since when its replies wait, and what follows.
+    private var ending: (socketBytes: Int, since: Int, done: () -> Void)?
     private var settledUnsentBytes: Int?
 
     init(_ link: UpstreamLink, version: ServerVersion?) {
@@ -157,13 +157,14 @@ final class ConfirmedLink: TurnEndWorker {
 
     /// Finds out what has become of the requests in flight, passes on the replies that still count, and calls `done`.
     func settle(socketBytes: Int, _ done: @escaping () -> Void) {
-        ending = (socketBytes, (journal.heldSince ?? now) + confirmation.holdMilliseconds, done)
+        ending = (socketBytes, journal.heldSince ?? now, done)
         noteWaiting()
         guard let marker = journal.decisiveMarker, !isOverdue(now: now), !pool.context.isEnding else { return settled(time: nil) }
         confirmation.settle(self, marker, linkID: link?.serverID, generation: generation)
     }
 
-    func isOverdue(now: Int) -> Bool { ending.map { now > $0.deadline } ?? false }
+    /// The present hold counts, because the longer one of a pause ends with that pause.
+    func isOverdue(now: Int) -> Bool { ending.map { now - $0.since > confirmation.holdMilliseconds } ?? false }
 
     func settled(time: Int?) {
         guard let (socketBytes, _, done) = ending else { return }

@@ -56,7 +56,7 @@ final class ModelRedis: ModelListener {
     /// Called for each write of a client.
     var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
     /// Called when a client reads an answer to ROLE, with the time at which it was given.
-    var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int) -> Void = { _, _ in }
+    var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int, _ reader: ModelHost?) -> Void = { _, _, _ in }
     /// How often it has got each command, with its first argument for CLUSTER, CLIENT and INFO.
     var commandCounts: [String: Int] = [:]
     private(set) var acceptedCount = 0

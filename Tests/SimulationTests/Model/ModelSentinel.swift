@@ -39,7 +39,7 @@ final class ModelSentinel: ModelListener {
     /// What it tells its clients in place of the truth. To the other sentinels it stays honest.
     var lie: MasterClaim?
     /// Called when a client has read a whole report, with the time at which it was given.
-    var reportWasRead: (_ claim: MasterClaim, _ answeredAt: Int) -> Void = { _, _ in }
+    var reportWasRead: (_ claim: MasterClaim, _ answeredAt: Int, _ reader: ModelHost?) -> Void = { _, _, _ in }
     private var down: [Endpoint] = []
     private var answeredAt: [Endpoint: Int] = [:]
     private var wrongSince: [Endpoint: Int] = [:]

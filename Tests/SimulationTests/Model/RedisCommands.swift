@@ -22,8 +22,8 @@ struct RedisCommands {
             let due = server.network.timeline.now + (server.subscriptionDelays[words[1]] ?? 0)
             return block(until: { server.network.timeline.now >= due }, then: { connection.subscribe(to: words.dropFirst()) })
         }
-        let read = { [server, isMaster = server.isMaster, now = server.network.timeline.now] in
-            if name == "ROLE" { server.roleWasRead(isMaster, now) }
+        let read = { [server, isMaster = server.isMaster, now = server.network.timeline.now, reader = connection.end.peer?.host] in
+            if name == "ROLE" { server.roleWasRead(isMaster, now, reader) }
         }
         if let refusal = words == [words[0]] && name == "ECHO" ? .error("ERR wrong number of arguments") : refusal(of: name) {
             connection.hasTransactionFailed = connection.transaction != nil

@@ -33,9 +33,9 @@ struct SentinelCommands {
         if subcommand == "MASTER" { connection.toldEpoch = sentinel.claim.epoch }
         if subcommand == "GET-MASTER-ADDR-BY-NAME" { connection.toldMaster = sentinel.claim.endpoint }
         let told = connection.toldMaster.map { MasterClaim($0, epoch: connection.toldEpoch) }
-        connection.send(reply(to: subcommand)) { [sentinel, now = sentinel.network.timeline.now] in
+        connection.send(reply(to: subcommand)) { [sentinel, now = sentinel.network.timeline.now, reader = connection.end.peer?.host] in
             // A watch asks for the peers last.
-            if subcommand == "SENTINELS", let told { sentinel.reportWasRead(told, now) }
+            if subcommand == "SENTINELS", let told { sentinel.reportWasRead(told, now, reader) }
         }
     }
 

@@ -61,12 +61,15 @@ final class WatchJudge {
     private var now: Int { world.timeline.now }
 
     func listen(to server: ModelRedis) {
-        server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt in self?.roles[server.endpoint] = (isMaster, answeredAt) }
+        server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt, reader in
+            guard let self, reader === proxy.host else { return }
+            roles[server.endpoint] = (isMaster, answeredAt)
+        }
     }
 
     private func listen(to sentinel: ModelSentinel) {
-        sentinel.reportWasRead = { [weak self, index = reports.count] claim, answeredAt in
-            guard let self else { return }
+        sentinel.reportWasRead = { [weak self, index = reports.count] claim, answeredAt, reader in
+            guard let self, reader === proxy.host else { return }
             reports[index].append(Report(claim: claim, answeredAt: answeredAt, readAt: now))
         }
         reports.append([])
