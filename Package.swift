@@ -101,15 +101,22 @@ let package = Package(
             ],
             swiftSettings: hot),
         .target(
+            name: "Checkup",
+            dependencies: [
+                "Watch", "Diagnosis", "Certificates", "EventLoop", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
+                "Observability", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
+            ],
+            swiftSettings: hot),
+        .target(
             name: "Kubernetes",
-            dependencies: ["Watch", "EventLoop", "Settings", "HTTP1", "Bytes", .product(name: "Logging", package: "swift-log")],
+            dependencies: ["EventLoop", "Settings", "HTTP1", "Bytes", .product(name: "Logging", package: "swift-log")],
             swiftSettings: hot),
         .target(
             name: "Proxy",
             dependencies: [
                 "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
                 "Forwarding",
-                "Sentinel", "Servers", "Leadership", "Kubernetes", "Diagnosis",
+                "Sentinel", "Servers", "Leadership", "Kubernetes", "Checkup", "Diagnosis",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
@@ -124,7 +131,8 @@ let package = Package(
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Watch", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP",
+                "Proxy", "HTTPFrontend", "Watch", "Checkup", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop",
+                "RESP",
                 "Bytes", "Certificates",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),

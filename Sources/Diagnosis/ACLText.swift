@@ -5,7 +5,7 @@ import Settings
 package enum ACLText {
     /// What applications send is not in the configuration, so this is a starting point.
     private static let applicationRules = ["~*", "&*", "+@all", "-@dangerous"]
-    private static let sentinelRules =
+    static let sentinelRules =
         ["&*", "+ping", "+info", "+subscribe", "+psubscribe", "+client|setname"]
         + ["myid", "master", "masters", "get-master-addr-by-name", "replicas", "sentinels", "failover"].map { "+sentinel|\($0)" }
 

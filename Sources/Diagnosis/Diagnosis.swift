@@ -2,7 +2,7 @@ import Observability
 
 /// Turns what the observers know into findings. Every view of the health shows this list.
 package enum Diagnosis {
-    /// Returns the findings, the worst first.
+    /// Returns the findings, the worst causes first. Each cause is followed by its consequences.
     ///
     /// - Parameter outage: why the process serves no pool at all.
     package static func findings(_ pools: [PoolEvidence], outage: String? = nil, isDraining: Bool = false, refusedDocuments: [String] = [])
@@ -10,37 +10,42 @@ package enum Diagnosis {
     {
         let process = FindingList()
         if let outage {
-            let cure = isDraining ? "send clients to another instance" : "restore Mastergate's access to the Kubernetes API"
-            process.add(.notServing, .critical, outage, cure: cure)
+            let fix: Fix = isDraining ? ["Send clients to another instance."] : ["Restore Mastergate's access to the Kubernetes API."]
+            process.add(.notServing, .critical, outage, fix: fix)
         }
         for refusal in refusedDocuments {
-            process.add(.documentRefused, .warning, refusal, cure: "let Mastergate's service account get, list and watch that resource")
+            process.add(.documentRefused, .warning, refusal, fix: ["Let Mastergate's service account get, list and watch that resource."])
         }
         if pools.contains(where: { $0.hasWorkers && $0.answersUnknown }) {
             process.add(
                 .workersMayExit, .notice, "clients use blocking pops, and many job workers exit at the errors UNKNOWN and NOMASTER",
-                cure:
-                    "set `failover.connections: direct`, which closes their connections instead, at the price that libraries may then repeat a write")
+                fix: [
+                    "Set `failover.connections: direct`, which closes their connections instead. The price is that a library may then repeat a write."
+                ])
         }
-        return (process.all + pools.flatMap(findings(of:))).sorted { $0.severity > $1.severity }
+        return FindingGroup.all(of: Causes(of: process, in: nil).findings + pools.flatMap(findings(of:))).flatMap(\.members)
     }
 
-    /// Returns the warnings and worse in one line; nil if there are none.
+    /// Returns the warnings and worse in one line, each behind its cause; nil if there are none.
     package static func headline(_ findings: [Finding]) -> String? {
-        let problems = findings.filter { $0.severity >= .warning }.map(\.summary)
+        let groups: [FindingGroup] = FindingGroup.all(of: findings).filter { $0.severity >= .warning }
+        let problems = groups.flatMap { [$0.lead] + $0.consequences.filter { $0.severity >= .warning } }.map(\.summary)
         let rest = problems.count > headlineProblemsMax ? ["and \(problems.count - headlineProblemsMax) more"] : []
         return problems.isEmpty ? nil : (problems.prefix(headlineProblemsMax) + rest).joined(separator: "; ")
     }
 
     /// Returns whether a finding keeps the sentinels of `pool` from replacing its master by themselves.
     package static func obstructsFailover(_ findings: [Finding], in pool: String) -> Bool {
-        findings.contains { finding in finding.pool == pool && DeadMasterAdvice.obstacles.contains { $0.rawValue == finding.id } }
+        findings.contains { finding in
+            finding.pool == pool && finding.severity >= .warning && DeadMasterAdvice.obstacles.contains { $0.rawValue == finding.id }
+        }
     }
 
     private static let headlineProblemsMax = 8
 
     private static func findings(of pool: PoolEvidence) -> [Finding] {
-        let list = FindingList(pool: pool.settings.name, ceiling: pool.isOnlyMirror ? .warning : .critical)
+        let list = FindingList(ceiling: pool.isOnlyMirror ? .warning : .critical)
+        ContactRules(pool: pool, list: list).apply()
         ServiceRules(pool: pool, list: list).apply()
         if pool.settings.source == .sentinels { SentinelRules(pool: pool, list: list).apply() }
         LossRules(pool: pool, list: list).apply()
@@ -52,10 +57,8 @@ package enum Diagnosis {
         RightsRules(pool: pool, list: list).apply()
         LeadRules(pool: pool, list: list).apply()
         CertificateRules(pool: pool, list: list).apply()
-        let outage = OutageRules(pool: pool, list: list)
-        outage.checkServers()
         for group in pool.groups { AccessRules(pool: pool, group: group, list: list).apply() }
-        outage.explain()
-        return list.all
+        OutageRules(pool: pool, list: list).apply()
+        return Causes(of: list, in: pool).findings
     }
 }

@@ -6,14 +6,19 @@ import Settings
 package struct DoctorReport {
     private let pools: [PoolEvidence]
     private let findings: [Finding]
+    private let hints: [(hint: Hint, pool: String?)]
 
     package init(_ pools: [PoolEvidence], _ settings: Settings) {
         self.pools = pools
         let documents = FindingList()
         if settings.kubernetes != nil {
-            documents.add(.notChecked, .unchecked, "pools from the Kubernetes API are not checked", cure: "ask an instance with `mastergate status`")
+            documents.add(
+                .notChecked, .unchecked, "pools from the Kubernetes API are not checked",
+                fix: [.run("mastergate status", after: "Ask a running instance with")])
         }
-        findings = Diagnosis.findings(pools) + documents.all
+        findings = Diagnosis.findings(pools) + Causes(of: documents, in: nil).findings
+        // Whoever has an outage needs no further reading.
+        hints = findings.contains { $0.severity == .critical } ? [] : Hint.all(for: pools, settings)
     }
 
     package var exitStatus: Int32 { count(.critical) > 0 ? 2 : count(.warning) > 0 ? 1 : 0 }
@@ -21,12 +26,29 @@ package struct DoctorReport {
     package var text: String {
         let total = "critical: \(count(.critical)), warnings: \(count(.warning)), notices: \(count(.notice)), not checked: \(count(.unchecked))"
         let topology = pools.flatMap { lines($0) + [""] }.map { VisibleText.escaped($0, keepingLines: false) }
-        return (topology + FindingText.lines(findings) + [total]).joined(separator: "\n") + "\n"
+        let found: [String] = FindingText.lines(findings) + (findings.isEmpty ? [] : [""])
+        // While commands would fail, the cause comes first.
+        let parts: [String] = count(.critical) > 0 ? found + topology : topology + found + hintLines
+        return (parts + [total]).joined(separator: "\n") + "\n"
     }
 
-    package var json: String { "{\"pools\":[\(pools.map(object).joined(separator: ","))],\"findings\":\(FindingText.json(findings))}\n" }
+    package var json: String {
+        let hints: [String] = hints.map { hint, pool in
+            let fields: KeyValuePairs = ["setting": hint.path(for: pool), "value": hint.value, "gain": hint.gain, "price": hint.price]
+            return "{\(fields.map { "\"\($0.key)\":\(FindingText.quoted($0.value))" }.joined(separator: ","))}"
+        }
+        return "{\"pools\":[\(pools.map(object).joined(separator: ","))],\"findings\":\(FindingText.json(findings)),"
+            + "\"hints\":[\(hints.joined(separator: ","))]}\n"
+    }
 
-    private func count(_ severity: Finding.Severity) -> Int { findings.count { $0.severity == severity } }
+    private var hintLines: [String] {
+        guard !hints.isEmpty else { return [] }
+        let lines: [String] = hints.flatMap { $0.hint.lines(for: $0.pool) }.map { "  " + VisibleText.escaped($0, keepingLines: false) }
+        return ["Hint: these optional settings would work here. Each is a line for the configuration file."] + lines + [""]
+    }
+
+    /// Counts causes, each as bad as its worst consequence.
+    private func count(_ severity: Finding.Severity) -> Int { FindingGroup.all(of: findings).count { $0.severity == severity } }
 
     private func lines(_ pool: PoolEvidence) -> [String] {
         let heading = ["\(pool.settings.name):"]
@@ -69,7 +91,7 @@ package struct DoctorReport {
 
     private func outlook(_ pool: PoolEvidence) -> String {
         let severities: [Finding.Severity] = findings.filter { $0.pool == pool.settings.name }.map(\.severity)
-        if severities.contains(where: { $0 >= .warning }) { return "It may fail until the findings below are cured." }
+        if severities.contains(where: { $0 >= .warning }) { return "It may fail until the findings below are fixed." }
         return severities.contains(.unchecked) ? "Nothing that could be checked stands in its way." : "Nothing was found that stands in its way."
     }
 

@@ -12,6 +12,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case saveFailed = "save-failed"
     case maxmemory
     case minReplicas = "min-replicas"
+    case cannotConnect = "cannot-connect"
     case passwordRefused = "password-refused"
     case mirrorStuck = "mirror-stuck"
     case moveStuck = "move-stuck"
@@ -44,6 +45,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case addressUnreachable = "address-unreachable"
     case fewReplicas = "few-replicas"
     case shortHold = "short-hold"
+    case slowFailover = "slow-failover"
     case keyEvents = "key-events"
     case workersMayExit = "workers-may-exit"
 

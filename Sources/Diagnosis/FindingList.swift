@@ -1,22 +1,51 @@
 import Observability
 
-/// Collects what the rules find in one pool.
+/// Collects what the rules find in one pool. ``Causes`` turns that into findings.
 final class FindingList {
-    private let pool: String
-    private let ceiling: Finding.Severity
-    private(set) var all: [Finding] = []
-
-    init(pool: String = "", ceiling: Finding.Severity = .critical) {
-        self.pool = pool
-        self.ceiling = ceiling
+    /// What is missing for a finding to go. Another finding may explain why.
+    enum Lack: Equatable {
+        /// The members refuse Mastergate, or are not where the settings say.
+        case contact
+        /// The same for one member.
+        case contactWith(String)
+        case sentinels
+        /// The sentinels' own contact with the servers.
+        case sight
+        case replicas(of: String)
+        /// The link of one replica to its master.
+        case replication(at: String)
+        case master
+        case rights
+        case configurationFiles
+        case shortTimer
     }
 
-    func has(_ kind: FindingKind) -> Bool { all.contains { $0.id == kind.rawValue } }
+    struct Entry: Equatable {
+        let kind: FindingKind
+        let severity: Finding.Severity
+        let server: String
+        let problem: String
+        let fix: Fix
+        let lacks: [Lack]
+        /// The members that a finding about several of them names.
+        var members: [String] = []
+    }
 
-    func add(_ kind: FindingKind, _ severity: Finding.Severity, at server: String = "", _ problem: String, cure: String) {
-        let finding = Finding(id: kind.rawValue, severity: min(severity, ceiling), pool: pool, server: server, problem: problem, cure: cure)
-        guard !all.contains(finding) else { return }
-        // The outage leads the list, although it is found after its causes.
-        all.insert(finding, at: kind == .noMaster ? 0 : all.count)
+    private let ceiling: Finding.Severity
+    private(set) var all: [Entry] = []
+
+    init(ceiling: Finding.Severity = .critical) { self.ceiling = ceiling }
+
+    func has(_ kind: FindingKind, at server: String? = nil) -> Bool { all.contains { $0.kind == kind && (server == nil || $0.server == server) } }
+
+    func add(
+        _ kind: FindingKind, _ severity: Finding.Severity, at server: String = "", among members: [String] = [], _ problem: String,
+        lacking lacks: [Lack] = [], fix: Fix
+    ) {
+        let entry: Entry = Entry(
+            kind: kind, severity: min(severity, ceiling), server: server, problem: problem, fix: fix, lacks: lacks, members: members)
+        guard !all.contains(entry) else { return }
+        // The outage leads the list, although it is found last.
+        all.insert(entry, at: kind == .noMaster ? 0 : all.count)
     }
 }

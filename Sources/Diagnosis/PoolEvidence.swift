@@ -22,18 +22,18 @@ package struct PoolEvidence {
         /// Nil if the sentinel refuses INFO.
         let isInTilt: Bool?
         /// Why the sentinel cannot be used, if that is known.
-        let trouble: String?
+        let fault: ContactFault?
         /// Its `sentinel myid`; nil if it has not told.
         package var runID: String?
         /// The ACL rules that `sentinel.user` lacks there.
         package var missingRules: [String] = []
         package var certificate: CertificateTerm?
 
-        package init(address: String, report: SentinelReport?, isInTilt: Bool?, trouble: String?) {
+        package init(address: String, report: SentinelReport?, isInTilt: Bool?, fault: ContactFault?) {
             self.address = address
             self.report = report
             self.isInTilt = isInTilt
-            self.trouble = trouble
+            self.fault = fault
         }
     }
 
@@ -50,6 +50,13 @@ package struct PoolEvidence {
     package var otherMasterNames: [String]?
     /// The servers at which a master is sought in vain.
     package var candidates: [ServerEvidence] = []
+    package var serverContact: ContactSettings?
+    /// The members that are where an instance would listen, by their addresses. Only `doctor` can meet them.
+    package var ownPorts: [String: ContactFault] = [:]
+    /// The masters that may come back with older data.
+    package var restorableMasters: Set<String> = []
+    /// What an operator's command needs to reach this instance and this pool.
+    package var commandFlags: [String] = []
     package var moveProblem: String?
     /// The masters that have had a checkup, with their replicas.
     package var groups: [Group] = []
@@ -97,6 +104,8 @@ package struct PoolEvidence {
 
     /// Returns whether `replica` is allowed to take over. A cluster ignores `replica-priority`.
     func mayTakeOver(_ replica: ServerEvidence) -> Bool { cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible }
+
+    func command(_ words: String) -> String { (["mastergate", words] + commandFlags).joined(separator: " ") }
 
     var failsOver: Bool { settings.source == .sentinels || cluster != nil }
 }

@@ -8,7 +8,9 @@ package struct RedisRight: Equatable {
         "client|pause": ["x"], "client|kill": ["id", "x"], "client|setname": ["x"], "client|tracking": ["off"], "cluster|failover": ["x"],
     ]
     static let markerKey = "__mastergate:x"
+    static let monitoringPurpose: String = "monitoring"
     static let leadPurpose = "failover.leader"
+    static let confirmationPurpose: String = "writes.confirm"
 
     /// As in `client|pause`.
     let command: String
@@ -18,6 +20,8 @@ package struct RedisRight: Equatable {
     let purpose: String
     /// Whether the configured features work without the right.
     package let isOptional: Bool
+    /// Whether only the setting of a ``Hint`` would need it.
+    package var isForHint: Bool = false
 
     /// - Parameter example: as in `client|pause 0`.
     init(_ example: String, for purpose: String, isOptional: Bool) {
@@ -29,6 +33,8 @@ package struct RedisRight: Equatable {
         self.purpose = purpose
         self.isOptional = isOptional
     }
+
+    package var isForMonitoring: Bool { purpose == Self.monitoringPurpose }
 
     /// A form of the command that may really be sent; nil if there is none.
     package var harmlessWords: [String]? { Self.harmlessArguments[command].map { command.split(separator: "|").map(String.init) + $0 } }

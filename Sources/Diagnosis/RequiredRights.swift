@@ -7,7 +7,10 @@ package struct RequiredRights: Equatable {
     /// For the connections that carry clients' commands, besides those commands.
     package private(set) var links: [RedisRight] = []
 
-    package init(_ pool: Settings.Pool, in settings: Settings) {
+    private init() {}
+
+    /// - Parameter includesHints: whether to add what the settings of ``Hint``s would need.
+    package init(_ pool: Settings.Pool, in settings: Settings, includesHints: Bool = false) {
         let isCluster = if case .cluster = pool.source { true } else { false }
         addMonitoring(pool, isCluster: isCluster)
         addWrites(pool.redis.writes, isCluster: isCluster)
@@ -18,15 +21,31 @@ package struct RequiredRights: Equatable {
         links += Self.optional("WAIT", "function|restore x")
         if isCluster { links += Self.needed("Redis Cluster", "asking") }
         if isCluster, pool.redis.reading.policy != .master { links += Self.needed("redis.read_policy", "readonly") }
+        if includesHints, isCluster || pool.source == .sentinels { addHints(pool.redis, isCluster: isCluster) }
+    }
+
+    private mutating func addHints(_ redis: Settings.Redis, isCluster: Bool) {
+        var hinted: RequiredRights = RequiredRights()
+        if !redis.leadsFailovers { hinted.addLeading(isCluster: isCluster) }
+        if !redis.writes.areConfirmed { hinted.addConfirmation() }
+        func marked(_ rights: [RedisRight]) -> [RedisRight] {
+            rights.filter { !$0.isOptional }.map { right in
+                var right: RedisRight = right
+                right.isForHint = true
+                return right
+            }
+        }
+        watch += marked(hinted.watch)
+        links += marked(hinted.links)
     }
 
     private mutating func addMonitoring(_ pool: Settings.Pool, isCluster: Bool) {
-        watch += Self.optional("monitoring", "ping", "role", "info", "slowlog|get", "config|get save", "acl|dryrun default ping")
+        watch += Self.optional(RedisRight.monitoringPurpose, "ping", "role", "info", "slowlog|get", "config|get save", "acl|dryrun default ping")
         watch += Self.optional("mastergate doctor", "acl|getuser default", "acl|list")
         if isCluster { watch += Self.needed("Redis Cluster", "cluster|nodes") }
         if pool.redis.reading.policy != .master { watch += Self.needed("redis.read_policy", "info") }
         guard pool.source == .sentinels else { return }
-        watch += Self.optional("monitoring", "subscribe __sentinel__:hello")
+        watch += Self.optional(RedisRight.monitoringPurpose, "subscribe __sentinel__:hello")
         watch += Self.optional("mastergate doctor", "client|list", "command|list")
         watch += Self.optional("planned failovers", "client|pause 0", "client|unpause", "replicaof no one", "config|rewrite", "client|kill id 0")
     }
@@ -40,8 +59,11 @@ package struct RequiredRights: Equatable {
             if isCluster { watch += Self.optional("mastergate allow-restore", "readonly") }
             if writes.areConfirmed { watch += Self.optional("failover.empty_master", "eval_ro x 0", "zrange \(key) 0 0") }
         }
-        guard writes.areConfirmed else { return }
-        let purpose = "writes.confirm"
+        if writes.areConfirmed { addConfirmation() }
+    }
+
+    private mutating func addConfirmation() {
+        let (purpose, key) = (RedisRight.confirmationPurpose, RedisRight.markerKey)
         watch += Self.needed(
             purpose, "role", "info", "wait 0 1", "set \(key) 1", "pexpire \(key) 0", "pexpiretime \(key)", "select 0", "client|kill id 0")
         watch += Self.optional(purpose, "eval x 0")

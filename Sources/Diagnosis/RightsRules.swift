@@ -18,9 +18,14 @@ struct RightsRules {
         for (user, rights) in server.missingRights.sorted(by: { $0.key < $1.key }) {
             list.add(
                 .rightsMissing, severity(without: rights, at: server), at: server.address,
-                "the user \(user) at \(server.address) lacks rights for \(Self.listed(rights.map(\.purpose)))",
-                cure: "run `ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))` there")
+                "the user \(user)\(setting(of: user)) at \(server.address) lacks rights for \(Self.listed(rights.map(\.purpose)))",
+                fix: [.runThere("ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))"), .keepUser])
         }
+    }
+
+    private func setting(of user: String) -> String {
+        let name: String? = user == pool.settings.redis.credentials?.user ? "\(pool.settings.settingsPrefix).user" : pool.serverContact?.login.user
+        return name.map { user == "default" ? "" : " (\($0))" } ?? ""
     }
 
     private func checkCommands(at server: ServerEvidence) {
@@ -32,8 +37,10 @@ struct RightsRules {
         list.add(
             .commandMissing, severity(without: needed, at: server), at: server.address,
             "\(server.address) does not know \(names), needed for \(Self.listed(needed.map(\.purpose)))",
-            cure: "restart that server without a rename-command for \(names), on Redis 7 or later"
-                + Caution.beforeRestart(of: server.address, in: pool))
+            fix: Fix(
+                Fix.Step.beforeRestart(of: server.address, in: pool) + [
+                    "Restart the server without a rename-command for \(names), on Redis 7 or later."
+                ]))
     }
 
     /// The scripts of a standalone route use EVAL_RO and `redis.acl_check_cmd`. Plain commands work without both.
@@ -42,13 +49,16 @@ struct RightsRules {
         list.add(
             .commandMissing, .warning, at: server.address,
             "\(server.address) is Redis \(version), where KEYS, SCAN, DBSIZE, FLUSHDB and some scripts fail on a standalone route",
-            cure: "upgrade that server to Redis 7 or later, or to Valkey" + Caution.beforeRestart(of: server.address, in: pool))
+            fix: Fix(Fix.Step.beforeRestart(of: server.address, in: pool) + ["Upgrade the server to Redis 7 or later, or to Valkey."]))
     }
 
     private func severity(without rights: [RedisRight], at server: ServerEvidence) -> Finding.Severity {
         let needed: [String] = rights.filter { !$0.isOptional }.map(\.command)
         let writes = pool.settings.redis.writes
         let isMaster = pool.groups.contains { $0.master.address == server.address }
+        // A server that cannot show that it is a master, or tell the slots, is not used.
+        let isUnused: Bool = pool.outage != nil && pool.candidates.contains { $0.address == server.address }
+        if isUnused, rights.contains(where: { ["role", "cluster|nodes"].contains($0.command) }) { return .critical }
         // Only ROLE tells how far the replicas are.
         if isMaster, writes.areConfirmed, writes.refusesWithoutReplica, needed.contains("role") { return .critical }
         return needed.isEmpty ? .notice : .warning

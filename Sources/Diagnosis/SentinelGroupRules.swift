@@ -1,4 +1,5 @@
 import Bytes
+import Observability
 import Sentinel
 
 /// Finds where the sentinels mistake who is who: each other, or the servers.
@@ -16,11 +17,11 @@ struct SentinelGroupRules {
         let reports = pool.reports
         guard !reports.isEmpty, !list.has(.noQuorum), !list.has(.machineLoss) else { return }
         if reports.allSatisfy({ $0.knownCount < 3 }) {
-            list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", cure: "run three sentinels")
+            list.add(.fewVoters, .notice, "with fewer than three sentinels, the loss of one prevents a failover", fix: ["Run three sentinels."])
         } else if reports.allSatisfy({ $0.votesNeeded == $0.knownCount && $0.knownCount >= reports.count }) {
             list.add(
                 .fewVoters, .notice, "the quorum takes every sentinel, so the loss of one prevents a failover",
-                cure: "run `SENTINEL SET \(name) quorum \(reports[0].knownCount / 2 + 1)` at each sentinel")
+                fix: [.run("SENTINEL SET \(name) quorum \(reports[0].knownCount / 2 + 1)", after: "At each sentinel, run")])
         }
     }
 
@@ -30,7 +31,7 @@ struct SentinelGroupRules {
         for twins in copies.map({ $0.map(\.address).joined(separator: ", ") }).sorted() {
             list.add(
                 .sentinelsApart, .warning, "the sentinels \(twins) have the same id, so they ignore each other",
-                cure: "for all but one of them: stop it, remove the line `sentinel myid` from its file, and start it")
+                fix: ["Stop all but one of these sentinels.", "Remove the line `sentinel myid` from their files.", "Start them again."])
         }
         // After a failover, those that lag monitor another server.
         let informed = answering.filter { $0.report?.monitored == pool.topology.master?.endpoint }
@@ -40,8 +41,10 @@ struct SentinelGroupRules {
             .sentinelsApart, .warning,
             "\(informed.count) sentinels monitor \(name), but \(lonely.map(\.address).joined(separator: ", ")) "
                 + "\(lonely.count == 1 ? "does" : "do") not know all the others, so they may elect no leader, or several",
-            cure: "they meet on the channel __sentinel__:hello of the servers: give their auth-user +publish +subscribe and that channel, "
-                + "and if they announce names, set resolve-hostnames yes at each")
+            fix: [
+                "Give the sentinels' auth-user at the servers the rights +publish +subscribe &__sentinel__:hello. The sentinels meet on that channel.",
+                "If the sentinels announce names, set resolve-hostnames yes at each.",
+            ])
     }
 
     private func checkIdlers() {
@@ -50,7 +53,10 @@ struct SentinelGroupRules {
         for idler in idlers.sorted() {
             list.add(
                 .sentinelsApart, .warning, at: idler, "the sentinel \(idler) does not monitor \(name), but the others count on its vote",
-                cure: "run `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(report.quorum)` there, and set its auth-pass and timers")
+                fix: [
+                    .runThere("SENTINEL MONITOR \(name) \(master.host) \(master.port) \(report.quorum)"),
+                    "Set the master's auth-pass and timers there.",
+                ])
         }
     }
 
@@ -61,7 +67,9 @@ struct SentinelGroupRules {
             list.add(
                 .listedTwice, .warning, at: spellings[0],
                 "the sentinels take \(spellings.joined(separator: " and ")) for different servers, and may tell that server to follow itself",
-                cure: "name each server in one way, in `sentinel monitor` and in replica-announce-ip\(reset(if: "then"))")
+                fix: Fix(
+                    ["Name each server in one way, in the line `sentinel monitor` and in replica-announce-ip."]
+                        + Fix.Step.resetSentinels(of: pool, if: "Then,")))
         }
     }
 
@@ -69,11 +77,9 @@ struct SentinelGroupRules {
         guard pool.reports.contains(where: { !$0.lostPeers.isEmpty }) else { return }
         list.add(
             .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
-            cure: "start those peers; \(SentinelRules.peerLoginCure)\(reset(if: "only if the peers are gone for good,"))")
-    }
-
-    /// A reset also forgets the replicas, and only a master that answers names them again.
-    private func reset(if condition: String) -> String {
-        pool.outage == nil ? "; \(condition) run `SENTINEL RESET \(name)` at each sentinel, 30 s apart" : ""
+            lacking: [.sentinels],
+            fix: Fix(
+                ["Start the sentinels that are down.", .checkPeerLogin],
+                fallback: Fix.Step.resetSentinels(of: pool, if: "Only if a sentinel is gone for good, then")))
     }
 }

@@ -1,3 +1,5 @@
+import Bytes
+import Observability
 import Sentinel
 import Servers
 
@@ -5,7 +7,6 @@ import Servers
 struct SentinelRules {
     /// A sentinel may take a second to connect to a server again.
     static let reconnectionMilliseconds = 1500
-    static let peerLoginCure = "if they run, check sentinel-user, sentinel-pass and the network between the sentinels"
 
     let pool: PoolEvidence
     let list: FindingList
@@ -21,11 +22,21 @@ struct SentinelRules {
         checkAgreement()
     }
 
+    static func stepsToMonitor(_ master: Endpoint, quorum: Int, as name: String, at place: String) -> [Fix.Step] {
+        [
+            .run("SENTINEL REMOVE \(name)", after: "At \(place), run"),
+            .run("SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)", after: "On the same connection, run"),
+            "Set the master's auth-pass and timers there again.",
+        ]
+    }
+
     private func noteUnknownMaster(among names: [String]) {
-        let monitor = "run `SENTINEL MONITOR \(name) HOST PORT QUORUM` at each sentinel"
+        let setting: String = pool.settings.isDescribed ? "\(pool.settings.settingsPrefix).sentinel.master_name" : "sentinel.master_names"
+        let rename: [Fix.Step] = names.first.map { ["Name a master that the sentinels know, as in `\(setting): \($0)`."] } ?? []
+        let lead: String = names.isEmpty ? "At each sentinel, run" : "If the name is right, go to each sentinel and run"
         list.add(
-            .unknownMaster, pool.outage == nil ? .warning : .critical, TroubleCause.unknownMaster(name, known: names),
-            cure: names.first.map { "name a master that exists, as in `sentinel.master_names: \($0)`, or \(monitor)" } ?? monitor)
+            .unknownMaster, pool.outage == nil ? .warning : .critical, ContactFault.unknownMaster(name, known: names),
+            fix: Fix(rename + [.run("SENTINEL MONITOR \(name) HOST PORT QUORUM", after: lead)]))
     }
 
     private func checkAgreement() {
@@ -38,10 +49,13 @@ struct SentinelRules {
                 isMinority ? "another master than the majority" : "\(sentinel.claim?.endpoint.description ?? "none"), not the master \(master)"
             list.add(
                 .sentinelDisagrees, .warning, at: "\(sentinel.endpoint)", "the sentinel \(sentinel.endpoint) names \(claim)",
-                cure:
-                    "if that lasts, restore its network, or run `SENTINEL REMOVE \(name)` and `SENTINEL MONITOR \(name) \(master.host) \(master.port) \(quorum)` "
-                    + "there, and set its auth-pass and timers again; first see on the same connection that `SENTINEL GET-MASTER-ADDR-BY-NAME \(name)` "
-                    + "does not name \(master), since one address may lead to several sentinels")
+                fix: Fix(
+                    [
+                        "If that lasts, restore the network between this sentinel and the others.",
+                        .run(
+                            "SENTINEL GET-MASTER-ADDR-BY-NAME \(name)",
+                            after: "One address may lead to several sentinels. Go on only on a connection that does not name \(master) for"),
+                    ] + Self.stepsToMonitor(master, quorum: quorum, as: name, at: "that sentinel")))
         }
     }
 
@@ -49,11 +63,16 @@ struct SentinelRules {
     private func checkQuorum() {
         let areTooFew = !reports.isEmpty && reports.allSatisfy { $0.votesNeeded > $0.knownCount }
         if !pool.topology.hasQuorum, !areTooFew {
-            list.add(.noQuorum, .warning, "no majority of sentinels answers", cure: "start the missing sentinels, or restore the network to them")
+            // Sentinels that refuse Mastergate still replace a master.
+            let runningCount: Int = pool.sentinels.count { $0.report != nil || $0.fault?.isRefusal == true }
+            let severity: Finding.Severity = runningCount > reports.count && 2 * runningCount > pool.sentinels.count ? .notice : .warning
+            list.add(
+                .noQuorum, severity, "no majority of sentinels answers", lacking: [.sentinels],
+                fix: ["Start the missing sentinels, or restore the network to them."])
         } else if pool.topology.failoverObstacle == .disarmed {
             list.add(
-                .sentinelsDisarmed, .warning, FailoverObstacle.disarmed.description, cure: "finish the migration, or run `mastergate migrate --abort`"
-            )
+                .sentinelsDisarmed, .warning, FailoverObstacle.disarmed.description,
+                fix: ["Finish the migration.", .run("mastergate migrate --abort", after: "If no migration runs, undo it with")])
         }
     }
 
@@ -62,19 +81,23 @@ struct SentinelRules {
         if sentinel.report == nil, reports.count >= 3, reports.allSatisfy({ $0.knownCount == reports.count && $0.lostPeers.isEmpty }) {
             return list.add(
                 .sentinelDown, .notice, at: address, "no sentinel answers at \(address), and the others miss none",
-                cure: "name the present sentinels in sentinel.addresses, so that a new instance finds them")
+                lacking: [.contactWith(address)], fix: ["Name the present sentinels in sentinel.addresses, so that a new instance finds them."])
         }
         guard let report = sentinel.report else {
+            let steps: [Fix.Step] = ["Start each sentinel that is down.", "If a sentinel runs, check its address, and the network to it."]
+            let isRefusing: Bool = sentinel.fault?.isRefusal == true
             return list.add(
-                .sentinelDown, .warning, at: address, "the sentinel \(address) does not answer" + (sentinel.trouble.map { ": \($0)" } ?? ""),
-                cure: "start or restart that sentinel; if it runs, check its address, sentinel.password and sentinel.tls")
+                .sentinelDown, .warning, at: address,
+                "the sentinel \(address) \(isRefusing ? "cannot be used" : "does not answer")"
+                    + (sentinel.fault.flatMap { $0.kind == .timedOut ? nil : ": \($0.problem(of: "it"))" } ?? ""),
+                lacking: [.contactWith(address)], fix: isRefusing ? sentinel.fault?.fix(doOthersAccept: false) ?? [] : Fix(steps))
         }
         if sentinel.isInTilt == true {
             list.add(
                 .sentinelTilt, .warning, at: address, "the sentinel \(address) is in TILT mode, and takes no part in a failover",
-                cure: "TILT ends after 30 s; if it returns, look for a jumping clock or a starved machine")
+                fix: ["Wait 30 s, after which TILT mode ends.", "If TILT mode returns, look for a jumping clock or an overloaded machine."])
         } else if sentinel.isInTilt == nil {
-            list.add(.notChecked, .unchecked, "TILT mode is not checked: a sentinel refuses INFO", cure: "give sentinel.user +info")
+            list.add(.notChecked, .unchecked, "TILT mode is not checked: a sentinel refuses INFO", fix: ["Give sentinel.user the right +info."])
         }
         checkRights(at: sentinel)
         guard let group = pool.groups.first, report.monitored?.description == group.master.address else { return }
@@ -92,7 +115,7 @@ struct SentinelRules {
         list.add(
             .rightsMissing, missesEvents || pool.settings.redis.writes.replacesEmptyMaster ? .warning : .notice, at: sentinel.address,
             "the user \(user) at the sentinel \(sentinel.address) lacks rights for \(purposes.reversed().compactMap(\.self).joined(separator: " and "))",
-            cure: "run `ACL SETUSER \(user) \(rules.joined(separator: " "))` there")
+            fix: [.runThere("ACL SETUSER \(user) \(rules.joined(separator: " "))"), .keepUser])
     }
 
     /// Finds the servers that have answered Mastergate while the sentinel waited in vain.
@@ -105,12 +128,15 @@ struct SentinelRules {
         guard !isUnseen(group.master) else {
             return list.add(
                 .sentinelBlind, .warning, at: sentinel, "\(failure) the master \(group.master.address), which is up",
-                cure: "run `SENTINEL SET \(name) auth-pass PASSWORD` at that sentinel, and check its auth-user and its network")
+                fix: [.runThere("SENTINEL SET \(name) auth-pass PASSWORD"), "If the finding stays, check the sentinel's auth-user, and its network."])
         }
         for replica in group.replicas where replica.follows && replica.vitals?.hasPriority != false && isUnseen(replica) {
             list.add(
                 .sentinelBlind, .warning, at: sentinel, "\(failure) the replica \(replica.address), which is up, and will not promote it",
-                cure: "give that replica the user and password of the sentinel's auth-user and auth-pass, and check the network between the two")
+                fix: [
+                    "Give \(replica.address) the user and the password that the sentinels have as auth-user and auth-pass.",
+                    "If the finding stays, check the network from the sentinels to that replica.",
+                ])
         }
     }
 }

@@ -42,13 +42,14 @@ package struct ServerEvidence {
     }
 
     package struct RefusedLogin {
-        /// The names of the settings with the user and the password.
-        let settings: String
+        let settings: LoginSettings
+        let hasUser: Bool
         /// Whether connections go on with an earlier login.
         let hasWorked: Bool
 
-        package init(settings: String, hasWorked: Bool) {
+        package init(settings: LoginSettings, hasUser: Bool, hasWorked: Bool) {
             self.settings = settings
+            self.hasUser = hasUser
             self.hasWorked = hasWorked
         }
     }
@@ -59,7 +60,7 @@ package struct ServerEvidence {
     /// The time since the last answer.
     package var silentMilliseconds = 0
     /// Why connections to the server fail, if a setting is the likely cause.
-    package var trouble: String?
+    package var fault: ContactFault?
     /// Whether the sentinels or the cluster take this replica for sound.
     package var isReportedOnline = false
     /// Whether the sentinels or the cluster would promote this replica.
@@ -72,6 +73,8 @@ package struct ServerEvidence {
     package var missingRights: [String: [RedisRight]] = [:]
     /// The commands that are renamed, or newer than the server.
     package var unknownCommands: [RedisRight] = []
+    /// What the settings of ``Hint``s would need. Only `doctor` asks.
+    package var rightsMissingForHints: [RedisRight] = []
     /// Whether ACL DRYRUN is refused or unknown.
     package var hidesRights = false
     /// Nil until it has been asked, and in a pool without replicas.

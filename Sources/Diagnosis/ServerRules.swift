@@ -20,7 +20,7 @@ struct ServerRules {
         }
         checkPassword()
         // A full master explains full replicas.
-        if !list.all.contains(where: { $0.id == FindingKind.maxmemory.rawValue && $0.server == master }) {
+        if !list.has(.maxmemory, at: master) {
             group.replicas.forEach(checkMemory(ofReplica:))
         }
         for server in [group.master] + group.replicas where server.state.isServing {
@@ -34,21 +34,21 @@ struct ServerRules {
         guard !pool.failsOver, group.replicas.isEmpty, vitals.isReplica, pool.outage == nil else { return }
         list.add(
             .noMaster, .critical, at: master, "\(master) is a replica, and refuses writes (READONLY)",
-            cure: "name its master too in upstream or the pool's servers")
+            fix: ["Add the master of \(master) to upstream, or to the pool's servers."])
     }
 
     private func checkClusterMode(_ vitals: ServerEvidence.Vitals) {
         guard vitals.isClusterNode, pool.cluster == nil else { return }
         list.add(
             .slotsUnserved, .warning, at: master, "\(master) is a node of a Redis Cluster, so clients get MOVED for the keys of any other node",
-            cure: "move \(master) to the setting cluster (--cluster)")
+            fix: ["Move \(master) to the setting cluster (--cluster)."])
     }
 
     private func checkPassword() {
         guard group.master.demandsPassword, pool.settings.redis.credentials == nil, pool.checksClientPasswords else { return }
         list.add(
             .passwordRefused, .critical, at: master, "\(master) requires a password, and with client.password the clients' AUTH does not reach it",
-            cure: "set \(pool.settings.settingsPrefix).password")
+            fix: ["Set \(pool.settings.settingsPrefix).password to the server's password."])
     }
 
     /// A replica ignores its maxmemory until it is promoted.
@@ -59,7 +59,7 @@ struct ServerRules {
         let consequence = vitals.cannotEvict ? "refuse writes" : "evict keys"
         list.add(
             .maxmemory, .warning, at: replica.address, "the replica \(replica.address) is above its maxmemory, and will \(consequence) as a master",
-            cure: "raise the maxmemory of that replica")
+            fix: ["Raise the replica's maxmemory to that of its master.", .keepSetting])
     }
 
     private func checkMemory(_ vitals: ServerEvidence.Vitals) {
@@ -67,11 +67,14 @@ struct ServerRules {
         let neverEvicts = vitals.cannotEvict
         // A server that evicts exceeds its limit a little between two commands.
         let isOver = Double(vitals.memoryBytes) * (neverEvicts ? 1 : Self.nearlyFullShare) > Double(vitals.memoryBytesMax)
-        let cure = "raise maxmemory if the machine has room; only for a cache, choose an allkeys maxmemory-policy, which deletes keys"
+        let fix: Fix = [
+            "If the machine has room, raise maxmemory.", "Only for a cache, choose an allkeys maxmemory-policy instead, which deletes keys.",
+            .keepSetting,
+        ]
         if isOver || vitals.hasRefusedForMemory {
-            list.add(.maxmemory, .critical, at: master, "\(master) has reached maxmemory and refuses writes (OOM)", cure: cure)
+            list.add(.maxmemory, .critical, at: master, "\(master) has reached maxmemory and refuses writes (OOM)", fix: fix)
         } else if neverEvicts {
-            list.add(.maxmemory, .warning, at: master, "\(master) is close to maxmemory, where it will refuse writes", cure: cure)
+            list.add(.maxmemory, .warning, at: master, "\(master) is close to maxmemory, where it will refuse writes", fix: fix)
         }
     }
 
@@ -80,39 +83,36 @@ struct ServerRules {
         if let good = vitals.goodReplicaCount, good < group.master.replicaCountMin {
             list.add(
                 .minReplicas, .critical, at: master, "\(master) refuses writes (NOREPLICAS): it has fewer replicas than min-replicas-to-write",
-                cure: "start the replicas, or run `CONFIG SET min-replicas-to-write \(good)` there, \(Caution.fewerCopies)")
+                lacking: [.replicas(of: master)], fix: Fix(["Start the replicas."], fallback: Fix.Step.lowerReplicasMin(to: good)))
         }
         if !vitals.hasAppendOnlyFile, configuration["save"] == "" {
             list.add(
                 .noPersistence, .notice, at: master, "\(master) has no persistence, so a restart empties it and any replica that follows it",
-                cure: "unless it is a cache, run `CONFIG SET appendonly yes` there")
+                fix: ["If the server is only a cache, do nothing.", .runThere("CONFIG SET appendonly yes"), .keepSetting])
         }
     }
 
     private func checkDisk(of server: ServerEvidence) {
         let isKnownToFail = server.address == master && server.state == .refusingWrites
         guard server.vitals?.hasFailedToSave == true, !isKnownToFail else { return }
-        list.add(.saveFailed, .warning, at: server.address, "\(server.address) has failed to save to its disk", cure: ServiceRules.saveCure)
+        list.add(.saveFailed, .warning, at: server.address, "\(server.address) has failed to save to its disk", fix: ServiceRules.saveFix)
     }
 
     private func noteGaps(at server: ServerEvidence) {
         guard server.state != .slow || server.vitals != nil else {
-            return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) is too busy to be checked", cure: "check again later")
+            return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) is too busy to be checked", fix: ["Check again later."])
         }
         let lacksLogin = server.demandsPassword && pool.settings.redis.credentials == nil && pool.settings.redis.watchCredentials == nil
-        let cure =
-            lacksLogin
-            ? "Redis wants a password: set redis.password, or redis.watch_password if clients bring their own"
-            : "grant the rights that `mastergate doctor --acl` prints, unless the command is renamed"
-        if server.vitals == nil { list.add(.notChecked, .unchecked, "memory and saves are not checked: a server refuses INFO", cure: cure) }
-        if server.configuration.isEmpty {
-            list.add(.notChecked, .unchecked, "persistence and masterauth are not checked: a server refuses CONFIG GET", cure: cure)
-        }
-        if server.hidesRights {
-            let isOld = server.vitals.map { $0.majorVersion < 7 } ?? false
-            list.add(
-                .notChecked, .unchecked, "not all rights are checked: a server refuses ACL DRYRUN",
-                cure: isOld ? "upgrade to Redis 7 or later" : cure)
-        }
+        let prefix: String = pool.settings.settingsPrefix
+        let fix: Fix =
+            lacksLogin ? ["Redis wants a password. Set \(prefix).password, or \(prefix).watch_password if clients bring their own."] : .grantRights
+        // Without ACL DRYRUN, no other finding has all the rights that are missing.
+        func note(_ problem: String) { list.add(.notChecked, .unchecked, problem, lacking: server.hidesRights ? [] : [.rights], fix: fix) }
+        if server.vitals == nil { note("memory and saves are not checked: a server refuses INFO") }
+        if server.configuration.isEmpty { note("persistence and masterauth are not checked: a server refuses CONFIG GET") }
+        guard server.hidesRights else { return }
+        let problem: String = "not all rights are checked: a server refuses ACL DRYRUN"
+        guard let version = server.vitals?.majorVersion, version < 7 else { return note(problem) }
+        list.add(.notChecked, .unchecked, problem, fix: ["Upgrade to Redis 7 or later."])
     }
 }

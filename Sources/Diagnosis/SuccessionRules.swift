@@ -3,6 +3,11 @@ import Servers
 
 /// Finds where a replica differs from its master, so that something would fail once it has taken over.
 struct SuccessionRules {
+    private static let startFix: Fix = [
+        "Start each replica that is down, with replicaof in its configuration.", "If a replica runs, read its log, and check the network to it.",
+        ContactFault.announcedAddressStep,
+    ]
+
     let pool: PoolEvidence
     let group: PoolEvidence.Group
     let list: FindingList
@@ -27,26 +32,29 @@ struct SuccessionRules {
         list.add(
             .rolesForgotten, .notice,
             "no configuration file keeps the role of \(forgetful.joined(separator: ", ")), so a restart after a failover brings the old role back",
-            cure: "start each server from a file that it may write, with replicaof in that file, or let its start script ask the sentinels"
-                + Caution.beforeRestart(of: master, in: pool))
-        LeadRules(pool: pool, list: list).noteForgottenRoles(of: forgetful, caution: Caution.beforeRestart(of: master, in: pool))
+            fix: Fix(
+                Fix.Step.beforeRestart(of: master, in: pool) + [
+                    "Start each server from a configuration file that it may write, with replicaof in that file.",
+                    "If that is not possible, let the servers' start script ask the sentinels for the master.",
+                ]))
+        LeadRules(pool: pool, list: list).noteForgottenRoles(of: forgetful)
     }
 
     private func check(_ replica: ServerEvidence) {
         let address = replica.address
         let severity: Finding.Severity = pool.mayTakeOver(replica) ? .warning : .notice
-        var refused = replica.refusedLogins.map(\.settings).filter { !group.master.refusedLogins.map(\.settings).contains($0) }
+        var refused = replica.refusedLogins.map(\.settings).filter { !group.master.refusedLogins.map(\.settings).contains($0) }.map(\.description)
         if replica.demandsPassword, !group.master.demandsPassword { refused.append("connections without a password") }
         for login in refused {
             list.add(
                 .userMissing, severity, at: address, "the replica \(address) refuses \(login), so commands will fail once it is the master",
-                cure: "Redis does not replicate users: give it the master's users and passwords; see `mastergate doctor --acl`")
+                fix: ["Give the replica the users and passwords of its master, with ACL SETUSER. Redis does not replicate users.", .keepUser])
         }
         guard replica.refusedLogins.isEmpty else { return }
         if replica.isReportedOnline, !replica.hasEverAnswered {
             list.add(
                 .addressUnreachable, severity, at: address, "the replica \(address) can be promoted, but Mastergate cannot reach it",
-                cure: replica.trouble ?? TroubleCause.announcedAddressCure)
+                lacking: [.contactWith(address)], fix: replica.fault?.fix(doOthersAccept: true) ?? [ContactFault.announcedAddressStep])
         } else if !replica.follows {
             explainAbsence(of: replica)
         }
@@ -55,19 +63,24 @@ struct SuccessionRules {
     private func explainAbsence(of replica: ServerEvidence) {
         let address = replica.address
         if let problem = replica.state.problem {
+            let refusal: ContactFault? = replica.fault.flatMap { $0.isRefusal ? $0 : nil }
             list.add(
-                .replicaDown, .notice, at: address, "the replica \(address) \(problem)",
-                cure: replica.trouble ?? "start it as a replica, or see its log; \(TroubleCause.announcedAddressCure)")
+                .replicaDown, .notice, at: address, "the replica \(address) \(refusal.map { "cannot be used: \($0.problem(of: "it"))" } ?? problem)",
+                fix: refusal?.fix(doOthersAccept: true) ?? (replica.state == .loading ? ServiceRules.loadingFix : Self.startFix))
         } else if replica.vitals?.isReplica == false, !pool.failsOver {
             list.add(
                 .replicaDown, .warning, at: address, "\(address) is a second master beside \(master), with data of its own",
-                cure: "make one of the two a replica of the other with REPLICAOF, which drops its data, or name only one")
+                fix: [
+                    "Decide which of the two has the right data.",
+                    "Make the other one its replica with REPLICAOF, which drops that server's data, or remove it from the settings.",
+                ])
         } else if replica.vitals?.isSyncing == true {
-            list.add(.replicaDown, .notice, at: address, "the replica \(address) is copying its master", cure: "wait for its sync")
+            list.add(.replicaDown, .notice, at: address, "the replica \(address) is copying its master", fix: ["Wait for its sync."])
         } else {
             list.add(
                 .replicaDown, .notice, at: address, "the replica \(address) is not connected to its master",
-                cure: "if that lasts, see its log, and check its masteruser, masterauth and tls-replication")
+                lacking: [.replication(at: address)],
+                fix: ["If that lasts, read the replica's log.", "Check its masteruser, masterauth and tls-replication."])
         }
     }
 
@@ -83,7 +96,7 @@ struct SuccessionRules {
         list.add(
             .keyEvents, losesEvents ? .warning : .notice, at: replica.address,
             "\(setting) is '\(wanted)' at the master \(master) and '\(present)' at \(replica.address), so \(consequence)",
-            cure: "run `CONFIG SET \(setting) \(both)` at every server, and put that into their configuration files")
+            fix: [.run("CONFIG SET \(setting) \(both)", after: "At every server, run"), .keepSetting])
     }
 
     private func checkReplicationTLS(of server: ServerEvidence) {
@@ -93,7 +106,7 @@ struct SuccessionRules {
         else { return }
         list.add(
             .tlsReplication, .warning, at: server.address, "\(server.address) would replicate without TLS, so it cannot follow a new master",
-            cure: "run `CONFIG SET tls-replication yes` there")
+            fix: [.runThere("CONFIG SET tls-replication yes"), .keepSetting])
     }
 
     private func checkReplicationPassword(of server: ServerEvidence) {
@@ -108,6 +121,6 @@ struct SuccessionRules {
         list.add(
             .masterauth, .warning, at: server.address,
             "\(server.address) has \(isMissing ? "no" : "a wrong") masterauth, so it cannot follow a new master",
-            cure: "run `CONFIG SET masterauth PASSWORD` there")
+            fix: [.runThere("CONFIG SET masterauth PASSWORD"), .keepSetting])
     }
 }

@@ -1,7 +1,15 @@
+import Bytes
 import CLibevent
 import Glibc
 
 extension SocketAddress {
+    /// Returns the socket addresses to bind for an endpoint. An empty host means all interfaces, with IPv4 and IPv6.
+    package static func bindings(of endpoint: Endpoint) -> [SocketAddress] {
+        if let path = endpoint.unixPath { return SocketAddress(unixPath: path).map { [$0] } ?? [] }
+        if let ip = endpoint.address { return [SocketAddress(ip, port: endpoint.port)] }
+        return ["0.0.0.0", "::"].compactMap { IPAddress($0) }.map { SocketAddress($0, port: endpoint.port) }
+    }
+
     /// Returns whether a connection from this process to this address arrives at a socket that is bound to `listener`.
     public func leads(to listener: SocketAddress) -> Bool {
         guard let ip, let bound = listener.ip else { return self == listener || isSameFile(as: listener) }

@@ -17,6 +17,15 @@ public enum Hold: String, Hashable, Sendable {
     /// The pool may have moved, and its target is being asked.
     case move
 
+    /// Whether another master is about to take over. Any other hold can last where no failover comes.
+    public var isChange: Bool { self == .promotion || self == .handover || self == .succession }
+
+    /// Returns why a known master has no route. It speaks of a change only if nothing else explains that.
+    public static func reason(forNoRouteAfter hold: Hold?, isMasterSilent: Bool) -> String {
+        if isMasterSilent { return "the master does not answer" }
+        return hold.flatMap { $0.isChange ? nil : $0.reason } ?? "the master is being changed"
+    }
+
     /// The reason as shown to clients.
     public var reason: String {
         switch self {

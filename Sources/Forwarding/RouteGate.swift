@@ -19,6 +19,8 @@ public struct RouteGate<Route> {
     /// The generation that was open last, and when it replaced another.
     public private(set) var generation: UInt64?
     private var replacedAt: Int?
+    /// The last reason to send nothing since the gate was open. It outlasts a closing.
+    public private(set) var lastHold: Hold?
 
     public init() {}
 
@@ -31,6 +33,7 @@ public struct RouteGate<Route> {
     public mutating func opened(_ route: Route, generation: UInt64, now: Int) {
         if let former = self.generation, former != generation { replacedAt = now }
         self.generation = generation
+        lastHold = nil
         state = .open(route)
     }
 
@@ -39,6 +42,7 @@ public struct RouteGate<Route> {
 
     /// Stops sending for now. Returns whether the gate was open until now.
     public mutating func held(_ reason: Hold, now: Int) -> Bool {
+        lastHold = reason
         switch state {
         case .closed: return false
         case .open:

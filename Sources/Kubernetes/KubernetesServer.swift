@@ -1,7 +1,6 @@
 import Bytes
 import EventLoop
 import Settings
-import Watch
 
 /// The API server of Kubernetes: how connections to it are opened, and how requests begin.
 struct KubernetesServer {

@@ -3,7 +3,6 @@ import EventLoop
 import HTTP1
 import Logging
 import Settings
-import Watch
 
 /// Follows the documents in Kubernetes from which rules are made, on the control loop.
 ///

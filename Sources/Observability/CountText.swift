@@ -8,5 +8,10 @@ package enum CountText {
         return String(digits)
     }
 
+    /// Returns the first `countMax` of `names`, and how many more there are.
+    package static func list(_ names: [String], countMax: Int = 8) -> String {
+        names.prefix(countMax).joined(separator: ", ") + (names.count > countMax ? " and \(names.count - countMax) more" : "")
+    }
+
     package static func text(_ count: Int, _ noun: String) -> String { "\(text(count)) \(noun)\(count == 1 ? "" : "s")" }
 }

@@ -48,16 +48,14 @@ package struct StatusFacts: Sendable {
         package var claim: String?
         package var epoch: Int?
         package var agrees: Bool
-        package var lastEvent: String?
 
-        package init(address: String, isAnswering: Bool, isSubscribed: Bool, claim: String?, epoch: Int?, agrees: Bool, lastEvent: String?) {
+        package init(address: String, isAnswering: Bool, isSubscribed: Bool, claim: String?, epoch: Int?, agrees: Bool) {
             self.address = address
             self.isAnswering = isAnswering
             self.isSubscribed = isSubscribed
             self.claim = claim
             self.epoch = epoch
             self.agrees = agrees
-            self.lastEvent = lastEvent
         }
     }
 
@@ -72,6 +70,8 @@ package struct StatusFacts: Sendable {
     package var stateText = ""
     /// The worst come first.
     package var findings: [Finding] = []
+    /// Since when there has been a critical finding, in milliseconds since 1970.
+    package var criticalSince: Int?
     package var masters: [Master] = []
     /// Whether any service has faults to inject.
     package var hasFaults = false

@@ -4,7 +4,7 @@ package struct NoticingTime {
     /// What the vote and the promotion may take afterwards, in milliseconds.
     private static let promotionMilliseconds = 10_000
     /// The longest wait, whatever the sentinels say, in milliseconds.
-    private static let mostMilliseconds = 120_000
+    package static let mostMilliseconds = 120_000
 
     private var told: [SentinelID: Int] = [:]
 

@@ -122,6 +122,7 @@ package struct SentinelQuerySession: ~Copyable {
         var answers: [Answer] = []
         var isUnknown = false
         while let reply = try replies.next() {
+            if let failure = reply.failure, failure.isGreeting { return ([.refused(failure.description)], []) }
             guard !awaited.isEmpty else { continue }
             switch awaited.removeFirst() {
             case .ignored: break

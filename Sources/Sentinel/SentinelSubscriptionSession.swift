@@ -1,4 +1,5 @@
 import RESP
+import Servers
 
 /// The protocol of a connection that receives a sentinel's events. Pure.
 package struct SentinelSubscriptionSession: ~Copyable {
@@ -38,6 +39,7 @@ package struct SentinelSubscriptionSession: ~Copyable {
         replies.append(bytes)
         var notices: [Notice] = []
         while let reply = try replies.next() {
+            if let failure = reply.failure, failure.isGreeting { return [.refused(failure.description)] }
             if exchange(&greetingsLeft, with: max(0, greetingsLeft - 1)) == 1 {
                 runID = reply.text
                 continue

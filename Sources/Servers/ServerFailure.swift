@@ -55,6 +55,9 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
         [.untrustedCertificate, .misnamedCertificate, .expiredCertificate, .certificateRequired, .certificateRejected].contains(kind)
     }
 
+    /// Whether a server sends this error to a new connection unasked, and then closes it.
+    package var isGreeting: Bool { kind == .protectedMode || kind == .tooManyClients }
+
     package var isAboutPassword: Bool { kind == .wrongPassword || kind == .passwordRequired }
 
     /// Whether something listens there, and no connection to it can be used.

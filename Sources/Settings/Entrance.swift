@@ -1,4 +1,5 @@
 import Access
+import Bytes
 
 /// One port for clients, with one service that can be reached there.
 package struct Entrance {
@@ -42,5 +43,13 @@ extension Settings {
     private static func areLoopbackTwins(_ one: ListenAddress, _ other: ListenAddress) -> Bool {
         one.masterName == other.masterName && one.endpoint.port == other.endpoint.port
             && [one, other].allSatisfy { $0.endpoint.address?.isLoopback == true }
+    }
+}
+
+extension Settings {
+    /// All places at which an instance listens.
+    package var listenEndpoints: [Endpoint] {
+        let fronts: [ListenAddress] = listen.effectiveAddresses + listen.effectiveTLSAddresses + http.effectiveAddresses + http.effectiveTLSAddresses
+        return (fronts + listen.effectiveSentinelAddresses + admin.effectiveAddresses).map(\.endpoint)
     }
 }

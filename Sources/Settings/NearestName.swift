@@ -5,8 +5,19 @@ package enum NearestName {
 
     /// Returns the candidate most similar to `name`, if up to a third of the characters differ.
     ///
-    /// A name with the right last part but in another section, or in none, also counts as similar.
+    /// A name with the right last part but in another section, or in none, also counts as similar. The name's own section comes first.
     package static func find(_ name: String, among candidates: some Sequence<String>) -> String? {
+        let all: [String] = Array(candidates)
+        let section: ArraySlice<UInt8> = Self.section(of: name)
+        return nearest(to: name, among: all.filter { !section.isEmpty && Self.section(of: $0) == section }) ?? nearest(to: name, among: all)
+    }
+
+    private static func section(of name: String) -> ArraySlice<UInt8> {
+        let bytes: [UInt8] = Array(name.utf8)
+        return bytes.dropLast(lastPart(bytes).count)
+    }
+
+    private static func nearest(to name: String, among candidates: [String]) -> String? {
         let wanted = Array(name.utf8)
         guard !wanted.isEmpty, wanted.count <= lengthMax else { return nil }
         let wantedLast = lastPart(wanted)

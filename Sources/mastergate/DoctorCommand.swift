@@ -1,10 +1,10 @@
 import ArgumentParser
 import Certificates
+import Checkup
 import Diagnosis
 import EventLoop
 import Glibc
 import Settings
-import Watch
 
 /// `mastergate doctor`: examines the servers of a configuration.
 struct DoctorCommand: ParsableCommand, SettingsOptions {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Diagnosis
 import EventLoop
 
 /// The program. `mastergate --sentinel HOST:26379` is all that it needs.
@@ -51,6 +52,10 @@ struct Mastergate: ParsableCommand {
               --admin ADDR:PORT            metrics, health, status: 127.0.0.1:9379
               --config FILE                a YAML file with all this
               --log-level LEVEL            trace, debug, info, notice, warning, error
+
+            Three choices are off by default. `mastergate doctor` tells which of them would work for your servers. In the file:
+
+            \(Hint.allCases.flatMap { $0.lines() }.map { "  " + $0 }.joined(separator: "\n"))
 
             EXAMPLES:
               mastergate --sentinel a:26379,b:26379,c:26379

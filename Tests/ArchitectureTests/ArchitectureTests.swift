@@ -51,11 +51,15 @@ import Testing
             "Bytes",
             "Logging",
         ],
-        "Kubernetes": ["Watch", "EventLoop", "Settings", "HTTP1", "Bytes", "Logging"],
+        "Checkup": [
+            "Watch", "Diagnosis", "Certificates", "EventLoop", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
+            "Observability", "Access", "RESP", "Bytes", "Logging",
+        ],
+        "Kubernetes": ["EventLoop", "Settings", "HTTP1", "Bytes", "Logging"],
         "Proxy": [
             "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
             "Forwarding",
-            "Kubernetes", "Diagnosis", "Leadership",
+            "Kubernetes", "Checkup", "Diagnosis", "Leadership",
             "Sentinel", "Servers", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
         "Migrator": [
@@ -65,20 +69,31 @@ import Testing
         ],
         "LocalCluster": ["EventLoop", "Servers", "RESP", "Bytes", "Glibc"],
         "mastergate": [
-            "Proxy", "HTTPFrontend", "Watch", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+            "Proxy", "HTTPFrontend", "Watch", "Checkup", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
             "Diagnosis", "Certificates", "ArgumentParser", "Logging",
             "Glibc",
         ],
     ]
 
-    /// The folders of the module Proxy, and the other folders whose types each may use. There are no cycles: a folder comes after
+    /// The folders of the large modules, and the other folders whose types each may use. There are no cycles: a folder comes after
     /// all that it uses.
-    private static let proxyFolders: [(folder: String, names: Set<String>)] = [
-        ("Admission", []),
-        ("Worker", ["Admission"]),
-        ("Control", ["Admission", "Worker"]),
-        ("Admin", ["Admission", "Worker", "Control"]),
-        ("SentinelFront", ["Admission", "Control"]),
+    private static let folders: [String: [(folder: String, names: Set<String>)]] = [
+        "Proxy": [
+            ("Admission", []),
+            ("Worker", ["Admission"]),
+            ("Control", ["Admission", "Worker"]),
+            ("Admin", ["Admission", "Worker", "Control"]),
+            ("SentinelFront", ["Admission", "Control"]),
+        ],
+        "Watch": [
+            ("Contact", []),
+            ("Master", ["Contact"]),
+            ("Leading", ["Contact", "Master"]),
+            ("Sentinels", ["Contact", "Master", "Leading"]),
+            ("Cluster", ["Contact", "Master", "Leading"]),
+            ("Pools", ["Contact", "Master", "Sentinels", "Cluster"]),
+            ("Moves", ["Contact", "Master", "Pools"]),
+        ],
     ]
 
     /// Files outside EventLoop that may call the C library: for addresses, for memory that grows in place, and for signals and
@@ -128,16 +143,17 @@ import Testing
         }
     }
 
-    @Test("the folders of Proxy depend on each other in one direction only")
-    func proxyFolders() {
-        for (index, entry) in Self.proxyFolders.enumerated() {
-            #expect(entry.names.isSubset(of: Self.proxyFolders[..<index].map(\.folder)), "\(entry.folder) names what stands behind it")
+    @Test("the folders of a large module depend on each other in one direction only", arguments: ["Proxy", "Watch"])
+    func folders(module: String) throws {
+        let order = try #require(Self.folders[module])
+        for (index, entry) in order.enumerated() {
+            #expect(entry.names.isSubset(of: order[..<index].map(\.folder)), "\(entry.folder) names what stands behind it")
         }
-        let files = sources.filter { $0.module == "Proxy" }
+        let files = sources.filter { $0.module == module }
         var owners: [String: String] = [:]
         for file in files { for type in file.declaredTypes { owners[type] = file.folder } }
-        #expect(owners["Acceptor"] == "Admission" && owners["ControlPlane"] == "Control")
-        let tables = Dictionary(Self.proxyFolders.map { ($0.folder, $0.names) }, uniquingKeysWith: { first, _ in first })
+        #expect(Set(owners.values).isSuperset(of: order.map(\.folder)))
+        let tables = Dictionary(order.map { ($0.folder, $0.names) }, uniquingKeysWith: { first, _ in first })
         // Files outside the folders may use all of them.
         for file in files where file.folder != "" {
             guard let allowed = tables[file.folder] else {
@@ -149,6 +165,14 @@ import Testing
                 Issue.record("\(file.path) names \(name) of \(owner)")
             }
         }
+    }
+
+    @Test("a checkup gets pictures of a pool, and not its watch")
+    func checkup() {
+        let hosts: Set = ["Checkups.swift", "Examination.swift", "AbsentWorkers.swift"]
+        let files = sources.filter { file in file.module == "Checkup" && !hosts.contains { file.path.hasSuffix("/\($0)") } }
+        #expect(!files.isEmpty)
+        #expect(places(of: ["WatchedPool", "WatchContext", "PoolWatch", "MasterFinder", "PoolInspector"], in: files) == [])
     }
 
     @Test("the table of imports matches Package.swift")

@@ -1,5 +1,6 @@
 import Observability
 import Sentinel
+import Servers
 import Testing
 
 @testable import Diagnosis
@@ -39,7 +40,9 @@ struct Fault: Sendable, CustomTestStringConvertible {
     static let all: [Fault] = ofService + ofOutages + ofServers + ofSentinels + ofMachines + ofDeadMasters + ofSuccession + ofRights + ofLeading
 
     private static let confirming = "writes.confirm: replicas"
-    private static var refusedLogin: ServerEvidence.RefusedLogin { .init(settings: "redis.password", hasWorked: false) }
+    private static var refusedLogin: ServerEvidence.RefusedLogin {
+        .init(settings: LoginSettings(prefix: "redis."), hasUser: false, hasWorked: false)
+    }
 
     private static func right(_ example: String, isOptional: Bool = false) -> RedisRight {
         RedisRight(example, for: "writes.confirm", isOptional: isOptional)
@@ -59,15 +62,17 @@ struct Fault: Sendable, CustomTestStringConvertible {
         },
         Fault(.mirrorStuck, .warning, "copies of commands are dropped") { $0.pool.dropsCopies = true },
         Fault(.moveStuck, .warning, "restore the target pool") { $0.pool.moveProblem = "the target does not answer" },
-        Fault(.moveStuck, .critical, "--cutover or --abort") {
+        Fault(.moveStuck, .critical, "`mastergate migrate --cutover`") {
             $0.pool.moveProblem = "the target does not answer"
             $0.pool.outage = $0.pool.moveProblem
         },
         Fault(.shortHold, .warning, "`failover.hold: 15s`", holdMilliseconds: 2000),
-        Fault(.shortHold, .warning, "lower cluster-node-timeout, at the price", in: .cluster, holdMilliseconds: 20_000),
+        Fault(.shortHold, .warning, "lower cluster-node-timeout instead. The price", in: .cluster, holdMilliseconds: 20_000),
+        Fault(.slowFailover, .warning, "`SENTINEL SET mymaster down-after-milliseconds 5000`") { $0.pool.topology.downAfterMilliseconds = 3_600_000 },
+        Fault(.slowFailover, .notice, "only after 5 min 2 s", in: .cluster) { $0.pool.cluster?.nodeTimeoutMilliseconds = 200_000 },
         Fault(.shortHold, .notice, "takes about 7 s", holdMilliseconds: 0),
         Fault(.slotsUnserved, .critical, "wait for the failover", in: .cluster) { $0.pool.cluster?.shards[1].isAnswering = false },
-        Fault(.slotsUnserved, .critical, "without a majority of masters", in: .cluster) {
+        Fault(.slotsUnserved, .critical, "Without a majority of masters", in: .cluster) {
             $0.pool.cluster?.shards[1].isAnswering = false
             $0.pool.cluster?.shards[2].isAnswering = false
         },
@@ -76,10 +81,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.writesUnprotected, .critical, "no replica of master:6379 is in sync", settings: confirming) {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [], concerns: [])]
         },
-        Fault(.writesUnprotected, .warning, "start a replica", settings: confirming + "\nwrites.without_replica: accept") {
+        Fault(.writesUnprotected, .warning, "Start a replica", settings: confirming + "\nwrites.without_replica: accept") {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [], concerns: [])]
         },
-        Fault(.writesStalled, .critical, "if you have taken it out", settings: confirming) {
+        Fault(.writesStalled, .critical, "If you have taken the replica out", settings: confirming) {
             let laggard = WriteFacts.Laggard("replica1:6379", callsItselfMaster: true)
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: [laggard.address], concerns: [], laggards: [laggard])]
         },
@@ -90,7 +95,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.rescue = RescueOutcome(master: "master:6379", obstacle: "no time", atMilliseconds: 0)
         },
         Fault(.confirmationLimited, .notice, "its cure", settings: confirming) {
-            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", cure: "its cure")])]
+            $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", fix: ["its cure"])])]
         },
     ]
 
@@ -112,26 +117,26 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.killMaster()
             $0.pool.isOnlyMirror = true
         },
-        Fault(.noMaster, .critical, "no failover will come because of [no-quorum]") {
+        Fault(.noMaster, .critical, "No failover will come because of [no-quorum]") {
             $0.killMaster()
             $0.changeReports { $0.quorum = 4 }
         },
-        Fault(.noMaster, .critical, "no failover will come because of [no-replica]") {
+        Fault(.noMaster, .critical, "No failover will come because of [no-replica]") {
             $0.killMaster()
             $0.changeReports { $0.replicas = [] }
         },
-        Fault(.noMaster, .critical, "see [sentinel-down]") {
+        Fault(.noMaster, .critical, "Start each sentinel that is down") {
             $0.killMaster()
             $0.pool.topology.hasQuorum = false
             $0.reports = [nil, nil, nil]
         },
-        Fault(.noMaster, .critical, "see [password-refused]") {
+        Fault(.noMaster, .critical, "Correct redis.password") {
             $0.pool.outage = "no master found yet"
             $0.master.refusedLogins = [refusedLogin]
         },
-        Fault(.noMaster, .critical, "raise its maxclients", in: .fixed) {
+        Fault(.cannotConnect, .critical, "Raise the server's maxclients", in: .fixed) {
             $0.killMaster()
-            $0.master.trouble = "raise its maxclients"
+            $0.master.fault = ContactFault(.tooManyClients, ContactSettings(.redis, showsPassword: false, speaksTLS: false))
         },
         Fault(.noMaster, .critical, "to sentinel.addresses", in: .fixed) {
             $0.pool.outage = "no master found yet"
@@ -145,9 +150,11 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.outage = "no master found yet"
             $0.pool.otherMasterNames = ["shop"]
         },
-        Fault(.passwordRefused, .critical, "master:6379 refuses redis.password") { $0.master.refusedLogins = [refusedLogin] },
-        Fault(.passwordRefused, .warning, "a restart forgets") { $0.master.refusedLogins = [.init(settings: "redis.password", hasWorked: true)] },
-        Fault(.passwordRefused, .critical, "set redis.password", in: .fixed) {
+        Fault(.passwordRefused, .critical, "master:6379 refuses redis.user and redis.password") { $0.master.refusedLogins = [refusedLogin] },
+        Fault(.passwordRefused, .warning, "a restart forgets") {
+            $0.master.refusedLogins = [.init(settings: LoginSettings(prefix: "redis."), hasUser: false, hasWorked: true)]
+        },
+        Fault(.passwordRefused, .critical, "Set redis.password", in: .fixed) {
             $0.master.demandsPassword = true
             $0.pool.checksClientPasswords = true
         },
@@ -155,7 +162,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
 
     private static let ofServers: [Fault] = [
         Fault(.maxmemory, .critical, "has reached maxmemory") { $0.master.vitals?.memoryBytesMax = 999 },
-        Fault(.maxmemory, .critical, "only for a cache") {
+        Fault(.maxmemory, .critical, "Only for a cache") {
             $0.master.vitals?.evictionPolicy = "volatile-lru"
             $0.master.vitals?.memoryBytesMax = 999
         },
@@ -163,8 +170,8 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.replicas[0].vitals?.evictionPolicy = "allkeys-lru"
             $0.replicas[0].vitals?.memoryBytesMax = 500
         },
-        Fault(.certificateEnds, .warning, "ends within 10 days") { $0.master.certificate = .init(start: -80 * 86_400, end: 10 * 86_400) },
-        Fault(.certificateEnds, .critical, "has ended") { $0.master.certificate = .init(start: -86_400, end: -1) },
+        Fault(.certificateEnds, .warning, "expires within 10 days") { $0.master.certificate = .init(start: -80 * 86_400, end: 10 * 86_400) },
+        Fault(.certificateEnds, .critical, "has expired") { $0.master.certificate = .init(start: -86_400, end: -1) },
         Fault(.maxmemory, .warning, "is close to maxmemory") { $0.master.vitals?.memoryBytesMax = 1040 },
         Fault(.maxmemory, .warning, "the replica replica1:6379 is above") { $0.replicas[0].vitals?.memoryBytesMax = 999 },
         Fault(.saveFailed, .warning, "replica1:6379 has failed to save") { $0.replicas[0].vitals?.hasFailedToSave = true },
@@ -185,7 +192,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
     private static let ofSentinels: [Fault] = [
         Fault(.noQuorum, .warning, "no majority of sentinels answers") { $0.pool.topology.hasQuorum = false },
         Fault(.noQuorum, .warning, "1 of the 3") { $0.changeReports { $0.lostPeers = Set($0.peers.map(\.id)) } },
-        Fault(.noQuorum, .warning, "let every sentinel monitor mymaster") {
+        Fault(.noQuorum, .warning, "At s2:26379, s3:26379, run `SENTINEL MONITOR mymaster") {
             $0.reports.removeLast(2)
             $0.pool.idleSentinels = [.init("s2"), .init("s3")]
         },
@@ -204,7 +211,9 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = .disarmed },
         Fault(.sentinelDown, .warning, "s3:26379 does not answer") { $0.reports[2] = nil },
         Fault(.sentinelDown, .notice, "the others miss none") { $0.reports.append(nil) },
-        Fault(.deadSentinels, .warning, "gone for good, run `SENTINEL RESET mymaster`") { $0.reports[0]?.lostPeers = [.init("a")] },
+        Fault(.deadSentinels, .warning, "gone for good, then at each sentinel, 30 s apart, run `SENTINEL RESET mymaster`") {
+            $0.reports[0]?.lostPeers = [.init("a")]
+        },
         Fault(.sentinelTilt, .warning, "TILT mode") { $0.isInTilt = true },
         Fault(.notChecked, .unchecked, "TILT mode is not checked") { $0.isInTilt = nil },
         Fault(.sentinelBlind, .warning, "auth-pass PASSWORD") { $0.reports[0]?.unansweredMilliseconds = [.init(host: "master", port: 6379): 2000] },
@@ -217,7 +226,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             stray.isContradicting = true
             $0.pool.topology.sentinels = [stray]
         },
-        Fault(.fewVoters, .notice, "run three sentinels") {
+        Fault(.fewVoters, .notice, "Run three sentinels") {
             $0.changeReports { $0.peers.removeLast() }
             $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
         },
@@ -225,7 +234,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.changeReports { $0.quorum = 3 }
             $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
         },
-        Fault(.noReplica, .warning, "do not start an empty replica") {
+        Fault(.noReplica, .warning, "Do not start an empty replica") {
             $0.killMaster()
             $0.changeReports { $0.replicas = [] }
         },
@@ -268,29 +277,29 @@ struct Fault: Sendable, CustomTestStringConvertible {
     ]
 
     private static let ofDeadMasters: [Fault] = [
-        Fault(.noMaster, .critical, "`CONFIG SET replica-priority 0` at replica1:6379") {
+        Fault(.noMaster, .critical, "prefer replica1:6379, which lacks writes") {
             $0.killMaster()
             $0.changeReports { $0.replicas[0].priority = 10 }
             $0.changeReports { $0.quorum = 4 }
         },
-        Fault(.noReplica, .warning, "promotes the best replica, replica2:6379") {
+        Fault(.noReplica, .warning, "promote the best replica, replica2:6379") {
             $0.killMaster()
             $0.changeReports { report in
                 report.downAfterMilliseconds = 5000
                 for index in report.replicas.indices { report.replicas[index].linkDownMilliseconds = 60_000 }
             }
         },
-        Fault(.noMaster, .critical, "`mastergate failover --force` promotes the best replica, replica2:6379") {
+        Fault(.noMaster, .critical, "promote the best replica, replica2:6379, with `mastergate failover --force`") {
             $0.killMaster()
             $0.pool.topology.hasQuorum = false
             $0.reports = [$0.reports[0], nil, nil]
         },
-        Fault(.noMaster, .critical, "have not replaced master:6379 in time: see [sentinel-tilt]") {
+        Fault(.noMaster, .critical, "have not replaced master:6379 in time. Fix [sentinel-tilt]") {
             $0.killMaster()
             $0.isInTilt = true
             $0.changeReports { $0.reachedAgoMilliseconds = 11_000 }
         },
-        Fault(.noMaster, .critical, "a sentinel reaches master:6379, so do not replace it") {
+        Fault(.noMaster, .critical, "A sentinel reaches master:6379, so do not replace it") {
             $0.killMaster()
             $0.master.silentMilliseconds = 4000
             $0.changeReports { $0.reachedAgoMilliseconds = 500 }
@@ -299,7 +308,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.outage = "no master found yet"
             $0.master.vitals?.master = .init(host: "replica1", port: 6379)
         },
-        Fault(.slotsUnserved, .critical, "`CLUSTER FAILOVER FORCE` at replica2:6379", in: .cluster) {
+        Fault(.slotsUnserved, .critical, "at replica2:6379, run `CLUSTER FAILOVER FORCE`", in: .cluster) {
             $0.pool.cluster?.shards[0].isAnswering = false
             $0.master.state = .unreachable
             $0.master.silentMilliseconds = 60_000
@@ -316,7 +325,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.master.vitals?.replicas = ["replica1:6379"]
             $0.replicas = []
         },
-        Fault(.replicaDown, .notice, "wait for its sync") {
+        Fault(.replicaDown, .notice, "Wait for its sync") {
             $0.replicas[0].vitals?.isLinkedToMaster = false
             $0.replicas[0].vitals?.isSyncing = true
         },
@@ -330,7 +339,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.noReplica, .warning, "has no replica left") { $0.replicas = [] },
         Fault(.noReplica, .warning, "replica-priority 100") { $0.changeReplicas { $0.vitals?.hasPriority = false } },
         Fault(.noReplica, .warning, "cluster-replica-no-failover no", in: .cluster) { $0.changeReplicas { $0.isEligible = false } },
-        Fault(.replicaDown, .notice, "start it as a replica") { $0.replicas[0].state = .unreachable },
+        Fault(.replicaDown, .notice, "Start each replica that is down") { $0.replicas[0].state = .unreachable },
         Fault(.replicaDown, .notice, "is not connected to its master") { $0.replicas[0].vitals?.isLinkedToMaster = false },
         Fault(.replicaDown, .warning, "is a second master", in: .fixed) {
             $0.replicas[0].vitals?.isLinkedToMaster = false
@@ -340,7 +349,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.replicas[0].state = .unreachable
             $0.replicas[0].hasEverAnswered = false
         },
-        Fault(.userMissing, .warning, "replica1:6379 refuses redis.password") { $0.replicas[0].refusedLogins = [refusedLogin] },
+        Fault(.userMissing, .warning, "replica1:6379 refuses redis.user and redis.password") { $0.replicas[0].refusedLogins = [refusedLogin] },
         Fault(.masterauth, .warning, "has no masterauth") { $0.master.configuration["masterauth"] = "" },
         Fault(.masterauth, .warning, "has a wrong masterauth") { $0.master.configuration["masterauth"] = "another hash" },
         Fault(.tlsReplication, .warning, "master:6379 would replicate without TLS") {

@@ -13,7 +13,7 @@ import Testing
     @Test("each fault raises its finding", arguments: Fault.all) func raised(fault: Fault) throws {
         let findings = try fault.findings()
         let isRaised = findings.contains {
-            $0.id == fault.kind.rawValue && $0.severity == fault.severity && "\($0.problem)\n\($0.cure)".contains(fault.words)
+            $0.id == fault.kind.rawValue && $0.severity == fault.severity && "\($0.problem)\n\($0.fix.text)".contains(fault.words)
         }
         #expect(isRaised, "\(findings)")
     }
@@ -59,12 +59,12 @@ import Testing
         #expect(!Diagnosis.obstructsFailover(scene.findings, in: "other"))
     }
 
-    @Test("an outage leads the list, and its causes follow") func order() throws {
+    @Test("the cause of an outage leads the list") func order() throws {
         var scene = try Scene(.sentinels)
         scene.killMaster()
         scene.pool.topology.hasQuorum = false
         scene.reports = [nil]
-        #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "sentinel-down"])
+        #expect(scene.findings.map(\.id) == ["sentinel-down", "no-master", "no-quorum"])
     }
 }
 
@@ -72,22 +72,22 @@ import Testing
     @Test("no cure advises to start a dead master, and each outage warns against it") func deadMaster() throws {
         let findings = try Fault.all.flatMap { try $0.findings() }
         let advice = ["start master:6379", "start second:6379", "start the master", "start the missing master"]
-        #expect(findings.filter { finding in advice.contains { finding.cure.contains($0) } } == [])
+        #expect(findings.filter { finding in advice.contains { finding.fix.text.lowercased().contains($0) } } == [])
 
         var outages = findings.filter { $0.id == "slots-unserved" && $0.severity == .critical }
-        outages += findings.filter { $0.cure.contains("no failover will come") }
+        outages += findings.filter { $0.fix.text.contains("No failover will come") }
         for kind in Scene.Kind.allCases {
             var scene = try Scene(kind)
             scene.killMaster()
             outages.append(scene.findings[0])
         }
-        #expect(outages.filter { !$0.cure.contains("do not start a dead master") } == [])
+        #expect(outages.filter { !$0.fix.text.contains("Do not start a dead master") } == [])
     }
 
     @Test("a silent master is no reason to promote a replica by hand", arguments: Scene.Kind.allCases) func promotion(kind: Scene.Kind) throws {
         var scene = try Scene(kind)
         scene.killMaster()
-        let cure = try #require(scene.findings.first { $0.id == "no-master" }).cure
+        let cure = try #require(scene.findings.first { $0.id == "no-master" }).fix.text
         #expect(!cure.contains("REPLICAOF") && !cure.contains("TAKEOVER"))
     }
 
@@ -97,22 +97,22 @@ import Testing
             $0.unknownCommands = [RedisRight("wait 0 1", for: "writes.confirm", isOptional: false)]
             $0.access?.commands = ["info", "multi", "slaveof", "client", "exec"]
         }
-        let cautious = scene.findings.filter { $0.cure.contains("first let a replica take over") }
+        let cautious = scene.findings.filter { $0.fix.text.contains("First let a replica take over") }
         #expect(cautious.map { "\($0.id) \($0.server)" } == ["command-missing master:6379", "promotion-refused master:6379"])
     }
 
     @Test("sentinels that do not know each other are not told to lower their quorum") func quorum() throws {
         var scene = try Scene(.sentinels)
         scene.changeReports { $0.peers = [] }
-        let cure = try #require(scene.findings.first { $0.id == "no-quorum" }).cure
-        #expect(cure.contains("sentinel myid") && !cure.contains("quorum"))
+        let cure = try #require(scene.findings.first { $0.id == "no-quorum" }).fix.text
+        #expect(cure.contains("__sentinel__:hello") && !cure.contains("quorum"))
     }
 
     @Test("while the master is dead, the sentinels are not told to forget its replicas") func reset() throws {
         var scene = try Scene(.sentinels)
         scene.killMaster()
         scene.changeReports { $0.lostPeers = Set($0.peers.map(\.id)) }
-        #expect(scene.findings.map(\.id) == ["no-master", "no-quorum", "dead-sentinels"])
-        #expect(scene.findings.filter { "\($0.problem) \($0.cure)".contains("RESET") } == [])
+        #expect(scene.findings.map(\.id) == ["no-master", "dead-sentinels", "no-quorum"])
+        #expect(scene.findings.filter { "\($0.problem) \($0.fix.text)".contains("RESET") } == [])
     }
 }

@@ -24,19 +24,22 @@ struct Scene {
 
     /// Its groups and sentinels are filled in from the other properties.
     var pool: PoolEvidence
+    let settings: Settings
     var master = Scene.server("master:6379")
     var replicas = [Scene.replica("replica1:6379"), Scene.replica("replica2:6379")]
     var otherGroups: [PoolEvidence.Group] = []
     /// One for each sentinel; nil for a sentinel that does not answer.
     var reports: [SentinelReport?] = []
     var isInTilt: Bool? = false
+    /// Why those sentinels do not answer.
+    var sentinelFault: ContactFault?
     var runIDs = Scene.sentinelHosts
     var missingSentinelRules: [String] = []
     var processOutage: String?
     var refusedDocuments: [String] = []
 
     init(_ kind: Kind, settings more: String = "", holdMilliseconds: Int = 40_000) throws {
-        let settings = try Settings.load(SettingsInput(file: "m.yaml") { _ in Array("\(kind.yaml)\n\(more)\n".utf8) }).settings
+        settings = try Settings.load(SettingsInput(file: "m.yaml") { _ in Array("\(kind.yaml)\n\(more)\n".utf8) }).settings
         var topology = Topology(masterName: "mymaster")
         topology.master = MasterClaim(.init(host: "master", port: 6379), epoch: 0)
         topology.masterState = .healthy
@@ -57,17 +60,19 @@ struct Scene {
         place([["master", "replica3", "replica4"], ["second", "replica1", "replica4b"], ["third", "replica2", "replica3b"]])
     }
 
-    var findings: [Finding] {
+    var findings: [Finding] { Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments) }
+
+    var evidence: PoolEvidence {
         var evidence = pool
         evidence.groups = [PoolEvidence.Group(master: master, replicas: replicas)] + otherGroups
         evidence.sentinels = zip(Self.sentinelHosts + ["replaced"], reports).map {
-            PoolEvidence.Witness(address: "\($0):26379", report: $1, isInTilt: isInTilt, trouble: nil)
+            PoolEvidence.Witness(address: "\($0):26379", report: $1, isInTilt: isInTilt, fault: $1 == nil ? sentinelFault : nil)
         }
         for (index, runID) in zip(evidence.sentinels.indices, runIDs) {
             evidence.sentinels[index].runID = runID
             evidence.sentinels[index].missingRules = missingSentinelRules
         }
-        return Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments)
+        return evidence
     }
 
     /// Puts the members with these host names on the machines m1, m2 and so on.

@@ -15,11 +15,10 @@ import Testing
         master.held = "3 min 2 s"
         master.sentinels = [
             StatusFacts.Sentinel(
-                address: "s1:26379", isAnswering: true, isSubscribed: true, claim: "10.0.0.1:6379", epoch: 7, agrees: true,
-                lastEvent: "+<script>alert(1)</script>"),
+                address: "s1:26379", isAnswering: true, isSubscribed: true, claim: "10.0.0.1:6379", epoch: 7, agrees: true),
             StatusFacts.Sentinel(
-                address: "s2:26379", isAnswering: true, isSubscribed: true, claim: "10.0.0.2:6379", epoch: 6, agrees: false, lastEvent: nil),
-            StatusFacts.Sentinel(address: "s3:26379", isAnswering: false, isSubscribed: false, claim: nil, epoch: nil, agrees: false, lastEvent: nil),
+                address: "s2:26379", isAnswering: true, isSubscribed: true, claim: "<script>alert(1)</script>:6379", epoch: 6, agrees: false),
+            StatusFacts.Sentinel(address: "s3:26379", isAnswering: false, isSubscribed: false, claim: nil, epoch: nil, agrees: false),
         ]
         master.replicas = [Replica(Endpoint(host: "10.0.0.2", port: 6379), isOnline: true, lagBytes: 42)]
         var timeline = FailoverTimeline()
@@ -121,7 +120,7 @@ import Testing
     func escaping() {
         let page = StatusDocument.html(facts(), nonce: "n0nce")
         #expect(page.contains("my&lt;b&gt;master"))
-        #expect(page.contains("+&lt;script&gt;alert(1)&lt;/script&gt;"))
+        #expect(page.contains("&lt;script&gt;alert(1)&lt;/script&gt;:6379"))
         #expect(page.contains("&lt;i&gt;bad&lt;/i&gt;"))
         #expect(page.contains("+sdown &quot;x&quot; &amp; y"))
         #expect(!page.contains("<script>"))
@@ -204,25 +203,33 @@ import Testing
     @Test(
         "findings come first, and the most severe sets the headline",
         arguments: [
-            (Finding.Severity.critical, "finding bad", "Commands fail or wait"), (.warning, "finding warn", "Serving, with 1 warning"),
+            (Finding.Severity.critical, "finding bad", "Commands have failed or waited for 1 min 5 s"),
+            (.warning, "finding warn", "Serving, with 1 warning"),
             (.notice, "finding", "Serving"),
         ])
     func findings(severity: Finding.Severity, style: String, headline: String) {
         var facts = facts()
         facts.findings = [
-            Finding(id: "a", severity: .unchecked, problem: "unknown", cure: "allow it"),
-            Finding(id: "b", severity: severity, problem: "<full>", cure: "<free>"),
+            Finding(id: "a", severity: .unchecked, problem: "unknown", fix: ["allow it"]),
+            Finding(id: "b", severity: severity, problem: "<full>", fix: ["<free>"]),
         ]
+        facts.criticalSince = facts.now - 65_000
         let top = StatusDocument.body(facts).components(separatedBy: "<h1>")[0]
         for part in ["<div class=\"\(style)\">", "\(headline)</p>", "&lt;full&gt;", "&lt;free&gt;", "1 not checked"] {
             #expect(top.contains(part), "\(part)")
         }
     }
 
-    @Test("a cure for several servers is shown once, with its command as code")
-    func sharedCure() {
+    @Test("a fix is shown once, as steps with its command as code, and its consequences are folded under it")
+    func sharedFix() {
         var facts = facts()
-        facts.findings = ["a", "b"].map { Finding(id: "down", severity: .warning, problem: "\($0) is down", cure: "run `start <it>`") }
-        #expect(StatusDocument.body(facts).contains("<p>a is down</p><p>b is down</p><p><strong>Fix:</strong> run <code>start &lt;it&gt;</code></p>"))
+        let fix: Fix = ["Look.", .run("start <it>")]
+        facts.findings = [("down", "a"), ("down", "b"), ("lost", "c")].map { Finding(id: $0, severity: .warning, problem: "\($1) is down", fix: fix) }
+        for index in 1...2 { facts.findings[index].cause = "down" }
+        let html = StatusDocument.body(facts)
+        let steps = "<ol><li>Look.</li><li>Run:<code class=\"command\">start &lt;it&gt;</code></li></ol>"
+        #expect(html.contains("<p>a is down</p><p>b is down</p><p><strong>Fix:</strong></p>\(steps)<details"))
+        #expect(html.contains("<summary>1 consequence</summary><ul><li><span class=\"note\">lost</span> c is down</li></ul>"))
+        #expect(html.contains("Serving, with 1 warning<"))
     }
 }

@@ -40,7 +40,9 @@ def can_drop_packets():
 class Network:
     """One relay for each server. They run in a thread of their own."""
 
-    def __init__(self, servers):
+    def __init__(self, servers, source=None):
+        # The address from which the servers are reached; None for the usual one.
+        self.source = source and (source, 0)
         self.latency_seconds = 0
         # By server: the latency of all connections from the next request to it on.
         self.latency_from_request_to = {}
@@ -224,7 +226,9 @@ class Connection(asyncio.Protocol):
 
     async def connect(self):
         try:
-            self.upstream, _ = await self.network.loop.create_connection(lambda: Replies(self), HOST, self.server.port)
+            self.upstream, _ = await self.network.loop.create_connection(
+                lambda: Replies(self), HOST, self.server.port, local_addr=self.network.source
+            )
         except OSError:
             self.client.close()
             return

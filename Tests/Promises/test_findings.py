@@ -81,7 +81,7 @@ def test_slow_paused_dead_and_loading_master(cell):
         clinic.sees_no("paused")
         master.direct.pipeline(["DEBUG", "POPULATE", 1000, "key", 2000], ["SAVE"])
         master.kill()
-        clinic.sees("no-master", "critical", cure="do not start a dead master")
+        clinic.sees("no-master", "critical", cure="Do not start a dead master")
         master.start()
         clinic.sees("loading", "critical")
         master.direct.must("CONFIG", "SET", "key-load-delay", 0)
@@ -108,7 +108,7 @@ def test_misconfigured_sentinel(cell):
     with Clinic(cell) as clinic:
         sentinel = clinic.admit("sentinels", password=PASSWORD).sentinel
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 2)
-        clinic.sees("no-quorum", "warning", cure="start more sentinels")
+        clinic.sees("no-quorum", "warning", cure="Start more sentinels")
         # The running instance serves on, but a new one would not believe this sentinel.
         expect_equal(clinic.doctor().returncode, 2, "the exit status")
         sentinel.direct.must("SENTINEL", "SET", "mymaster", "quorum", 1)
@@ -245,7 +245,7 @@ def test_no_master_for_lack_of_the_right_sentinel(cell):
         clinic.configure(clinic.sees("unknown-master", "critical", about="they know: mymaster"))
         sentinel.kill()
         clinic.sees("sentinel-down", "warning", sentinel, about="nobody listens")
-        expect_equal([finding["id"] for finding in clinic.last], ["no-master", "no-quorum", "sentinel-down"], "the findings")
+        expect_equal([finding["id"] for finding in clinic.last], ["cannot-connect", "no-master", "no-quorum", "sentinel-down"], "the findings")
         sentinel.start()
         clinic.sees_no("no-master")
 
@@ -263,3 +263,13 @@ def test_demo_has_no_warning(cell, kind):
 
         notices = {("no-persistence", "notice"), ("one-machine", "notice")}
         expect(eventually(lambda: {(each["id"], each["severity"]) for each in findings()} == notices), findings())
+
+
+@alone()
+def test_server_at_the_port_of_mastergate(cell):
+    with Clinic(cell) as clinic:
+        master = clinic.admit("server").master
+        clinic.settings["listen.address"] = master.address
+        clinic.sees("cannot-connect", "critical", master, about="own port", cure="listen.address")
+        clinic.settings["listen.address"] = f"{HOST}:{clinic.workspace.port()}"
+        clinic.sees_no("cannot-connect")

@@ -9,6 +9,7 @@ import Testing
         "errors in a file have their line, column and key, with a suggestion",
         arguments: [
             ("http:\n  addres: :1", "m.yaml:3:3: http.addres: unknown key; did you mean http.address?"),
+            ("sentinel:\n  address: s1", "m.yaml:3:3: sentinel.address: unknown key; did you mean sentinel.addresses?"),
             ("http:\n  max_bdoy: 1", "m.yaml:3:3: http.max_bdoy: unknown key; did you mean http.max_body?"),
             ("htpp:\n  user: a", "m.yaml:2:1: htpp: unknown key; did you mean http?"),
             ("max_body: 1", "m.yaml:2:1: max_body: unknown key; did you mean http.max_body?"),

@@ -47,7 +47,7 @@ import Testing
             let record = { (host: String) in try #require(pool.context.observers[Endpoint(host: host, port: 6379)]?.record) }
             let first = try record("redis0")
             #expect(try first === record("10.0.1.1") && first.id == world.servers[0].runID)
-            #expect(pool.watch.shards.map(\.followers) == [[world.servers[1].endpoint]])
+            #expect(pool.shards.map(\.followers) == [[world.servers[1].endpoint]])
             world.servers[0].restart()
             world.timeline.run(for: 500)
             #expect(try record("redis0").id == world.servers[0].runID && record("redis0").machine.isSame(as: first.machine))

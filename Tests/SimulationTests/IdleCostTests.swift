@@ -22,7 +22,7 @@ import Testing
             world.flags = ["cluster": "redis3:6379"]
             let proxy = try world.startProxy()
             world.timeline.run(for: 1000)
-            try #require(proxy.pool.watch.cluster?.unservedSlotCount == 0)
+            try #require(proxy.pool.finder?.cluster?.unservedSlotCount == 0)
 
             let idle = commands(at: world.servers) { world.timeline.run(for: 2000) }
             #expect((16...26).contains(idle["CLUSTER NODES", default: 0]), "\(idle)")
@@ -36,7 +36,7 @@ import Testing
                 }
             }
             #expect(resharding["CLUSTER NODES", default: 0] <= min(13, 3 * others.count), "\(resharding)")
-            #expect(proxy.pool.watch.cluster?.shards.map { $0.slots.joined().count }.sorted().dropLast().last == 5)
+            #expect(proxy.pool.finder?.cluster?.shards.map { $0.slots.joined().count }.sorted().dropLast().last == 5)
 
             let failover = commands(at: others) {
                 world.servers[0].crash()
@@ -45,7 +45,7 @@ import Testing
                 world.timeline.run(for: 30)
             }
             #expect(failover["CLUSTER NODES", default: 0] <= 8, "\(failover)")
-            #expect(proxy.pool.watch.shards.contains { $0.master == world.servers[1].endpoint }, "\(world.lastEvents)")
+            #expect(proxy.pool.shards.contains { $0.master == world.servers[1].endpoint }, "\(world.lastEvents)")
         }
     }
 

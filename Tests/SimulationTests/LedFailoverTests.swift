@@ -84,7 +84,7 @@ import Testing
                 #expect(waited < (isRestart ? 1500 : 400), "seed \(seed)")
                 #expect(site.problems() == [], "seed \(seed)")
                 #expect(site.promotionCount == 1 || isRestart && site.promotionCount == 0, "seed \(seed)")
-                let ledCount = site.proxies.map { $0.pool.watch.recorder?.ledCount ?? 0 }.reduce(0, +)
+                let ledCount = site.proxies.map { $0.pool.finder?.recorder?.ledCount ?? 0 }.reduce(0, +)
                 #expect(ledCount == site.promotionCount, "seed \(seed)")
             }
         }

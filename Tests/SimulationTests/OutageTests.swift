@@ -165,4 +165,35 @@ import Testing
             #expect(world.timeline.run(atMost: Self.holdMilliseconds) { client.unansweredCount == 0 }, "\(world.lastEvents)")
         }
     }
+
+    @Test("clients are not told of a change of master that cannot come") func noChange() throws {
+        try withProxy(flags: ["writes-confirm": "replicas"]) { world, proxy in
+            for sentinel in world.sentinels.prefix(2) { sentinel.crash() }
+            world.servers[0].crash()
+            world.timeline.run(for: Self.holdMilliseconds + 500)
+            let reply = PlainClient(of: proxy, in: world).call("RPUSH", "list", "a").reply
+            #expect(reply == .error("NOMASTER the master does not answer; the command was not executed"))
+        }
+    }
+
+    @Test("while a restore is allowed, every instance advises to start the master") func adviceInRestore() throws {
+        try withProxy { world, proxy in
+            for sentinel in world.sentinels { sentinel.downAfterMilliseconds = 3_600_000 }
+            let other = try world.startProxy()
+            proxy.operate { $0.pools.allowRestore(true, of: $0.pools.all[0]) { _ in } }
+            world.timeline.run(for: 500)
+            world.servers[0].crash()
+            world.timeline.run(for: 100)
+            #expect(proxy.control.health.findings.first?.fix.text.hasPrefix("A restore is allowed") == true)
+            world.timeline.run(for: 2000)
+            #expect(other.control.health.findings.first?.fix.text.hasPrefix("A restore is allowed") == true)
+            // The permit ends with the restore.
+            for replica in world.servers.dropFirst() { replica.fullSyncMilliseconds = 100 }
+            world.servers[0].restart()
+            world.timeline.run(for: 2500)
+            world.servers[0].crash()
+            world.timeline.run(for: 2000)
+            #expect(proxy.control.health.findings.first?.fix.text.contains("Do not start a dead master") == true)
+        }
+    }
 }

@@ -16,6 +16,7 @@ import Testing
     private func play(seed: UInt64, with weakness: Weakness? = nil, isLed: Bool = false, _ disturb: (World) -> Int) throws -> String? {
         try World.run(seed: seed) { world in
             let timeline = world.timeline
+            timeline.isTracing = false
             world.flags["writes-confirm"] = "replicas"
             world.flags["failover-empty-master"] = weakness == .noRescue ? "serve" : "replace"
             world.flags["failover-leader"] = isLed ? "mastergate" : "redis"

@@ -58,7 +58,7 @@ import Testing
             lose(world.servers[0].host, in: world)
             let proxy = try startsLate ? world.startProxy() : first
             world.timeline.run(for: 20_000)
-            let cure = try #require(proxy.control.health.findings.first).cure
+            let cure = try #require(proxy.control.health.findings.first).fix.text
             #expect(cure.contains("[no-quorum]") && cure.contains("the best replica, \(world.servers[1].endpoint)"), "\(cure)")
             var outcomes: [String] = []
             for isForced in [false, true] {

@@ -141,7 +141,7 @@ def main():
         check('before', browser, admin, options.out, old, ['<header class="serving">'])
         Redis(old).command('CONFIG', 'SET', 'maxmemory', '1')
         wait('the page to turn red', lambda: '<header class="unavailable">' in page(admin, '/'))
-        check('full', browser, admin, options.out, old, ['Commands fail or wait', 'maxmemory', 'Fix:'])
+        check('full', browser, admin, options.out, old, ['Commands have failed or waited for', 'maxmemory', 'Fix:'])
         Redis(old).command('CONFIG', 'SET', 'maxmemory', '0')
         # Before the sentinels agree on it, the page tells of trouble; they are given long for that, so that there is time to look.
         for port in cluster.sentinels:

@@ -34,3 +34,17 @@ http:
 # client:
 #   password: file:/run/credentials/mastergate.service/clients
 #   allow: [127.0.0.1, 10.0.0.0/8]
+
+# Three choices that are off by default. `mastergate doctor` tells which of them would work for your servers.
+
+# Gain: A crashed master is replaced at once, without the long timeout.
+# Price: Each restart of the master moves it to a replica.
+# failover.leader: mastergate
+
+# Gain: An acknowledged write survives a failover.
+# Price: Writes are slower, and a failover needs two replicas.
+# writes.confirm: replicas
+
+# Gain: Job workers get a closed connection, not an error that ends them.
+# Price: A client library may then repeat a write.
+# failover.connections: direct

@@ -69,7 +69,7 @@ spec:
           labels: {severity: page}
           annotations:
             summary: "Commands for {{ $labels.name }} fail ({{ $labels.id }})"
-            description: "`mastergate status` names the server, the cause and the cure."
+            description: "`mastergate status` names the server, the cause and the fix."
     - name: mastergate-tickets
       rules:
         - alert: MastergateAtRisk
@@ -80,7 +80,7 @@ spec:
           labels: {severity: ticket}
           annotations:
             summary: "The next failover of {{ $labels.name }} may go wrong ({{ $labels.id }})"
-            description: "`mastergate status` names the server, the cause and the cure."
+            description: "`mastergate status` names the server, the cause and the fix."
         - alert: MastergateLostWrites
           expr: max(increase(mastergate_write_losses_total[10m])) by (namespace, job, name) > 0
           labels: {severity: warning}

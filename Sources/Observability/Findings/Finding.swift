@@ -1,4 +1,4 @@
-/// Something that is wrong with a set-up, and its cure.
+/// Something that is wrong with a set-up, and its fix.
 package struct Finding: Hashable, Sendable {
     package enum Severity: Comparable, Sendable {
         /// A question that could not be asked, so the answer is unknown.
@@ -28,17 +28,20 @@ package struct Finding: Hashable, Sendable {
     /// The address of the server or sentinel, which `problem` names too; empty if the finding concerns the whole pool.
     package var server: String
     package var problem: String
-    package var cure: String
+    /// A consequence has the fix of its cause.
+    package var fix: Fix
+    /// The id of the finding that this one follows from; nil if it is a cause itself.
+    package var cause: String?
 
     /// The problem, after the name of its pool.
     package var summary: String { pool.isEmpty ? problem : "\(pool): \(problem)" }
 
-    package init(id: String, severity: Severity, pool: String = "", server: String = "", problem: String, cure: String) {
+    package init(id: String, severity: Severity, pool: String = "", server: String = "", problem: String, fix: Fix) {
         self.id = id
         self.severity = severity
         self.pool = pool
         self.server = server
         self.problem = problem
-        self.cure = cure
+        self.fix = fix
     }
 }

@@ -21,7 +21,10 @@ struct MemberTable {
         let rows = order.flatMap { machine in
             (machines[machine] ?? []).enumerated().map { index, member in
                 let name = index > 0 ? "" : "<strong>\(HTMLText.escaped(machine ?? "unknown"))</strong>"
-                return [name, member.role, Self.whole(member.address), member.state, member.lag, load(of: member.address), member.subject]
+                return [
+                    name, member.role, Self.whole(member.address), member.state,
+                    member.lag.isEmpty ? "" : "<span class=\"whole\">\(member.lag)</span>", load(of: member.address), member.subject,
+                ]
             }
         }
         let subject = pool.cluster != nil ? "slots or master" : pool.sentinels.isEmpty ? nil : "names"
@@ -94,9 +97,8 @@ struct MemberTable {
     }
 
     private func sentinel(_ sentinel: StatusFacts.Sentinel) -> Member {
-        let event = sentinel.lastEvent.map { "<br>\(Markup.note($0))" } ?? ""
         let claim = sentinel.claim.map { "\(Self.whole($0)) \(Markup.note("epoch \(sentinel.epoch ?? 0)"))" }
-        return Member(role: "sentinel", address: sentinel.address, state: Self.state(of: sentinel) + event, subject: claim ?? "")
+        return Member(role: "sentinel", address: sentinel.address, state: Self.state(of: sentinel), subject: claim ?? "")
     }
 
     private static func state(of sentinel: StatusFacts.Sentinel) -> String {

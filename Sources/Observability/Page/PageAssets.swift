@@ -13,13 +13,15 @@ enum PageAssets {
         .cards{display:grid;grid-template-columns:repeat(auto-fit,minmax(220px,1fr));gap:12px;margin:10px 0}
         .card{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px 14px;min-width:0}section>.card{margin:12px 0}
         .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}th{text-align:left;font-weight:500;color:var(--soft);font-size:13px}
-        th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:anywhere}td:first-child{white-space:nowrap}
-        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.note{color:var(--soft);font-weight:400;font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .warn{overflow-wrap:normal}td .good,td .bad,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
+        th,td{padding:4px 12px 4px 0;vertical-align:top;border-bottom:1px solid var(--line)}tr:last-child td{border-bottom:0}td{overflow-wrap:break-word}td code:not(.whole){overflow-wrap:anywhere}td:first-child{white-space:nowrap}
+        code,pre,.log{font:13px/1.5 ui-monospace,monospace}.note{color:var(--soft);font-weight:400;font-size:13px}.good{color:var(--good)}.bad{color:var(--bad)}td .good,.whole{white-space:nowrap}.warn{color:var(--warn)}.lost~*{opacity:.45}
         .members td{border:0}.members tr+tr:has(td:first-child>strong){border-top:1px solid var(--line)}.members>p{margin:8px 0 0}
         .number{font-size:24px;font-weight:650;margin:0 0 4px;font-variant-numeric:tabular-nums}.figure p{margin:0}.figure .number{display:inline-block;margin-right:10px}.spark{display:block;width:100%;height:44px}
         .axis{display:flex;justify-content:space-between;padding-top:5px;border-top:1px solid var(--soft);color:var(--soft);font-size:12px;background:linear-gradient(90deg,var(--soft) 1px,transparent 0) 0 0/calc(25% - .25px) 4px repeat-x}
         summary .note{display:inline-block;margin-left:10px}details h2{margin-top:16px;color:var(--ink)}
         .finding{border-left:4px solid;margin:10px 0;padding-left:12px;color:var(--soft);overflow-wrap:anywhere}.finding.bad{color:var(--bad)}.finding.warn{color:var(--warn)}.finding p{margin:2px 0 0;color:var(--ink)}
+        .finding ol,.finding ul{margin:2px 0;padding-left:24px;color:var(--ink)}.finding li{margin:3px 0}.finding summary{font-weight:500;color:var(--soft)}
+        .command{display:block;width:fit-content;margin:3px 0;padding:3px 8px;background:var(--page);border:1px solid var(--line);border-radius:6px;user-select:all}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
         .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
         .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:11px system-ui,sans-serif}
@@ -37,7 +39,7 @@ enum PageAssets {
         """
 
     /// Renews the page when the server reports a change, and every second while something is wrong. Sections that the reader has opened stay open,
-    /// and selected text stays for up to ten seconds, so that a cure can be copied.
+    /// and selected text stays for up to ten seconds, so that a command can be copied.
     static let script = """
         (()=>{const page=document.getElementById('page');let busy=false;let token='';let seen=Date.now();
         function show(){page.querySelectorAll('button[data-command]').forEach(b=>{b.hidden=false})}show();

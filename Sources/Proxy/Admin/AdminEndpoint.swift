@@ -244,7 +244,7 @@ final class AdminEndpoint {
     private func allowRestore(_ name: String?, state: String, _ done: @escaping (AdminPage) -> Void) {
         guard state == "on" || state == "off" else { return done(AdminPage(status: 400, text: "state= must be on or off\n")) }
         guard let pool = pool(named: name) else { return done(noSuchPool(name == nil ? "no master is named" : "no such master")) }
-        guard pool.settings.source == .sentinels || pool.watch.cluster != nil else {
+        guard pool.settings.source == .sentinels || pool.finder?.cluster != nil else {
             let cause = "only a pool with sentinels or a cluster has its master replaced, so only such a pool needs this"
             return done(AdminPage(conflict: "\(pool.name): \(cause)"))
         }

@@ -5,7 +5,7 @@ import Watch
 extension MetricsPage {
     /// Adds the metrics about failovers and readiness.
     static func appendFailovers(_ control: ControlPlane, to page: inout PrometheusText) {
-        let pools = control.pools.current.compactMap { pool in pool.watch.recorder.map { (pool.name, $0) } }
+        let pools = control.pools.current.compactMap { pool in pool.finder?.recorder.map { (pool.name, $0) } }
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (FailoverRecorder) -> Int?) {
             page.metric(name, kind, help)
             for (pool, recorder) in pools { if let value = value(recorder) { page.sample(name, labels: [("name", pool)], value) } }

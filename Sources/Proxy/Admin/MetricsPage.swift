@@ -18,7 +18,7 @@ enum MetricsPage {
         appendClients(admissions, counters, to: &page)
         appendProcess(control, to: &page)
         appendCertificates(control.tls, to: &page)
-        appendServerCertificates(control.pools.current, to: &page)
+        appendServerCertificates(control, to: &page)
         return page.text
     }
 
@@ -33,7 +33,7 @@ enum MetricsPage {
 
     private static func appendFindings(_ findings: [Finding], to page: inout PrometheusText) {
         let name = "mastergate_findings"
-        page.metric(name, .gauge, "Findings of this kind; mastergate status has their texts and cures.")
+        page.metric(name, .gauge, "Findings of this kind; mastergate status has their texts and fixes.")
         let groups = Dictionary(grouping: findings) { [$0.pool, $0.id, $0.severity.name] }
         for (values, group) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             page.sample(name, labels: Array(zip(["name", "id", "severity"], values)), group.count)
@@ -47,11 +47,11 @@ enum MetricsPage {
         for (front, seconds) in left { page.sample(name, labels: [("front", front.name)], seconds) }
     }
 
-    private static func appendServerCertificates(_ pools: [WatchedPool], to page: inout PrometheusText) {
+    private static func appendServerCertificates(_ control: ControlPlane, to page: inout PrometheusText) {
         let name = "mastergate_server_certificate_end_timestamp_seconds"
         page.metric(name, .gauge, "When the certificate of a server or sentinel expires.")
-        for pool in pools {
-            for (address, term) in pool.checkup.certificates.sorted(by: { $0.key < $1.key }) {
+        for pool in control.pools.current {
+            for (address, term) in control.health.checkups.certificates(of: pool).sorted(by: { $0.key < $1.key }) {
                 page.sample(name, labels: [("name", pool.name), ("addr", address)], term.end)
             }
         }
@@ -69,7 +69,7 @@ enum MetricsPage {
                 }
             }
         }
-        let clusters = Set(control.pools.current.filter { $0.watch.cluster != nil }.map(\.name))
+        let clusters = Set(control.pools.current.filter { $0.finder?.cluster != nil }.map(\.name))
         each("mastergate_master_info", .gauge, "The adopted master, by address; none for a Redis Cluster.") { topology in
             guard let master = topology.master, !clusters.contains(topology.masterName) else { return [] }
             return [([("addr", master.endpoint.description)], 1)]
@@ -97,8 +97,8 @@ enum MetricsPage {
                 ([("addr", sentinel.endpoint.description)], topology.isAgreed(by: sentinel) ? 1 : 0)
             }
         }
-        let listing = control.pools.current.filter { $0.watch.cluster != nil || $0.watch.shards.contains { $0.source != .nowhere } }
-        let known = listing.reduce(into: [String: [Replica]]()) { $0[$1.name] = $1.watch.shards.flatMap(\.replicas) }
+        let listing = control.pools.current.filter { $0.finder?.cluster != nil || $0.shards.contains { $0.source != .nowhere } }
+        let known = listing.reduce(into: [String: [Replica]]()) { $0[$1.name] = $1.shards.flatMap(\.replicas) }
         each("mastergate_replicas", .gauge, "Replicas by state.") { topology in
             guard let replicas = known[topology.masterName] else { return [] }
             let online = replicas.count { $0.isOnline }

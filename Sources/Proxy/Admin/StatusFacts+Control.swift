@@ -47,15 +47,16 @@ extension StatusFacts {
         uptime = DurationText.text(now - control.startedAtMilliseconds)
         findings = control.health.findings
         let headline = Diagnosis.headline(findings)
-        state = findings.first?.severity == .critical ? .unavailable : headline == nil ? .serving : .degraded
+        criticalSince = control.health.criticalSince
+        state = findings.contains { $0.severity == .critical } ? .unavailable : headline == nil ? .serving : .degraded
         let lead = state == .unavailable ? "Commands fail:" : "Serving, but"
         stateText = Readiness.problem(control) ?? headline.map { "\(lead) \($0)" } ?? "Serving"
         let pools = control.pools.current
         let readers = control.readingReplicas(counters)
         masters = pools.map { [findings] pool in
-            var master = Master(pool.watch.topology, isAnswering: pool.watch.isAnswering, now: now)
+            var master = Master(pool.watch.topology, isAnswering: pool.isAnswering, now: now)
             (master.failovers, master.failoversUnderWay) = (pool.failovers, pool.failoversUnderWay)
-            master.replicas = pool.watch.shards.flatMap(\.replicas)
+            master.replicas = pool.shards.flatMap(\.replicas)
             master.nodes = nodes.filter { $0.pool == pool.name }
             master.machines = control.health.inspector.machines(of: pool)
             master.votesNeeded = control.health.inspector.votesNeeded(in: pool)
@@ -93,13 +94,7 @@ extension StatusFacts.Master {
             StatusFacts.Sentinel(
                 address: state.endpoint.description, isAnswering: state.isAnswering, isSubscribed: state.isSubscribed,
                 claim: state.claim?.endpoint.description, epoch: state.claim.map { Int(clamping: $0.epoch) },
-                agrees: topology.isAgreed(by: state),
-                lastEvent: state.lastEvent.map { "\(Self.shortened($0)), \(DurationText.text(now - state.lastEventAtMilliseconds)) ago" })
+                agrees: topology.isAgreed(by: state))
         }
-    }
-
-    /// Returns a sentinel's event without run IDs, which have 40 digits, and without the master's name, which the page shows elsewhere.
-    private static func shortened(_ event: String) -> String {
-        event.split(separator: " ").prefix { $0 != "@" }.filter { $0.count != 40 }.joined(separator: " ")
     }
 }

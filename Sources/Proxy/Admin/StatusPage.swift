@@ -66,7 +66,7 @@ enum StatusPage {
         output.append(utf8: "{\"ready\":\(Readiness.problem(control) == nil),\"masters\":[")
         for (index, pool) in control.pools.current.enumerated() {
             if index > 0 { output.append(UInt8(ascii: ",")) }
-            append(pool.watch.topology, isAnswering: pool.watch.isAnswering, failovers: pool.failovers, to: &output)
+            append(pool.watch.topology, isAnswering: pool.isAnswering, failovers: pool.failovers, to: &output)
             append(control.pools.writeFacts(of: pool), pool.context.losses, to: &output)
             if let cluster = control.cluster(of: pool) { append(cluster, to: &output) }
             output.append(UInt8(ascii: "}"))

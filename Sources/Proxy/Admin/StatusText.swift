@@ -19,15 +19,15 @@ enum StatusText {
                 lines += [outlook(of: pool, findings, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += cluster.shards.flatMap(shard)
             } else {
-                lines += master(topology, problem: pool.watch.masterProblem, now: now)
+                lines += master(topology, problem: pool.finder?.masterProblem, now: now)
                 lines += [outlook(of: pool, findings, now: now)].compactMap { $0.map { "  \($0)" } }
                 lines += topology.sentinels.map { sentinel($0, topology) }
-                lines += pool.watch.shards.flatMap(\.replicas).map(replica)
+                lines += pool.shards.flatMap(\.replicas).map(replica)
             }
             lines += control.pools.writeFacts(of: pool).map { "  \($0.text)" }
             lines += pool.context.losses.last.map { "  \(DurationText.text(now - $0.atMilliseconds)) ago, \($0.text)" }
             let records = pool.failovers.suffix(failoversMax)
-            let isDown = Readiness.problem(of: pool, control) != nil || pool.watch.cluster?.problem != nil
+            let isDown = Readiness.problem(of: pool, control) != nil || pool.finder?.cluster?.problem != nil
             lines += records.indices.map {
                 failover(records[$0], isUnderWay: $0 >= records.endIndex - pool.failoversUnderWay, isDown: isDown, now: now)
             }
@@ -43,10 +43,10 @@ enum StatusText {
 
     /// Says when the sentinels or the cluster are due to act on a master that does not answer; nil if it answers, or the sentinels cannot act.
     static func outlook(of pool: WatchedPool, _ findings: [Finding], now: Int) -> String? {
-        let cluster = pool.watch.cluster
+        let cluster = pool.finder?.cluster
         if cluster == nil, Diagnosis.obstructsFailover(findings, in: pool.name) { return nil }
         let setting = cluster.map(\.nodeTimeoutMilliseconds) ?? pool.watch.topology.downAfterMilliseconds
-        guard cluster.map({ !$0.shards.allSatisfy(\.isAnswering) }) ?? !pool.watch.isAnswering,
+        guard cluster.map({ !$0.shards.allSatisfy(\.isAnswering) }) ?? !pool.isAnswering,
             let patience = setting.map({ min(max(0, $0), 1 << 40) }),
             let trouble = pool.failovers.suffix(pool.failoversUnderWay).last(where: { $0.newMaster == nil })
         else { return nil }

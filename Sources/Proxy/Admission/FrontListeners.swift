@@ -67,7 +67,7 @@ struct FrontListeners {
         at endpoint: Endpoint, unixMode: Int = 0o770, front: String, _ inherited: inout InheritedSockets, _ log: Logger
     ) throws(IOError) -> [ListeningSocket] {
         var sockets: [ListeningSocket] = []
-        for address in bindings(endpoint) {
+        for address in SocketAddress.bindings(of: endpoint) {
             do throws(IOError) {
                 sockets += try ListeningSocket.all(at: address, unixMode: unixMode, &inherited)
             } catch {
@@ -76,13 +76,6 @@ struct FrontListeners {
             }
         }
         return sockets
-    }
-
-    /// Returns the socket addresses to bind for an endpoint. An empty host means all interfaces, with IPv4 and IPv6.
-    private static func bindings(_ endpoint: Endpoint) -> [SocketAddress] {
-        if let path = endpoint.unixPath { return SocketAddress(unixPath: path).map { [$0] } ?? [] }
-        if let ip = endpoint.address { return [SocketAddress(ip, port: endpoint.port)] }
-        return ["0.0.0.0", "::"].compactMap { IPAddress($0) }.map { SocketAddress($0, port: endpoint.port) }
     }
 
     private static func isOptional(_ endpoint: Endpoint, _ address: SocketAddress) -> Bool {

@@ -30,7 +30,7 @@ extension ControlPlane {
         health.vetFailover(of: pool) { finding in
             guard !pool.isGone else { return end(.failed("a reload has removed the pool")) }
             guard let finding else { return begin() }
-            end(.failed("\(finding.problem); \(finding.cure); `mastergate failover --force` moves the master anyway"))
+            end(.failed("\(finding.problem). \(finding.fix.text) To move the master anyway, run `mastergate failover --force`."))
         }
     }
 

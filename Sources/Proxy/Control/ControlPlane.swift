@@ -49,7 +49,11 @@ final class ControlPlane {
         if pool.isDescribed { log[metadataKey: "pool"] = "\(pool.name)" }
         return WatchContext(loop, log, pool: index, settings, tls, lookups, self, self)
     }
-    private lazy var lookups: NameLookups = NameLookups(loop, log) { [mailbox] work in mailbox.post { work($0.lookups) } }
+    private lazy var lookups: NameLookups = NameLookups(loop) { [mailbox] work in
+        mailbox.post { work($0.lookups) }
+    } nameFailed: { [log] name, error in
+        log.warning("a name no longer resolves, so its last address stays in use", metadata: ["name": "\(name.host)", "error": "\(error)"])
+    }
     private(set) var documents: KubernetesWatch?
     private var generator = SystemRandomNumberGenerator()
     /// Whether the process is ending and therefore no longer ready.
@@ -193,7 +197,7 @@ final class ControlPlane {
         let watched = pools.current.filter { $0.settings.source == .sentinels }
         guard !watched.isEmpty else { return }
         log.warning("the process stalled; commands wait until the master is confirmed again", metadata: ["milliseconds": "\(milliseconds)"])
-        for pool in watched { pool.watch.confirmAfterSleep() }
+        for pool in watched { pool.finder?.confirmAfterSleep() }
     }
 
     // MARK: Status
@@ -214,7 +218,7 @@ final class ControlPlane {
 
     /// The masters of `pool`, if it is a whole cluster.
     func cluster(of pool: WatchedPool) -> ClusterState? {
-        guard var cluster = pool.watch.cluster else { return nil }
+        guard var cluster = pool.finder?.cluster else { return nil }
         for index in cluster.shards.indices { cluster.shards[index].linkCount = cluster.shards[index].pool.map { censuses[$0].linkCount } ?? 0 }
         return cluster
     }
@@ -328,7 +332,7 @@ struct ControlDoor: ControlEvents {
 
     func linkFailed(toMasterOf pool: Int) { mailbox.post { $0.pools.all[pool].linkFailed() } }
 
-    func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void) { mailbox.post { $0.pools.all[pool].watch.checkMap(done) } }
+    func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void) { mailbox.post { $0.pools.all[pool].finder?.checkMap(done) ?? done() } }
 
     func linksRefused(byMasterOf pool: Int, _ words: String?) { mailbox.post { $0.pools.all[pool].linksRefused(words) } }
 }

@@ -2,7 +2,7 @@ import Diagnosis
 import Logging
 import Observability
 
-/// Logs each finding once when it has lasted, and once when it is gone.
+/// Logs each finding once when it has lasted, and once when it is gone. Only a cause is a warning, and has its fix.
 struct FindingLog {
     private struct Subject: Hashable {
         let id: String
@@ -20,17 +20,26 @@ struct FindingLog {
 
     mutating func update(_ findings: [Finding], _ log: Logger) {
         let former = exchange(&sightings, with: [:])
-        for finding in findings {
-            let subject = Subject(id: finding.id, severity: finding.severity, pool: finding.pool, server: finding.server)
-            sightings[subject] = former[subject, default: 0] + 1
-            guard sightings[subject] == Self.sightingsMin else { continue }
-            let warns = finding.severity >= .warning && FindingKind(rawValue: finding.id)?.isLoggedAsEvent != true
-            var metadata = subject.metadata
-            metadata["cure"] = "\(finding.cure)"
-            log.log(level: warns ? .warning : .info, "\(finding.problem)", metadata: metadata)
+        for group in FindingGroup.all(of: findings) {
+            for finding in group.members {
+                let subject = Subject(id: finding.id, severity: finding.severity, pool: finding.pool, server: finding.server)
+                sightings[subject] = former[subject, default: 0] + 1
+                if sightings[subject] == Self.sightingsMin { Self.write(finding, of: group, subject.metadata, to: log) }
+            }
         }
         for (subject, count) in former where count >= Self.sightingsMin && sightings[subject] == nil {
             log.info("a finding is gone", metadata: subject.metadata)
         }
+    }
+
+    private static func write(_ finding: Finding, of group: FindingGroup, _ subject: Logger.Metadata, to log: Logger) {
+        var metadata: Logger.Metadata = subject
+        if let cause = finding.cause {
+            metadata["cause"] = "\(cause)"
+            return log.info("\(finding.problem)", metadata: metadata)
+        }
+        metadata["cure"] = "\(finding.fix.text)"
+        let warns: Bool = group.members.contains { $0.severity >= .warning && FindingKind(rawValue: $0.id)?.isLoggedAsEvent != true }
+        log.log(level: warns ? .warning : .info, "\(finding.problem)", metadata: metadata)
     }
 }

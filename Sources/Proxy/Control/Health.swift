@@ -1,3 +1,4 @@
+import Checkup
 import Diagnosis
 import EventLoop
 import Observability
@@ -17,11 +18,14 @@ final class Health {
 
     private static let auditedKinds: [FindingKind] = [
         .passwordRefused, .userMissing, .masterauth, .tlsReplication, .rightsMissing, .minReplicas, .fewReplicas, .keyEvents,
-        .usersDiffer, .promotionRefused, .certificateEnds,
+        .usersDiffer, .promotionRefused, .certificateEnds, .cannotConnect,
     ]
 
     private unowned let control: ControlPlane
     private var timer: LoopTimer?
+    private(set) lazy var checkups: Checkups = Checkups(of: control.pools, isThorough: false) { [unowned self] in inspector }
+    /// Since when there has been a critical finding without a break, in milliseconds since 1970.
+    private(set) var criticalSince: Int?
     private var tick = 0
     private var log = FindingLog()
     /// By the index of the pool.
@@ -35,7 +39,7 @@ final class Health {
 
     var findings: [Finding] {
         let pools = control.pools.current.map { pool in
-            var evidence = inspector.evidence(of: pool)
+            var evidence = checkups.evidence(of: pool)
             evidence.dropsCopies = droppingPools.contains(pool.context.pool)
             evidence.hasWorkers = poolsWithWorkers.contains(pool.context.pool)
             return evidence
@@ -53,21 +57,25 @@ final class Health {
 
     /// Checks `pool` afresh, and passes on why a planned failover would end badly; nil if nothing says so.
     func vetFailover(of pool: WatchedPool, _ done: @escaping (Finding?) -> Void) {
-        pool.checkup.ask(.audit, listsClients: true)
-        let waiting: Polls.Count = { $0(pool.checkup.isWaiting ? 1 : 0) }
+        checkups.ask(pool, .audit, listsClients: true)
+        let waiting: Polls.Count = { [checkups] in $0(checkups.isWaiting(for: pool) ? 1 : 0) }
         control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.patienceMilliseconds, of: waiting) { [self] _ in
-            let findings = Diagnosis.findings([inspector.evidence(of: pool, isFinal: true)])
+            let findings = Diagnosis.findings([checkups.evidence(of: pool, isFinal: true)])
             done(findings.first(where: FindingKind.spoilsFailover))
         }
     }
 
     private func timePassed() {
         tick += 1
-        guard tick >= Self.firstRoundTick, control.tenure != .retired else { return }
+        guard control.tenure != .retired else { return }
         let findings = findings
-        log.update(findings, control.log)
+        criticalSince = findings.contains { $0.severity == .critical } ? criticalSince ?? MonotonicClock.wallMilliseconds() : nil
+        guard tick >= Self.firstRoundTick || criticalSince != nil else { return }
+        if tick >= Self.firstRoundTick { log.update(findings, control.log) }
         guard tick % Self.ticksPerRound == Self.firstRoundTick else {
-            for pool in control.pools.current where pool.checkup.isOutdated && tick.isMultiple(of: Self.firstRoundTick) { pool.checkup.ask(.vitals) }
+            // In an outage, somebody reads the advice at once.
+            let isUrgent: Bool = criticalSince != nil || tick.isMultiple(of: Self.firstRoundTick)
+            for pool in control.pools.current where isUrgent && checkups.isOutdated(pool) { checkups.ask(pool, .vitals) }
             return
         }
         let round = tick / Self.ticksPerRound
@@ -76,7 +84,7 @@ final class Health {
         let awaitingCure = Set(findings.filter { $0.severity >= .warning && audited.contains($0.id) }.map(\.pool))
         for pool in control.pools.current {
             let isAuditDue = round.isMultiple(of: Self.roundsPerAudit) || awaitingCure.contains(pool.name)
-            pool.checkup.ask(round.isMultiple(of: Self.roundsPerRetrial) ? .everything : isAuditDue ? .audit : .vitals)
+            checkups.ask(pool, round.isMultiple(of: Self.roundsPerRetrial) ? .everything : isAuditDue ? .audit : .vitals)
         }
         control.collectCounters { [weak self] counters in
             self?.noteDroppedCopies(counters.pools.map(\.mirrorDropped))

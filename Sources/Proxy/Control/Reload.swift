@@ -129,7 +129,7 @@ final class Reload {
     private func awaitPausedMasters() {
         let unknown: Polls.Count = { [control] counted in
             let paused = control.pools.current.map(\.watch).filter(\.topology.isPaused)
-            counted(paused.count { $0.topology.availability != .serving || $0.cluster?.unownedSlots.isEmpty == false })
+            counted(paused.count { $0.topology.availability != .serving || $0.finder?.cluster?.unownedSlots.isEmpty == false })
         }
         control.polls.awaitZero(until: control.loop.nowMilliseconds + Self.searchLimitMilliseconds, of: unknown) { [self] _ in
             end(isRefused: false)

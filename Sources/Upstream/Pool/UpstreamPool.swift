@@ -192,7 +192,7 @@ public final class UpstreamPool {
         if topology.masterState == .loading { return "the master is loading its data" }
         if let hold = gate.hold { return hold.reason }
         if case .unavailable(let reason) = topology.availability { return reason }
-        if !hasRoute { return "the master is being changed" }
+        if !hasRoute { return Hold.reason(forNoRouteAfter: gate.lastHold, isMasterSilent: topology.masterState == .unreachable) }
         if isOutOfFiles { return RequestFailure.lackOfFiles }
         if links.reachedBound == .linksMax { return "all connections to the master that redis.dedicated_links_max allows are in use" }
         return links.isServerFull ? "max number of clients reached at the master" : "the master does not answer"

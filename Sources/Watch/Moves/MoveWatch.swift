@@ -36,7 +36,7 @@ package final class MoveWatch {
         placement = KeyPlacement(hashTag: move.route.hashTag, isStandalone: move.route.isStandalone)
         hasMoved = sources.isEmpty
         for routes in sources.map(\.context.routes) {
-            routes.move = self
+            routes.masterChanged = { [weak self] in self?.askTargetAnew() }
             // The master in use is not new to this instance.
             if routes.facts.move == .unneeded { routes.facts.move = .granted(term: routes.term) }
         }
@@ -65,7 +65,7 @@ package final class MoveWatch {
         records.close()
         servers?.close()
         search.take()?.close()
-        for source in sources { source.context.routes.move = nil }
+        for source in sources { source.context.routes.masterChanged = nil }
     }
 
     package func ask() {

@@ -30,13 +30,13 @@ final class TargetRecords {
 
     /// The target's present masters, of which some may not have been asked yet.
     var masters: Set<Endpoint> {
-        let shards: [Endpoint]? = target.watch.cluster?.shards.compactMap { Endpoint($0.address, defaultPort: nil) }
+        let shards: [Endpoint]? = target.finder?.cluster?.shards.compactMap { Endpoint($0.address, defaultPort: nil) }
         return Set(shards ?? target.watch.topology.master.map { [$0.endpoint] } ?? [])
     }
 
     var entries: [MoveRecord.Entry?] { answers.map { record.entries(in: $0, about: subject).first } }
     var haveAllAnswered: Bool {
-        Set(questions.keys) == masters && answers.count == questions.count && target.watch.cluster?.unownedSlots.isEmpty != false
+        Set(questions.keys) == masters && answers.count == questions.count && target.finder?.cluster?.unownedSlots.isEmpty != false
     }
     /// Whether this instance will find the cutover also when the source is gone.
     var isMoveUnderOwnName: Bool { answers.contains(where: hasMoveUnderOwnName) }

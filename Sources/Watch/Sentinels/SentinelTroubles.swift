@@ -1,4 +1,5 @@
 import Bytes
+import Diagnosis
 import EventLoop
 import Logging
 import Logs
@@ -12,8 +13,8 @@ struct SentinelTroubles {
 
     private struct Trouble {
         var words: String
-        /// Whether the words explain the cause, not just what happened.
-        var isCause: Bool
+        /// Nil if the words say just what has happened.
+        var cause: ContactFault?
         var loggedAt: Int
         var repetitions = 0
     }
@@ -27,10 +28,9 @@ struct SentinelTroubles {
     /// Records why a sentinel cannot be used. Returns whether a new problem was logged.
     mutating func note(_ sentinel: SentinelConnection, _ failure: ServerFailure, _ context: WatchContext) -> Bool {
         let (address, now) = (sentinel.address, context.loop.nowMilliseconds)
-        let cause = TroubleCause.words(
-            failure, of: .sentinel, context.mannerTowardsSentinels.unproven(sentinel.identity == nil, isAnnounced: sentinel.peer != nil))
-        let words = String((cause ?? failure.description).prefix(Self.textMax))
-        if var trouble = standing[address], trouble.words == words || (trouble.isCause && (cause == nil || failure.isConsequence)) {
+        let cause = ContactFault(failure, context.sentinelContact.unproven(sentinel.identity == nil, isAnnounced: sentinel.peer != nil))
+        let words = String((cause?.description ?? failure.description).prefix(Self.textMax))
+        if var trouble = standing[address], trouble.words == words || (trouble.cause != nil && (cause == nil || failure.isConsequence)) {
             trouble.repetitions += 1
             if now - trouble.loggedAt >= Self.reminderMilliseconds {
                 context.log.warning(
@@ -40,7 +40,7 @@ struct SentinelTroubles {
             standing[address] = trouble
             return false
         }
-        standing[address] = Trouble(words: words, isCause: cause != nil, loggedAt: now)
+        standing[address] = Trouble(words: words, cause: cause, loggedAt: now)
         guard pace.takes(now: now) else { return false }
         var metadata: Logger.Metadata = ["sentinel": "\(address)", "error": "\(words)"]
         if cause != nil, !failure.isConsequence { metadata["words"] = "\(failure.description.prefix(Self.textMax))" }
@@ -50,15 +50,14 @@ struct SentinelTroubles {
 
     /// Records that the sentinels don't monitor the master `name`, but only `known`.
     mutating func unknownMaster(_ name: String, known: [String], _ context: WatchContext) {
-        let words = TroubleCause.unknownMaster(name, known: known)
+        let words = ContactFault.unknownMaster(name, known: known)
         guard unknownMasters.updateValue(words, forKey: name) != words, pace.takes(now: context.loop.nowMilliseconds) else { return }
         context.log.warning("master not found", metadata: ["master": "\(name)", "error": "\(words)"])
     }
 
     /// Records that a configured name could not be resolved.
     mutating func unresolved(_ endpoint: Endpoint, _ text: String, _ context: WatchContext) {
-        let manner = context.mannerTowardsSentinels.unproven(true)
-        let words = TroubleCause.words(ServerFailure(.unresolved, text), of: .sentinel, manner) ?? text
+        let words = ContactFault(.unresolved, context.sentinelContact.unproven(true))?.description ?? text
         unresolvedWords = "\(endpoint): \(words)"
         context.log.warning("sentinel name not resolved", metadata: ["sentinel": "\(endpoint)", "error": "\(words)", "words": "\(text)"])
     }
@@ -74,10 +73,12 @@ struct SentinelTroubles {
     /// Returns why the sentinel at `address` cannot be used; nil if no problem is known.
     func words(of address: Endpoint) -> String? { standing[address]?.words }
 
+    func fault(of address: Endpoint) -> ContactFault? { standing[address]?.cause }
+
     /// Returns the most likely reason why the master was not found.
     func words(masterName: String) -> String? {
         if let words = unknownMasters[masterName] { return words }
-        if let cause = standing.values.filter(\.isCause).map(\.words).min() { return cause }
+        if let cause = standing.values.filter({ $0.cause != nil }).map(\.words).min() { return cause }
         return standing.values.map(\.words).min() ?? unresolvedWords
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Diagnosis
 import EventLoop
 import Logging
 import Sentinel
@@ -262,13 +263,14 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         return Set(answering.flatMap(\.monitoredNames)).sorted()
     }
 
-    func trouble(of sentinel: SentinelConnection) -> String? { troubles.words(of: sentinel.address) }
+    func fault(of sentinel: SentinelConnection) -> ContactFault? { troubles.fault(of: sentinel.address) }
 
     /// Returns the most likely reason why `masterName` was not found; nil if no problem is known.
     func trouble(masterName: String) -> String? {
         let count = monitors(of: masterName).count(where: \.isAnswering)
         guard let majority = electorates[masterName]?.majority, count > 0, count < majority else { return troubles.words(masterName: masterName) }
-        let missing = monitors(of: masterName).compactMap { sentinel in trouble(of: sentinel).map { "\(sentinel.address): \($0)" } }.min()
+        let missing = monitors(of: masterName).compactMap { sentinel in troubles.words(of: sentinel.address).map { "\(sentinel.address): \($0)" } }
+            .min()
         let cause = missing ?? troubles.words(masterName: masterName) ?? "start the others, or name them in sentinel.addresses"
         return "only \(count) of the \(majority) sentinels that a majority needs can be asked: \(cause)"
     }

@@ -43,7 +43,7 @@ final class ClusterIncidentRun {
         }
         return IncidentRun.Outcome(
             clients: writers.map { .init(name: $0.name, lostCount: $0.lostCount(at: cluster.owner), waitMilliseconds: $0.waitMilliseconds) },
-            isSettled: isSettled, ledCount: proxies.compactMap { $0.pool.watch.recorder?.ledCount }.reduce(0, +))
+            isSettled: isSettled, ledCount: proxies.compactMap { $0.pool.finder?.recorder?.ledCount }.reduce(0, +))
     }
 
     /// A supervisor starts the master again, well before or well after the cluster would replace it.

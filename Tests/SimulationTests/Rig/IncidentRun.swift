@@ -56,7 +56,7 @@ final class IncidentRun {
         let isSettled = timeline.run(atMost: Self.settlingMilliseconds) { self.isSettled }
         return Outcome(
             clients: writers.map { .init(name: $0.name, lostCount: $0.lostCount(at: world.rightMaster), waitMilliseconds: $0.waitMilliseconds) },
-            isSettled: isSettled, ledCount: proxies.compactMap { $0?.pool.watch.recorder?.ledCount }.reduce(0, +))
+            isSettled: isSettled, ledCount: proxies.compactMap { $0?.pool.finder?.recorder?.ledCount }.reduce(0, +))
     }
 
     private var isSettled: Bool {

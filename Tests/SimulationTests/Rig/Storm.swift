@@ -97,13 +97,15 @@ final class Storm {
     private func awaitRecovery() -> String? {
         guard awaitSentinels() else { return "the sentinels of the model never agreed" }
         let hasRecovered = { [self] in
-            proxy.isServing && proxy.pool.watch.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
+            proxy.isServing && proxy.pool.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
                 && proxy.master == settledMaster?.endpoint
                 && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
         }
         guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {
             return "all is healthy, but the proxy has the master \(proxy.master as Any), the holds \(proxy.holds), and serves: \(proxy.isServing)"
         }
+        // The loops hear of the recovery by their mailboxes.
+        timeline.run(for: VirtualSystem.mailboxMicrosecondsMax / 1000)
         // One for each loop.
         let last = [world.client(of: proxy), world.client(of: proxy)]
         let values = last.map { $0.write() }

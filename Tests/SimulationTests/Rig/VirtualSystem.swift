@@ -13,6 +13,8 @@ final class VirtualSystem: Simulator {
         let process: ModelProcess
     }
 
+    static let mailboxMicrosecondsMax = 5000
+
     /// Called when the real code hands bytes to the kernel.
     var sent: (SocketWire, [UInt8]) -> Void = { _, _ in }
     /// The connections that ``accept(_:on:delegate:)`` takes, by their descriptors, which are negative.
@@ -51,7 +53,7 @@ final class VirtualSystem: Simulator {
     func deliver<Resident>(_ mailbox: Mailbox<Resident>, to resident: Resident, on loop: EventLoop) {
         var delays = SeededGenerator(seed: timeline.random.next())
         mailboxes[ObjectIdentifier(mailbox)] = { [unowned self] in
-            timeline.after(microseconds: delays.chance(95) ? delays.number(5...200) : delays.number(200...5000)) { [self] in
+            timeline.after(microseconds: delays.chance(95) ? delays.number(5...200) : delays.number(200...Self.mailboxMicrosecondsMax)) { [self] in
                 turn(of: loop) { for message in mailbox.takeAll() { message(resident) } }
             }
         }

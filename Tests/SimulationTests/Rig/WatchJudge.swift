@@ -70,6 +70,8 @@ final class WatchJudge {
     private func listen(to sentinel: ModelSentinel) {
         sentinel.reportWasRead = { [weak self, index = reports.count] claim, answeredAt, reader in
             guard let self, reader === proxy.host else { return }
+            // A second connection to the same sentinel can bring an older answer later.
+            guard answeredAt >= reports[index].last?.answeredAt ?? 0 else { return }
             reports[index].append(Report(claim: claim, answeredAt: answeredAt, readAt: now))
         }
         reports.append([])

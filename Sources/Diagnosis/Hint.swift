@@ -1,0 +1,76 @@
+import Observability
+import Settings
+
+/// A setting that is off by default, and that most users want to know of. `doctor`, `--help` and the sample files print the same lines.
+package enum Hint: CaseIterable, Sendable {
+    case leader
+    case confirmation
+    case connections
+
+    var setting: String {
+        switch self {
+        case .leader: "failover.leader"
+        case .confirmation: "writes.confirm"
+        case .connections: "failover.connections"
+        }
+    }
+
+    var value: String {
+        switch self {
+        case .leader: "mastergate"
+        case .confirmation: "replicas"
+        case .connections: "direct"
+        }
+    }
+
+    var gain: String {
+        switch self {
+        case .leader: "A crashed master is replaced at once, without the long timeout."
+        case .confirmation: "An acknowledged write survives a failover."
+        case .connections: "Job workers get a closed connection, not an error that ends them."
+        }
+    }
+
+    var price: String {
+        switch self {
+        case .leader: "Each restart of the master moves it to a replica."
+        case .confirmation: "Writes are slower, and a failover needs two replicas."
+        case .connections: "A client library may then repeat a write."
+        }
+    }
+
+    /// Returns lines for a configuration file.
+    ///
+    /// - Parameter pool: the only pool that is to get the setting; nil for all.
+    package func lines(for pool: String? = nil) -> [String] { ["# Gain: \(gain)", "# Price: \(price)", "\(path(for: pool)): \(value)"] }
+
+    func path(for pool: String?) -> String { pool.map { "pools.\($0).\(setting)" } ?? setting }
+
+    /// Returns the hints that would work for `pools`, each with the only pool that it is for, or with nil.
+    static func all(for pools: [PoolEvidence], _ settings: Settings) -> [(hint: Hint, pool: String?)] {
+        let served: [PoolEvidence] = pools.filter(\.settings.routes.isEmpty)
+        var hints: [(hint: Hint, pool: String?)] = []
+        for hint in [Hint.leader, .confirmation] {
+            let fit: [PoolEvidence] = served.filter(hint.wouldWork)
+            hints += !fit.isEmpty && fit.count == served.count ? [(hint, nil)] : fit.filter(\.settings.isDescribed).map { (hint, $0.settings.name) }
+        }
+        let isKeeping: Bool = settings.failover.keepsConnections && !settings.failover.isDirect
+        return hints + (isKeeping && served.contains { $0.failsOver && $0.outage == nil } ? [(.connections, nil)] : [])
+    }
+
+    /// Returns whether the setting is off, and all that it needs has been seen.
+    private func wouldWork(in pool: PoolEvidence) -> Bool {
+        guard pool.failsOver, pool.outage == nil, !pool.isOnlyMirror, !pool.groups.isEmpty else { return false }
+        let servers: [ServerEvidence] = pool.groups.flatMap { [$0.master] + $0.replicas.filter(\.follows) }
+        let areFit: Bool = servers.allSatisfy { server in
+            server.vitals.map { $0.majorVersion >= 7 && $0.unreadableCommand == nil } == true && !server.hidesRights
+                && !server.rightsMissingForHints.contains { $0.purpose == setting }
+        }
+        let successorCount: Int = pool.groups.map { $0.replicas.count { $0.follows && pool.mayTakeOver($0) } }.min() ?? 0
+        guard self == .leader else { return areFit && !pool.settings.redis.writes.areConfirmed && successorCount >= 2 }
+        let obstacles: FindingList = FindingList()
+        LeadRules(pool: pool, list: obstacles).check()
+        let keepsRoles: Bool = pool.cluster != nil || pool.leadPanel != nil && servers.allSatisfy { $0.vitals?.hasConfigurationFile == true }
+        return areFit && !pool.settings.redis.leadsFailovers && successorCount >= 1 && keepsRoles && obstacles.all.isEmpty
+    }
+}

@@ -1,0 +1,129 @@
+import Foundation
+import Observability
+import Servers
+import Testing
+
+@testable import Diagnosis
+@testable import Sentinel
+
+@Suite("One cause, one finding") struct CauseTests {
+    /// Returns each group as the ids of its cause and of its consequences.
+    private func groups(_ scene: Scene) -> [String] { FindingGroup.all(of: scene.findings).map { $0.members.map(\.id).joined(separator: " ") } }
+
+    private func fault(_ kind: ServerFailure.Kind, of peer: ContactSettings.Peer) -> ContactFault? {
+        ContactFault(kind, ContactSettings(peer, showsPassword: true, speaksTLS: false).unproven(true))
+    }
+
+    @Test("sentinels that refuse are not dead") func refusingSentinels() throws {
+        var scene = try Scene(.sentinels)
+        scene.pool.outage = "no master found yet"
+        scene.pool.topology.hasQuorum = false
+        scene.reports = [nil, nil, nil]
+        scene.sentinelFault = fault(.wrongPassword, of: .sentinel)
+        #expect(groups(scene) == ["password-refused no-master no-quorum sentinel-down sentinel-down sentinel-down"])
+        #expect(Set(scene.findings.map(\.fix.text)) == ["Correct sentinel.password. If it is the password of an ACL user, set sentinel.user too."])
+        #expect(scene.findings.first { $0.id == "no-quorum" }?.severity == .notice)
+    }
+
+    @Test("settings that the other sentinels accept are not to be changed") func oneRefusingSentinel() throws {
+        var scene = try Scene(.sentinels)
+        scene.reports[2] = nil
+        scene.sentinelFault = fault(.wrongPassword, of: .sentinel)
+        #expect(groups(scene) == ["password-refused sentinel-down"])
+        #expect(scene.findings[0].severity == .warning && !scene.findings[0].fix.text.contains("sentinel.password"))
+    }
+
+    @Test("dead sentinels are one cause, and a dead master is another") func deadSentinels() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeReports { $0.lostPeers = [.init("s2"), .init("s3")] }
+        scene.reports = [scene.reports[0], nil, nil]
+        scene.pool.topology.hasQuorum = false
+        #expect(groups(scene) == ["sentinel-down sentinel-down no-quorum dead-sentinels"])
+        scene.killMaster()
+        #expect(groups(scene) == ["no-master", "sentinel-down sentinel-down no-quorum dead-sentinels"])
+        let lines = FindingText.lines(scene.findings)
+        #expect(lines[1...5].map { $0.prefix(5) } == ["  1. ", "  2. ", "  3. ", "     ", "  4. "])
+        #expect(lines[4] == "       mastergate failover --force")
+    }
+
+    @Test("dead replicas lead the refused writes, whose way out comes last") func deadReplicas() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeReplicas { $0.state = .unreachable }
+        scene.master.vitals?.goodReplicaCount = 0
+        #expect(groups(scene) == ["replica-down replica-down no-replica min-replicas"])
+        #expect(FindingText.lines(scene.findings)[0].hasPrefix("critical [replica-down]"))
+        #expect(scene.findings.map(\.severity) == [.notice, .notice, .warning, .critical])
+        #expect(scene.findings[0].fix.text.contains("At master:6379, run `CONFIG SET min-replicas-to-write 0`."))
+    }
+
+    @Test("one command names all servers that need it, and the change is kept") func sameCommand() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeReplicas { $0.missingRights = ["watch": [RedisRight("wait 0 1", for: "writes.confirm", isOptional: false)]] }
+        #expect(groups(scene) == ["rights-missing rights-missing"])
+        #expect(scene.findings[0].fix.steps == [.run("ACL SETUSER watch +wait", after: "At replica1:6379, replica2:6379, run"), .keepUser])
+    }
+
+    @Test("no fix proposes a hold that hides an hour without failover", arguments: [40_000, 4_000_000]) func forgottenTimer(hold: Int) throws {
+        var scene = try Scene(.sentinels, holdMilliseconds: hold)
+        scene.pool.topology.downAfterMilliseconds = 3_600_000
+        #expect(scene.findings.first?.id == "slow-failover" && scene.findings[0].severity == .warning)
+        #expect(scene.findings.allSatisfy { !$0.fix.text.contains("failover.hold") })
+    }
+
+    @Test("during a restore, the master is to be started", arguments: [Scene.Kind.sentinels, .cluster]) func restore(kind: Scene.Kind) throws {
+        var scene = try Scene(kind)
+        if kind == .cluster { scene.pool.cluster?.shards[0].isAnswering = false } else { scene.killMaster() }
+        scene.pool.restorableMasters = ["master:6379"]
+        #expect(scene.findings[0].fix.text.hasPrefix("A restore is allowed, so start master:6379 with the backup."))
+        #expect(!scene.findings[0].fix.text.contains("Do not start"))
+    }
+
+    @Test("every step is whole sentences, with at most one command", arguments: Fault.all) func steps(fault: Fault) throws {
+        for finding in try fault.findings() where finding.id != "confirmation-limited" {
+            #expect(!finding.fix.allSteps.isEmpty, "\(finding.id)")
+            for step in finding.fix.allSteps {
+                #expect(step.text.first?.isUppercase == true && step.text.hasSuffix(".") == (step.command == nil), "\(step)")
+                #expect(step.text.split(separator: " ").count <= 35 && step.text.count { $0 == "`" } <= 2, "\(step)")
+            }
+        }
+    }
+}
+
+@Suite("Hints") struct HintTests {
+    private func hints(_ scene: Scene) -> [Hint] { Hint.all(for: [scene.evidence], scene.settings).map(\.hint) }
+
+    private func soundScene(settings: String = "") throws -> Scene {
+        var scene = try Scene(.sentinels, settings: settings)
+        scene.testify()
+        return scene
+    }
+
+    @Test("a hint is no finding, and ends when it is taken") func taken() throws {
+        let scene = try soundScene()
+        #expect(hints(scene) == Hint.allCases && scene.findings == [])
+        #expect(DoctorReport([scene.evidence], scene.settings).exitStatus == 0)
+        let after = try soundScene(settings: Hint.allCases.flatMap { $0.lines() }.joined(separator: "\n"))
+        #expect(hints(after) == [] && after.findings == [])
+    }
+
+    @Test("only what would work is hinted") func unfit() throws {
+        #expect(hints(try Scene(.fixed)) == [])
+        var scene = try soundScene()
+        scene.replicas.removeLast()
+        #expect(hints(scene) == [.leader, .connections])
+        scene = try soundScene()
+        scene.replicas[0].vitals?.hasConfigurationFile = false
+        #expect(hints(scene) == [.confirmation, .connections])
+        scene = try soundScene()
+        scene.testify(hello: .error("NOPERM no"))
+        scene.master.rightsMissingForHints = [RedisRight("wait 0 1", for: "writes.confirm", isOptional: false)]
+        #expect(hints(scene) == [.connections])
+    }
+
+    @Test("the sample files have the same lines", arguments: ["docker/debian/mastergate.yaml", "Sources/mastergate/Documentation.docc/GoingLive.md"])
+    func samples(path: String) throws {
+        let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
+        let text = try String(contentsOf: root.appending(path: path), encoding: .utf8)
+        for hint in Hint.allCases { #expect(text.contains(hint.lines().map { $0.hasPrefix("#") ? $0 : "# " + $0 }.joined(separator: "\n"))) }
+    }
+}
