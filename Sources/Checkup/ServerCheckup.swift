@@ -52,8 +52,14 @@ final class ServerCheckup {
         if let accessAudit, accessAudit.isComplete || accessAudit.isOver && known.access == nil { evidence.access = accessAudit.evidence }
         evidence.certificate = certificate
         let usesFormer = context.redisLogin.shown != context.redisLogin.configured
-        evidence.refusedLogins = accounts.filter { refusedLogins.contains($0.settings) }.map {
-            .init(settings: $0.settings, hasUser: $0.login.user != nil, hasWorked: usesFormer || onceAcceptedLogins.contains($0.settings))
+        // The observer learns of a changed password long before the next trial.
+        let isLockedOut: Bool = interest?.observer.failure?.isAboutPassword == true
+        let refused: [ServerAudit.Account] = accounts.filter { account in
+            refusedLogins.contains(account.settings) || isLockedOut && account.login.password != nil && account.login == context.redisLogin.configured
+        }
+        evidence.refusedLogins = refused.map { account in
+            let hasWorked: Bool = !isLockedOut && (usesFormer || onceAcceptedLogins.contains(account.settings))
+            return ServerEvidence.RefusedLogin(settings: account.settings, hasUser: account.login.user != nil, hasWorked: hasWorked)
         }
         return evidence
     }

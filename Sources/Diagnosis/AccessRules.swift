@@ -11,7 +11,7 @@ struct AccessRules {
     private var servers: [ServerEvidence] { [group.master] + group.replicas }
 
     func apply() {
-        guard !group.replicas.isEmpty else { return }
+        guard !group.replicas.isEmpty, !servers.allSatisfy(pool.lacksLogin) else { return }
         for server in servers where server.state.isServing {
             guard let access = server.access else { continue }
             if pool.settings.source == .sentinels {

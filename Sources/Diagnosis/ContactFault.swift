@@ -33,12 +33,12 @@ package struct ContactFault: Sendable, CustomStringConvertible {
     package init?(_ kind: ServerFailure.Kind, _ contact: ContactSettings) { self.init(ServerFailure(kind, "\(kind)"), contact) }
 
     /// Returns the message for a master that the sentinels do not monitor.
-    package static func unknownMaster(_ name: String, known: [String]) -> String {
-        "the sentinels know no master \(name); they know: \(known.isEmpty ? "none" : CountText.list(known, countMax: 10)); see sentinel.master_names"
+    package static func unknownMaster(_ name: String, known: [String], setting: String = "sentinel.master_names") -> String {
+        "the sentinels know no master \(name); they know: \(known.isEmpty ? "none" : CountText.list(known, countMax: 10)); see \(setting)"
     }
 
     /// Whether the peer runs, and refuses. Otherwise nobody was reached.
-    var isRefusal: Bool { !failure.isAboutReach && kind != .loading && kind != .needlessPassword }
+    package var isRefusal: Bool { !failure.isAboutReach && kind != .loading && kind != .needlessPassword }
     /// Whether a setting has the address, and nobody has ever answered there.
     var mayBeWrongAddress: Bool { failure.isAboutReach && contact.isUnproven && !contact.isAnnounced }
     /// Whether the same settings cannot suit this peer and others that accept them.
@@ -110,6 +110,7 @@ package struct ContactFault: Sendable, CustomStringConvertible {
         let certificate: String = "\(group).tls_cert and \(group).tls_key"
         let turnOn: Fix.Step = "Set `\(group).tls: true`."
         let showCertificate: Fix.Step = "Set \(certificate) to a certificate and key that the \(noun)'s tls-ca-cert-file has signed."
+        let itsCertificate: String = who == "it" ? "its certificate" : "the certificate of \(who)"
         let turnOff: String = "`\(group).tls: false`"
         switch kind {
         case .closed where contact.isUnproven && contact.speaksTLS:
@@ -126,10 +127,10 @@ package struct ContactFault: Sendable, CustomStringConvertible {
             return Explanation(problem: "\(who) does not speak TLS at this port", hint: "see \(group).tls", steps: [step])
         case .untrustedCertificate:
             let step: Fix.Step = "Set \(group).tls_ca to the PEM file of the authority that has signed the certificate."
-            return Explanation(problem: "the certificate of \(who) is not trusted", hint: "see \(group).tls_ca", steps: [step])
+            return Explanation(problem: "\(itsCertificate) is not trusted", hint: "see \(group).tls_ca", steps: [step])
         case .misnamedCertificate:
             return Explanation(
-                problem: "the certificate of \(who) is not trusted for this name or address",
+                problem: "\(itsCertificate) is not trusted for this name or address",
                 hint: "set \(group).tls_server_name to a name that it has, or tls_verify: ca to check only who signed it",
                 steps: [
                     "Set \(group).tls_server_name to a name that the certificate has.",
@@ -138,7 +139,7 @@ package struct ContactFault: Sendable, CustomStringConvertible {
         case .expiredCertificate:
             let isSentinel: Bool = contact.peer == .sentinel
             return Explanation(
-                problem: "the certificate of \(who), or of its authority, has expired",
+                problem: "\(itsCertificate), or of its authority, has expired",
                 hint: "renew it, and " + (isSentinel ? "restart the sentinel" : "load it with CONFIG SET tls-cert-file; a restart can lose data"),
                 steps: CertificateRules.renewal(atSentinel: isSentinel).steps)
         case .certificateRequired:

@@ -49,6 +49,7 @@ struct ContactRules {
 
     /// - Parameter ifDown: the steps for members that are configured rightly, and do not run.
     private func check(_ members: [Member], called noun: String, isCritical: Bool, ifDown: [Fix.Step]) {
+        let members: [Member] = members.filter { pool.ownPorts[$0.address] == nil }
         let doOthersAccept: Bool = members.contains(where: \.isAccepting)
         var faulty: [Member] = members.filter { $0.fault?.isRefusal == true }
         // An address is suspect only while nobody has ever answered.
@@ -75,10 +76,10 @@ struct ContactRules {
             let steps: [Fix.Step] =
                 others.isEmpty
                 ? ContactFault.correction(of: login.settings, hasUser: login.hasUser) + ["If the settings are right, \(atServer)."]
-                : ["The other masters accept \(login.settings), so \(atServer)."]
+                : ["The other masters accept \(login.names), so \(atServer)."]
             list.add(
                 .passwordRefused, login.hasWorked ? .warning : .critical, at: server.address, among: [server.address],
-                "\(server.address) refuses \(login.settings)" + (login.hasWorked ? "; an earlier login is in use, which a restart forgets" : ""),
+                "\(server.address) refuses \(login.names)" + (login.hasWorked ? "; an earlier login is in use, which a restart forgets" : ""),
                 fix: Fix(steps))
         }
     }

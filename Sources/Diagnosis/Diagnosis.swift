@@ -29,7 +29,11 @@ package enum Diagnosis {
     /// Returns the warnings and worse in one line, each behind its cause; nil if there are none.
     package static func headline(_ findings: [Finding]) -> String? {
         let groups: [FindingGroup] = FindingGroup.all(of: findings).filter { $0.severity >= .warning }
-        let problems = groups.flatMap { [$0.lead] + $0.consequences.filter { $0.severity >= .warning } }.map(\.summary)
+        let problems: [String] = groups.flatMap { group in
+            // A cause that names several members says all that their own findings would.
+            let repeatsCause: (Finding) -> Bool = { group.lead.server.isEmpty && !$0.server.isEmpty && group.lead.problem.contains($0.server) }
+            return ([group.lead] + group.consequences.filter { $0.severity >= .warning && !repeatsCause($0) }).map(\.summary)
+        }
         let rest = problems.count > headlineProblemsMax ? ["and \(problems.count - headlineProblemsMax) more"] : []
         return problems.isEmpty ? nil : (problems.prefix(headlineProblemsMax) + rest).joined(separator: "; ")
     }

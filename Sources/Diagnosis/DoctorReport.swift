@@ -43,8 +43,9 @@ package struct DoctorReport {
 
     private var hintLines: [String] {
         guard !hints.isEmpty else { return [] }
-        let lines: [String] = hints.flatMap { $0.hint.lines(for: $0.pool) }.map { "  " + VisibleText.escaped($0, keepingLines: false) }
-        return ["Hint: these optional settings would work here. Each is a line for the configuration file."] + lines + [""]
+        let lines: [String] = hints.flatMap { $0.hint.lines(for: $0.pool) }.map { VisibleText.escaped($0, keepingLines: false) }
+        // An indent would put a pasted line into the file's last section.
+        return ["Hint: these optional settings would work here. Each is a line for the configuration file.", ""] + lines + [""]
     }
 
     /// Counts causes, each as bad as its worst consequence.
@@ -57,7 +58,9 @@ package struct DoctorReport {
         let forecast = FailoverForecast(pool)
         let unknown =
             pool.failsOver ? "The duration of a failover is not checked." : "Without sentinels or a cluster, nothing replaces a dead master."
-        let duration = forecast.failoverMilliseconds.map { "A failover takes about \(Self.seconds($0)). \(outlook(pool))" } ?? unknown
+        let duration =
+            (pool.groups.isEmpty ? nil : forecast.failoverMilliseconds).map { "A failover takes about \(Self.seconds($0)). \(outlook(pool))" }
+            ?? unknown
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."

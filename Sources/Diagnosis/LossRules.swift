@@ -69,8 +69,10 @@ struct LossRules {
         guard let group = survival.groups.first(where: { $0.master.address == master }) else {
             return list.add(
                 .noReplica, .warning, at: master, "the sentinels reach no replica of \(master) that may be promoted",
+                lacking: [.contactWith(master)],
                 fix: [
-                    "Give a replica that has the data a replica-priority above 0, and the sentinels' auth-user and auth-pass.",
+                    "Check that a replica with the data has a replica-priority above 0.",
+                    "Check that this replica accepts the user and the password that the sentinels have as auth-user and auth-pass.",
                     "Restore the network from the sentinels to that replica.",
                     "Do not start an empty replica now, because the sentinels could promote it.",
                 ])
@@ -92,7 +94,7 @@ struct LossRules {
         } else {
             list.add(
                 .noReplica, .warning, at: master, "\(master) has no replica left to take over", lacking: [.replicas(of: master)],
-                fix: ["Start a replica of that master.", "If a replica runs, read in its log why it does not follow."])
+                fix: ["Start a replica for each master that has none.", "If a replica runs, read in its log why it does not follow."])
         }
     }
 

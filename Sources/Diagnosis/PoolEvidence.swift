@@ -108,4 +108,9 @@ package struct PoolEvidence {
     func command(_ words: String) -> String { (["mastergate", words] + commandFlags).joined(separator: " ") }
 
     var failsOver: Bool { settings.source == .sentinels || cluster != nil }
+
+    /// Returns whether `server` wants a password, and Mastergate has none of its own.
+    func lacksLogin(at server: ServerEvidence) -> Bool {
+        server.demandsPassword && settings.redis.credentials == nil && settings.redis.watchCredentials == nil
+    }
 }

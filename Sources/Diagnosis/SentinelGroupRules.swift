@@ -75,11 +75,18 @@ struct SentinelGroupRules {
 
     private func checkLostPeers() {
         guard pool.reports.contains(where: { !$0.lostPeers.isEmpty }) else { return }
+        let areAllRunning: Bool = pool.reports.flatMap(\.lostPeers).allSatisfy { peer in
+            pool.topology.sentinels.contains { $0.id == peer && $0.isAnswering }
+        }
+        let whileRunning: Fix = [
+            .run("SENTINEL CONFIG SET sentinel-pass PASSWORD", after: "All sentinels run. If they have a password, go to each one and run"),
+            "If the finding stays, check their sentinel-user, the addresses that they announce, and the network between them.",
+        ]
+        let whileMissing: Fix = Fix(
+            ["Start the sentinels that are down.", .checkPeerLogin],
+            fallback: Fix.Step.resetSentinels(of: pool, if: "Only if a sentinel is gone for good, then"))
         list.add(
             .deadSentinels, .warning, "the sentinels still count peers that do not answer, so a majority is harder to reach",
-            lacking: [.sentinels],
-            fix: Fix(
-                ["Start the sentinels that are down.", .checkPeerLogin],
-                fallback: Fix.Step.resetSentinels(of: pool, if: "Only if a sentinel is gone for good, then")))
+            lacking: [.sentinels], fix: areAllRunning ? whileRunning : whileMissing)
     }
 }

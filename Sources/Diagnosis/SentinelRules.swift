@@ -35,7 +35,7 @@ struct SentinelRules {
         let rename: [Fix.Step] = names.first.map { ["Name a master that the sentinels know, as in `\(setting): \($0)`."] } ?? []
         let lead: String = names.isEmpty ? "At each sentinel, run" : "If the name is right, go to each sentinel and run"
         list.add(
-            .unknownMaster, pool.outage == nil ? .warning : .critical, ContactFault.unknownMaster(name, known: names),
+            .unknownMaster, pool.outage == nil ? .warning : .critical, ContactFault.unknownMaster(name, known: names, setting: setting),
             fix: Fix(rename + [.run("SENTINEL MONITOR \(name) HOST PORT QUORUM", after: lead)]))
     }
 

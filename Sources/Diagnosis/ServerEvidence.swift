@@ -47,6 +47,9 @@ package struct ServerEvidence {
         /// Whether connections go on with an earlier login.
         let hasWorked: Bool
 
+        /// The settings that were sent.
+        var names: String { hasUser ? settings.description : settings.password }
+
         package init(settings: LoginSettings, hasUser: Bool, hasWorked: Bool) {
             self.settings = settings
             self.hasUser = hasUser

@@ -102,12 +102,14 @@ struct ServerRules {
         guard server.state != .slow || server.vitals != nil else {
             return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) is too busy to be checked", fix: ["Check again later."])
         }
-        let lacksLogin = server.demandsPassword && pool.settings.redis.credentials == nil && pool.settings.redis.watchCredentials == nil
-        let prefix: String = pool.settings.settingsPrefix
-        let fix: Fix =
-            lacksLogin ? ["Redis wants a password. Set \(prefix).password, or \(prefix).watch_password if clients bring their own."] : .grantRights
+        guard !pool.lacksLogin(at: server) else {
+            let prefix: String = pool.settings.settingsPrefix
+            return list.add(
+                .notChecked, .unchecked, "the servers are not checked: Redis wants a password, and \(prefix).password is not set",
+                fix: ["Set \(prefix).password. If clients bring their own passwords, set \(prefix).watch_password instead."])
+        }
         // Without ACL DRYRUN, no other finding has all the rights that are missing.
-        func note(_ problem: String) { list.add(.notChecked, .unchecked, problem, lacking: server.hidesRights ? [] : [.rights], fix: fix) }
+        func note(_ problem: String) { list.add(.notChecked, .unchecked, problem, lacking: server.hidesRights ? [] : [.rights], fix: .grantRights) }
         if server.vitals == nil { note("memory and saves are not checked: a server refuses INFO") }
         if server.configuration.isEmpty { note("persistence and masterauth are not checked: a server refuses CONFIG GET") }
         guard server.hidesRights else { return }

@@ -84,7 +84,7 @@ struct ServiceRules {
                 "Look at the server's slow commands and its CPU.", .run("SCRIPT KILL", after: "If a script keeps it busy, end the script with"),
             ]
             list.add(.slowMaster, .warning, at: server, problem, fix: fix)
-        case .healthy, .unknown, .unreachable, .stranger: break
+        case .healthy, .unknown, .unreachable, .refusing, .stranger: break
         }
     }
 

@@ -43,7 +43,7 @@ struct SuccessionRules {
     private func check(_ replica: ServerEvidence) {
         let address = replica.address
         let severity: Finding.Severity = pool.mayTakeOver(replica) ? .warning : .notice
-        var refused = replica.refusedLogins.map(\.settings).filter { !group.master.refusedLogins.map(\.settings).contains($0) }.map(\.description)
+        var refused = replica.refusedLogins.filter { !group.master.refusedLogins.map(\.settings).contains($0.settings) }.map(\.names)
         if replica.demandsPassword, !group.master.demandsPassword { refused.append("connections without a password") }
         for login in refused {
             list.add(

@@ -7,6 +7,8 @@ package struct Replica: Sendable, Equatable {
     /// Whether it answers, but has no link to a master.
     package var awaitsMaster = false
     package var lagBytes: Int?
+    /// Why Mastergate cannot use it; nil if it can, or if only others have looked.
+    package var problem: String?
     /// Whether it is a failed master of a cluster, which will return as a replica.
     package var isFormerMaster = false
     /// Whether a failover to it can be asked for.

@@ -48,8 +48,11 @@ package struct StatusFacts: Sendable {
         package var claim: String?
         package var epoch: Int?
         package var agrees: Bool
+        /// Why it cannot be used; nil if that is not known.
+        package var problem: String?
 
-        package init(address: String, isAnswering: Bool, isSubscribed: Bool, claim: String?, epoch: Int?, agrees: Bool) {
+        package init(address: String, isAnswering: Bool, isSubscribed: Bool, claim: String?, epoch: Int?, agrees: Bool, problem: String? = nil) {
+            self.problem = problem
             self.address = address
             self.isAnswering = isAnswering
             self.isSubscribed = isSubscribed

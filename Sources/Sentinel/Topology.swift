@@ -23,6 +23,11 @@ package struct Topology: Sendable, Equatable {
         package var lastEventAtMilliseconds = 0
         /// Whether it has named another master than the majority for longer than a switch explains.
         package var isContradicting = false
+        /// Whether it runs, and refuses Mastergate.
+        package var isRefusing: Bool = false
+
+        /// Why it cannot be used; nil if it can.
+        package var problem: String? { isAnswering ? nil : (isRefusing ? ServerState.refusing : .unreachable).problem }
 
         package init(
             id: SentinelID, endpoint: Endpoint, isAnswering: Bool, isSubscribed: Bool, claim: MasterClaim?, lastEvent: String?

@@ -3,7 +3,7 @@
 ///     any state ──a reply──▶ healthy, loading or refusing writes; stranger while its data are another's
 ///     healthy ──a reply is overdue, or BUSY──▶ slow ──replies are prompt again──▶ healthy
 ///     slow ──its machine stays silent, or its sentinels or cluster call it down──▶ unreachable
-///     any state ──the connection ends, and so does the next one──▶ unreachable
+///     any state ──the connection ends, and so does the next one──▶ unreachable, or refusing if the server has ended it on purpose
 package struct ServerHealth: ~Copyable, Sendable {
     /// What a server's replies say about running commands.
     package enum Condition: Sendable { case working, busy, loading, refusingWrites }
@@ -26,7 +26,7 @@ package struct ServerHealth: ~Copyable, Sendable {
 
     package var state: ServerState { isStranger && observed.isServing ? .stranger : observed }
 
-    private var hasContact: Bool { observed != .unknown && observed != .unreachable }
+    private var hasContact: Bool { observed != .unknown && !observed.isOutOfReach }
 
     package mutating func asked(now: Int) { unansweredSince = unansweredSince ?? now }
 
@@ -50,9 +50,9 @@ package struct ServerHealth: ~Copyable, Sendable {
     }
 
     /// Records that the connection was closed or refused. Once proves nothing: sentinels disconnect the clients of a server that they reconfigure.
-    package mutating func connectionClosed() -> Action {
+    package mutating func connectionClosed(isRefusal: Bool = false) -> Action {
         isOverdue = false
-        if hasLostConnection || !hasContact { observed = .unreachable }
+        if hasLostConnection || !hasContact { observed = isRefusal ? .refusing : .unreachable }
         hasLostConnection = true
         return hasContact ? .retry : .reportLoss
     }

@@ -21,6 +21,20 @@ extension SettingsFile {
         }
     }
 
+    /// Reads a whole path such as `pools.cache.tls`, as messages write it. Returns false if `member` is no such path.
+    mutating func readScoped(_ member: YAMLNode.Entry) -> Bool {
+        let parts: [String] = member.key.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+        guard parts.count > 2, let kind = SettingScope.Kind(rawValue: parts[0]) else { return false }
+        // A name may contain dots, so the longest known setting ends it.
+        let splits: [(name: String, path: String)] = (2..<parts.count).map {
+            (parts[1..<$0].joined(separator: "."), parts[$0...].joined(separator: "."))
+        }
+        let (name, path): (String, String) = splits.first { split in kind.keys.contains { $0.path == split.path } } ?? splits[0]
+        guard MasterName.isValid(name) else { return false }
+        read(YAMLNode.Entry(key: path, keyPlace: member.keyPlace, value: member.value), kind, name, below: "")
+        return true
+    }
+
     private mutating func read(_ member: YAMLNode.Entry, _ kind: SettingScope.Kind, _ name: String, below prefix: String) {
         let path = prefix + member.key
         let whole = "\(kind.rawValue).\(name).\(path)"

@@ -37,6 +37,8 @@ struct SettingsFile {
             if isNew(path, member.keyPlace) { read(member.value, as: key) }
         } else if section == nil, let kind = SettingScope.Kind(rawValue: path) {
             if isNew(path, member.keyPlace) { read(member.value, as: kind) }
+        } else if section == nil, readScoped(member) {
+            return
         } else if section == nil, SettingKey.sections.contains(path) {
             switch member.value.content {
             case .mapping(let members): for inner in members { read(inner, section: path) }

@@ -174,7 +174,7 @@ package struct PoolInspector {
         if routes.holds.contains(.move) { return moveProblem(of: pool) ?? Hold.move.reason }
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
         let masterProblem = pool.finder?.masterProblem.map { "the master \($0)" }
-        if [.loading, .unreachable].contains(pool.watch.topology.masterState), pool.finder?.cluster == nil { return masterProblem }
+        if [.loading, .unreachable, .refusing].contains(pool.watch.topology.masterState), pool.finder?.cluster == nil { return masterProblem }
         if !routes.isOpen, routes.holds != [.pause] { return reasonForHold(of: pool) }
         if let cluster = pool.finder?.cluster {
             // At the start, slots have no master only until it is heard.

@@ -23,6 +23,7 @@ import Testing
         #expect(groups(scene) == ["password-refused no-master no-quorum sentinel-down sentinel-down sentinel-down"])
         #expect(Set(scene.findings.map(\.fix.text)) == ["Correct sentinel.password. If it is the password of an ACL user, set sentinel.user too."])
         #expect(scene.findings.first { $0.id == "no-quorum" }?.severity == .notice)
+        #expect(Diagnosis.headline(scene.findings)?.components(separatedBy: "refuses the password").count == 2)
     }
 
     @Test("settings that the other sentinels accept are not to be changed") func oneRefusingSentinel() throws {
@@ -46,6 +47,23 @@ import Testing
         #expect(lines[4] == "       mastergate failover --force")
     }
 
+    @Test("sentinels that run, and refuse each other, are not to be started") func estrangedSentinels() throws {
+        var scene = try Scene(.sentinels)
+        scene.changeReports { $0.lostPeers = [.init("s2"), .init("s3")] }
+        scene.pool.topology.sentinels = ["s1", "s2", "s3"].map {
+            .init(id: .init($0), endpoint: .init(host: $0, port: 26379), isAnswering: true, isSubscribed: true, claim: nil, lastEvent: nil)
+        }
+        #expect(scene.findings[0].fix.steps[0].command == "SENTINEL CONFIG SET sentinel-pass PASSWORD")
+    }
+
+    @Test("servers that want a password are one finding, which names the setting") func forgottenPassword() throws {
+        var scene = try Scene(.sentinels)
+        scene.testify(hello: .error("NOAUTH Authentication required."))
+        scene.master.demandsPassword = true
+        scene.changeReplicas { $0.demandsPassword = true }
+        #expect(scene.findings.map(\.problem) == ["the servers are not checked: Redis wants a password, and redis.password is not set"])
+    }
+
     @Test("dead replicas lead the refused writes, whose way out comes last") func deadReplicas() throws {
         var scene = try Scene(.sentinels)
         scene.changeReplicas { $0.state = .unreachable }
@@ -53,14 +71,17 @@ import Testing
         #expect(groups(scene) == ["replica-down replica-down no-replica min-replicas"])
         #expect(FindingText.lines(scene.findings)[0].hasPrefix("critical [replica-down]"))
         #expect(scene.findings.map(\.severity) == [.notice, .notice, .warning, .critical])
-        #expect(scene.findings[0].fix.text.contains("At master:6379, run `CONFIG SET min-replicas-to-write 0`."))
+        #expect(scene.findings[0].fix.text.contains("At the redis-cli prompt of master:6379, run `CONFIG SET min-replicas-to-write 0`."))
     }
 
     @Test("one command names all servers that need it, and the change is kept") func sameCommand() throws {
         var scene = try Scene(.sentinels)
         scene.changeReplicas { $0.missingRights = ["watch": [RedisRight("wait 0 1", for: "writes.confirm", isOptional: false)]] }
         #expect(groups(scene) == ["rights-missing rights-missing"])
-        #expect(scene.findings[0].fix.steps == [.run("ACL SETUSER watch +wait", after: "At replica1:6379, replica2:6379, run"), .keepUser])
+        #expect(
+            scene.findings[0].fix.steps == [
+                .run("ACL SETUSER watch +wait", after: "At the redis-cli prompt of replica1:6379, replica2:6379, run"), .keepUser,
+            ])
     }
 
     @Test("no fix proposes a hold that hides an hour without failover", arguments: [40_000, 4_000_000]) func forgottenTimer(hold: Int) throws {
@@ -102,7 +123,8 @@ import Testing
         let scene = try soundScene()
         #expect(hints(scene) == Hint.allCases && scene.findings == [])
         #expect(DoctorReport([scene.evidence], scene.settings).exitStatus == 0)
-        let after = try soundScene(settings: Hint.allCases.flatMap { $0.lines() }.joined(separator: "\n"))
+        let printed = DoctorReport([scene.evidence], scene.settings).text.split(separator: "\n").drop { !$0.hasPrefix("Hint:") }.dropFirst()
+        let after = try soundScene(settings: "redis:\n  connect_timeout: 1s\n" + printed.dropLast().joined(separator: "\n"))
         #expect(hints(after) == [] && after.findings == [])
     }
 

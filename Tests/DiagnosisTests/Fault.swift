@@ -150,7 +150,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.outage = "no master found yet"
             $0.pool.otherMasterNames = ["shop"]
         },
-        Fault(.passwordRefused, .critical, "master:6379 refuses redis.user and redis.password") { $0.master.refusedLogins = [refusedLogin] },
+        Fault(.passwordRefused, .critical, "master:6379 refuses redis.password") { $0.master.refusedLogins = [refusedLogin] },
         Fault(.passwordRefused, .warning, "a restart forgets") {
             $0.master.refusedLogins = [.init(settings: LoginSettings(prefix: "redis."), hasUser: false, hasWorked: true)]
         },
@@ -192,7 +192,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
     private static let ofSentinels: [Fault] = [
         Fault(.noQuorum, .warning, "no majority of sentinels answers") { $0.pool.topology.hasQuorum = false },
         Fault(.noQuorum, .warning, "1 of the 3") { $0.changeReports { $0.lostPeers = Set($0.peers.map(\.id)) } },
-        Fault(.noQuorum, .warning, "At s2:26379, s3:26379, run `SENTINEL MONITOR mymaster") {
+        Fault(.noQuorum, .warning, "of s2:26379, s3:26379, run `SENTINEL MONITOR mymaster") {
             $0.reports.removeLast(2)
             $0.pool.idleSentinels = [.init("s2"), .init("s3")]
         },
@@ -349,7 +349,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.replicas[0].state = .unreachable
             $0.replicas[0].hasEverAnswered = false
         },
-        Fault(.userMissing, .warning, "replica1:6379 refuses redis.user and redis.password") { $0.replicas[0].refusedLogins = [refusedLogin] },
+        Fault(.userMissing, .warning, "replica1:6379 refuses redis.password") { $0.replicas[0].refusedLogins = [refusedLogin] },
         Fault(.masterauth, .warning, "has no masterauth") { $0.master.configuration["masterauth"] = "" },
         Fault(.masterauth, .warning, "has a wrong masterauth") { $0.master.configuration["masterauth"] = "another hash" },
         Fault(.tlsReplication, .warning, "master:6379 would replicate without TLS") {

@@ -63,6 +63,20 @@ def test_logins_and_rights(cell):
         clinic.sees_no("not-checked", about="refuses")
 
 
+@alone(kind=["sentinels", "server", "cluster"])
+def test_servers_with_a_new_password_are_not_called_dead(cell, kind):
+    with Clinic(cell) as clinic:
+        clinic.admit(kind, password=PASSWORD)
+        gate = clinic.serve()
+        for server in [server for shard in clinic.layout.shards for server in shard.servers]:
+            server.direct.must("CONFIG", "SET", "requirepass", "changed")
+            server.direct.must("CLIENT", "KILL", "TYPE", "normal")
+        clinic.sees("password-refused", "critical", cure="Correct redis.password")
+        expect(eventually(lambda: "does not answer" not in gate.command("STATUS")), gate.command("STATUS"))
+        expect_equal(clinic.findings()[0]["id"], "password-refused", "the first finding")
+        expect("due to act" not in gate.command("STATUS"), gate.command("STATUS"))
+
+
 @alone()
 def test_slow_paused_dead_and_loading_master(cell):
     needs_version(7, 0, feature="loading-process-events-interval-bytes")
@@ -271,5 +285,8 @@ def test_server_at_the_port_of_mastergate(cell):
         master = clinic.admit("server").master
         clinic.settings["listen.address"] = master.address
         clinic.sees("cannot-connect", "critical", master, about="own port", cure="listen.address")
+        clinic.settings |= dict.fromkeys(["upstream", "listen.address"], f"{HOST}:{clinic.workspace.port()}")
+        expect_equal([each["cause"] for each in clinic.findings() if each["id"] == "cannot-connect"], [None], "the causes of cannot-connect")
+        clinic.settings["upstream"] = master.address
         clinic.settings["listen.address"] = f"{HOST}:{clinic.workspace.port()}"
         clinic.sees_no("cannot-connect")

@@ -20,6 +20,14 @@ import Testing
         listen: {address: ["main=:6380", "web=:6381"]}
         """
 
+    @Test("a setting can be added as one line, as messages write it")
+    func wholePath() throws {
+        let settings = try SettingsFixture(text + "\npools.legacy.command_timeout: 7s\npools.eu.west.servers: [10.0.0.8]").load().settings
+        #expect(settings.pools.map(\.name) == ["main", "legacy", "eu.west"])
+        #expect(settings.pools[1].redis.commandTimeoutMilliseconds == 7000)
+        #expect(throws: (any Error).self) { try SettingsFixture(text + "\npools.main.command_timeout: 7s").load() }
+    }
+
     @Test("a pool has its own settings, and falls back to the global ones")
     func pool() throws {
         let settings = try SettingsFixture(text).load().settings

@@ -40,7 +40,7 @@ package struct Fix: Hashable, Sendable, ExpressibleByArrayLiteral {
     package func located(at place: String) -> Fix {
         func locate(_ step: Step) -> Step {
             guard step.text.isEmpty, let command = step.command else { return step }
-            return .run(command, after: "At \(place), run")
+            return .run(command, after: "At the redis-cli prompt of \(place), run")
         }
         return Fix(steps.map(locate), fallback: fallback.map(locate))
     }

@@ -102,7 +102,7 @@ struct MemberTable {
     }
 
     private static func state(of sentinel: StatusFacts.Sentinel) -> String {
-        guard sentinel.isAnswering else { return Markup.mark(.warn, "does not answer") }
+        guard sentinel.isAnswering else { return Markup.mark(.warn, sentinel.problem ?? "does not answer") }
         guard sentinel.agrees else { return Markup.mark(.warn, sentinel.claim == nil ? "names no master" : "names another master") }
         return sentinel.isSubscribed ? Markup.mark(.good, "agrees") : Markup.mark(.warn, "Pub/Sub connection down")
     }

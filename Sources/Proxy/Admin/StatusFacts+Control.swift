@@ -94,7 +94,7 @@ extension StatusFacts.Master {
             StatusFacts.Sentinel(
                 address: state.endpoint.description, isAnswering: state.isAnswering, isSubscribed: state.isSubscribed,
                 claim: state.claim?.endpoint.description, epoch: state.claim.map { Int(clamping: $0.epoch) },
-                agrees: topology.isAgreed(by: state))
+                agrees: topology.isAgreed(by: state), problem: state.problem)
         }
     }
 }

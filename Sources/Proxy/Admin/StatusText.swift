@@ -3,6 +3,7 @@ import Diagnosis
 import EventLoop
 import Observability
 import Sentinel
+import Servers
 import Watch
 
 /// The state of the watch as text for people, as printed by `mastergate status`.
@@ -46,7 +47,8 @@ enum StatusText {
         let cluster = pool.finder?.cluster
         if cluster == nil, Diagnosis.obstructsFailover(findings, in: pool.name) { return nil }
         let setting = cluster.map(\.nodeTimeoutMilliseconds) ?? pool.watch.topology.downAfterMilliseconds
-        guard cluster.map({ !$0.shards.allSatisfy(\.isAnswering) }) ?? !pool.isAnswering,
+        let awaitsFailover: (ClusterState.Shard) -> Bool = { !$0.isAnswering && $0.problem != ServerState.refusing.problem && !$0.replicas.isEmpty }
+        guard cluster?.shards.contains(where: awaitsFailover) ?? (!pool.isAnswering && pool.watch.topology.masterState != .refusing),
             let patience = setting.map({ min(max(0, $0), 1 << 40) }),
             let trouble = pool.failovers.suffix(pool.failoversUnderWay).last(where: { $0.newMaster == nil })
         else { return nil }
@@ -73,11 +75,11 @@ enum StatusText {
 
     private static func shard(_ shard: ClusterState.Shard) -> [String] {
         ["  \(shard.address): slots \(ClusterState.text(shard.slots)), \(shard.linkCount) links\(shard.problem.map { ", \($0)" } ?? "")"]
-            + shard.replicas.map { "    replica \($0.address)\($0.isOnline ? "" : ": does not answer")" }
+            + shard.replicas.map { "    replica \($0.address)\($0.isOnline ? "" : ": \($0.problem ?? "does not answer")")" }
     }
 
     private static func sentinel(_ state: Topology.SentinelState, _ topology: Topology) -> String {
-        guard state.isAnswering else { return "  sentinel \(state.endpoint): does not answer" }
+        if let problem = state.problem { return "  sentinel \(state.endpoint): \(problem)" }
         var line = "  sentinel \(state.endpoint): "
         if let claim = state.claim {
             line += topology.isAgreed(by: state) ? "agrees, epoch \(claim.epoch)" : "names \(claim.endpoint), epoch \(claim.epoch)"

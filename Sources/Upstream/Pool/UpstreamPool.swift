@@ -82,7 +82,7 @@ public final class UpstreamPool {
         didSet {
             if oldValue.isPaused { expectMasterAnew() }
             guard topology.masterState != oldValue.masterState else { return }
-            let isGone = [.unreachable, .loading].contains(topology.masterState)
+            let isGone = [.unreachable, .refusing, .loading].contains(topology.masterState)
             if isGone { countHeldClients() }
             outage.watchReported(isGone: isGone, now: loop.nowMilliseconds)
         }
@@ -190,9 +190,10 @@ public final class UpstreamPool {
     public var unavailableReason: String {
         if topology.isPaused { return Hold.pause.reason }
         if topology.masterState == .loading { return "the master is loading its data" }
+        if topology.masterState == .refusing, !links.isServerFull { return "the master refuses Mastergate's connections" }
         if let hold = gate.hold { return hold.reason }
         if case .unavailable(let reason) = topology.availability { return reason }
-        if !hasRoute { return Hold.reason(forNoRouteAfter: gate.lastHold, isMasterSilent: topology.masterState == .unreachable) }
+        if !hasRoute { return Hold.reason(forNoRouteAfter: gate.lastHold, isMasterSilent: topology.masterState.isOutOfReach) }
         if isOutOfFiles { return RequestFailure.lackOfFiles }
         if links.reachedBound == .linksMax { return "all connections to the master that redis.dedicated_links_max allows are in use" }
         return links.isServerFull ? "max number of clients reached at the master" : "the master does not answer"

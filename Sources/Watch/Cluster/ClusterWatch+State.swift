@@ -30,6 +30,7 @@ extension ClusterWatch {
         let listed = node(id)?.report?.nodes.filter { $0.masterID == id && $0.mayFailOver && !$0.hasFailed } ?? []
         let heard = present[id, default: []].filter { $0.id.map(isOwner) != true }.map { node in
             var replica = Replica(node.endpoint, isOnline: node.isAnswering)
+            replica.problem = node.isAnswering ? nil : node.health.problem
             replica.isFormerMaster = node.masterID == nil
             replica.isCandidate = !replica.isFormerMaster && node.report?.myself?.mayFailOver != false
             replica.successorAddress = listed.first { $0.id == node.id }.map { Endpoint(host: $0.host, port: $0.port) }

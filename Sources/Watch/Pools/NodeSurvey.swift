@@ -78,7 +78,7 @@ package final class NodeSurvey {
         let replicas = group.followers.filter { $0 != group.master }.map { endpoint in
             var replica = facts(endpoint, pool: pool, master: master?.address ?? "none")
             if let ahead = master?.offset, let offset = replica.offset { replica.lagBytes = max(0, ahead - offset) }
-            if context.areReplicasAnnounced, nodes[endpoint]?.observer.address == nil {
+            if context.areReplicasAnnounced, nodes[endpoint]?.observer.address == nil, nodes[endpoint]?.observer.state != .refusing {
                 replica.problem = "does not answer; \(ContactFault.announcedAddressHint)"
             }
             return replica

@@ -216,7 +216,7 @@ final class ReplicaWatch {
         }
         // The loops notice by themselves when a master closes or refuses connections.
         let master = group.master.flatMap { group.servers[$0]?.observer }
-        let isMasterSilent = master?.state == .unreachable && master?.isOverdue == true && !replicas.isEmpty
+        let isMasterSilent = master?.state.isOutOfReach == true && master?.isOverdue == true && !replicas.isEmpty
         let isComplete = isComplete(group)
         var servers = ReadServers(
             named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,

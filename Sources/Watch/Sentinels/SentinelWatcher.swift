@@ -113,6 +113,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
                 id: connection.id, endpoint: address(of: connection), isAnswering: connection.isAnswering, isSubscribed: connection.isSubscribed,
                 claim: connection.claims[masterName], lastEvent: connection.lastEvent)
             state.lastEventAtMilliseconds = connection.lastEventAt
+            state.isRefusing = fault(of: connection)?.isRefusal == true
             return state
         }
         // The metrics have the address as their label.

@@ -159,7 +159,7 @@ package final class ServerObserver {
             deliver(action == .retry ? .interrupted : .lost(failure))
         case .lost(let failure):
             if [.misnamedCertificate, .untrustedCertificate].contains(failure.kind), takeNextServerName() { return schedule() }
-            let action = health.connectionClosed()
+            let action = health.connectionClosed(isRefusal: failure.isAboutPassword || failure.isRejection)
             if action == .retry { pausedUntil = exchange(&interruptedAt, with: now) + Self.retryMilliseconds }
             if failure.isAboutCertificate || failure.isAboutPassword { pausedUntil = now + refusalBackoff.next(random: context.random()) }
             deliver(action == .retry ? .interrupted : .lost(failure))
@@ -193,7 +193,7 @@ package final class ServerObserver {
 
     /// An unreachable server is logged by the watch of its pool, which knows the likely cause.
     private func logState() {
-        guard state != loggedState, state != .unknown, state != .unreachable, logPace.takes(now: now) else { return }
+        guard state != loggedState, state != .unknown, !state.isOutOfReach, logPace.takes(now: now) else { return }
         loggedState = state
         context.log.log(
             level: state == .healthy ? .info : .warning, "a server \(state.problem ?? "is healthy again")", metadata: ["redis": "\(endpoint)"])
