@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from servers import ENVIRONMENT, PATIENCE
+from lab import ENVIRONMENT, PATIENCE
 
 ONE = {"servers": ["127.0.0.1:7001"]}
 TWO = {"servers": ["127.0.0.1:7002", "127.0.0.1:7003"]}

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from servers import Lab, ask
+from lab import Lab, ask
 
 ROUTES = [
     {"prefix": "kept:", "pool": "main", "hash_tag": "one"},

@@ -13,8 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from lab import ENVIRONMENT, PATIENCE, Gate, Lab, Unsupported, ask, connect, request, wait
 from records import Change
-from servers import ENVIRONMENT, PATIENCE, Gate, Lab, Unsupported, ask, connect, request, wait
 
 Surface = dict[str, dict[str, str]]
 
@@ -264,7 +264,7 @@ def routes_and_mirror(lab: Lab) -> Surface:
 
 
 def cluster(lab: Lab) -> Surface:
-    node = lab.redis("--cluster-enabled", "yes", "--cluster-port", lab.port(), "--cluster-announce-ip", "127.0.0.1")
+    node = lab.redis("cluster-announce-ip 127.0.0.1", is_clustered=True)
     ask(node, "CLUSTER ADDSLOTSRANGE 0 16383")
     wait("the cluster", lambda: "cluster_state:ok" in ask(node, "CLUSTER INFO"))
     gate = lab.mastergate({"cluster": [f"127.0.0.1:{node}"]})

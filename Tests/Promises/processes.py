@@ -7,6 +7,7 @@ import signal
 import socket
 import struct
 import subprocess
+import threading
 import time
 from pathlib import Path
 
@@ -78,6 +79,7 @@ class Ports:
     BLOCK = 200
 
     def __init__(self):
+        self.lock = threading.Lock()
         for first in self.ALL[:: self.BLOCK]:
             self.claim = listen(first)
             if self.claim:
@@ -86,10 +88,15 @@ class Ports:
         raise AssertionError(f"every block of ports in {self.ALL} is taken")
 
     def take(self, also_at=0):
-        port = next((port for port in self.free if is_free(port) and is_free(port + also_at)), None)
-        assert port, "no port is free"
-        self.free.remove(port)
+        with self.lock:
+            port = next((port for port in self.free if is_free(port) and is_free(port + also_at)), None)
+            assert port, "no port is free"
+            self.free.remove(port)
         return port
+
+    def give_back(self, ports):
+        with self.lock:
+            self.free += ports
 
 
 class Workspace:
@@ -116,7 +123,7 @@ class Workspace:
     def close(self):
         for process in reversed(self.processes):
             process.kill()
-        self.ports.free += self.taken
+        self.ports.give_back(self.taken)
         self.processes, self.taken = [], []
 
 

@@ -127,14 +127,15 @@ class Server(Daemon):
 
 
 class Sentinel(Daemon):
-    """A single sentinel that never finds a master down by itself."""
+    """By default it decides alone, and never finds a master down by itself."""
 
     arguments = ("--sentinel",)
 
-    def __init__(self, workspace, name, master, replicas):
+    def __init__(self, workspace, name, master, replicas, quorum=1, down_after_milliseconds=600000):
         super().__init__(workspace, workspace.port())
         self.name = name
-        self.configuration += [f"sentinel monitor {name} {HOST} {master.port} 1", f"sentinel down-after-milliseconds {name} 600000"]
+        self.configuration += [f"sentinel monitor {name} {HOST} {master.port} {quorum}"]
+        self.configuration += [f"sentinel down-after-milliseconds {name} {down_after_milliseconds}"]
         self.configuration += [f"sentinel known-replica {name} {HOST} {replica.port}" for replica in replicas]
         self.configuration += [f"sentinel parallel-syncs {name} 9"]
         if master.password:

@@ -51,8 +51,8 @@ class Site:
         wait_until(lambda: all("sentinels=3" in each.direct.must("INFO", "sentinel") for each in self.sentinels), "the sentinels have met")
 
     def sentinel(self):
-        sentinel = Sentinel(self.workspace, "mymaster", self.master, [])
-        sentinel.configuration = [line.replace(f" {self.master.port} 1", f" {self.master.public_port} 2") for line in sentinel.configuration]
+        sentinel = Sentinel(self.workspace, "mymaster", self.master, [], quorum=2)
+        sentinel.configuration = [line.replace(f" {self.master.port} 2", f" {self.master.public_port} 2") for line in sentinel.configuration]
         if self.identity:
             sentinel.password = PASSWORD
             sentinel.configuration.append(f"requirepass {PASSWORD}")

@@ -14,6 +14,7 @@ and over TLS with HTTP/2. It fails when
 """
 import argparse, http.server, json, os, shutil, subprocess, sys, tempfile, threading
 
+from backends import start_server
 from browser import FAILURES, DevTools, fail
 from loopback import wait_for
 from soak import ROOT, Redis, free_ports, start
@@ -139,10 +140,9 @@ def visit(browser, redis, origin, base, key):
 
 
 def run(program, folder):
-    port, plain, secure, named, other = free_ports(5)
+    port = start_server(folder).port
+    plain, secure, named, other = free_ports(4)
     log = open(os.path.join(folder, 'log'), 'w')
-    start(['redis-server', '--port', str(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder], log)
-    wait_for(port)
     certificate, key = os.path.join(folder, 'tls.crt'), os.path.join(folder, 'tls.key')
     subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', key, '-out', certificate, '-days', '2', '-subj', '/CN=localhost',
                     '-addext', 'subjectAltName=IP:127.0.0.1'], check=True, stdout=log, stderr=log)

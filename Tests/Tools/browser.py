@@ -16,6 +16,7 @@ answers as scripts (JSONP). It fails when
 - a page over TLS cannot have ten EventSources at once, more than the six that a browser opens with HTTP/1.1, or no WebSocket beside them.
 """
 import argparse, base64, json, os, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
+from backends import start_server
 from soak import ROOT, Redis, free_ports, start, wait
 
 FAILURES = []
@@ -246,10 +247,9 @@ def main():
 
 
 def run(program, folder):
-    port, own, named, webdis, other, secure = free_ports(6)
+    port = start_server(folder).port
+    own, named, webdis, other, secure = free_ports(5)
     log = open(os.path.join(folder, 'log'), 'w')
-    start(['redis-server', '--port', str(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder], log)
-    wait('redis-server', lambda: Redis(port).command('PING'))
     redis = Redis(port)
     redis.command('SET', 'secret', 'topsecret')
     redis.command('XADD', 'stream', '*', 'f', 'topsecret')

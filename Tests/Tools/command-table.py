@@ -6,7 +6,9 @@ newer servers publish are listed below, and are overruled by the server once it 
 
     python3 Tests/Tools/command-table.py > Sources/RESP/CommandTable+Generated.swift
 """
-import json, socket, subprocess, sys, tempfile, time
+import json, subprocess, sys, tempfile
+
+from backends import start_server
 
 LETTERS = {'write': 'w', 'readonly': 'r', 'denyoom': 'd', 'admin': 'a', 'pubsub': 'p', 'noscript': 'n', 'blocking': 'b',
            'loading': 'l', 'stale': 't', 'fast': 'f', 'no_multi': 'm', 'movablekeys': 'k', 'no_auth': 'u',
@@ -184,27 +186,13 @@ ts.revrange -4 ro 1 1 1
 """
 
 
-def free_port():
-    with socket.socket() as s:
-        s.bind(('127.0.0.1', 0))
-        return s.getsockname()[1]
-
-
 def published():
     with tempfile.TemporaryDirectory() as folder:
-        port = str(free_port())
-        server = subprocess.Popen(['redis-server', '--port', port, '--bind', '127.0.0.1', '--save', '', '--dir', folder],
-                                  stdout=subprocess.DEVNULL)
+        server = start_server(folder)
         try:
-            for _ in range(100):
-                out = subprocess.run(['redis-cli', '-p', port, '--json', 'COMMAND'], capture_output=True, text=True)
-                if out.returncode == 0 and out.stdout.startswith('['):
-                    return json.loads(out.stdout)
-                time.sleep(0.05)
-            sys.exit('redis-server did not answer')
+            return json.loads(subprocess.check_output(['redis-cli', '-p', str(server.port), '--json', 'COMMAND']))
         finally:
-            server.terminate()
-            server.wait()
+            server.kill()
 
 
 def policy(tips, kind, letters):

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import turns
+from backends import start_server
 from loopback import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -52,13 +53,13 @@ class Bench:
         path.write_text(json.dumps(settings))
         return f"{self.program} --config {path}{PORTS}"
 
-    def another_server(self, options: str = "") -> str:
-        port = free_port()
-        turns.start(self.stack, f'redis-server --bind 127.0.0.1 --port {port} --save "" --dir {tempfile.mkdtemp(dir=self.folder)} {options}', port)
-        return f"127.0.0.1:{port}"
+    def another_server(self, *configuration: str, is_clustered: bool = False) -> str:
+        server = start_server(self.folder, *configuration, is_clustered=is_clustered)
+        self.stack.callback(server.kill)
+        return str(server.address)
 
     def replica(self) -> str:
-        address = self.another_server(f"--replicaof 127.0.0.1 {self.redis}")
+        address = self.another_server(f"replicaof 127.0.0.1 {self.redis}")
         self.await_text(address, "master_link_status:up", "INFO", "replication")
         return address
 
@@ -71,7 +72,7 @@ class Bench:
         raise SystemExit(f"{address} does not report {text}")
 
     def cluster(self) -> list[str]:
-        nodes = [self.another_server(f"--cluster-enabled yes --cluster-port {free_port()}") for _ in range(3)]
+        nodes = [self.another_server(is_clustered=True) for _ in range(3)]
         subprocess.run(["redis-cli", "--cluster", "create", *nodes, "--cluster-yes"], stdout=subprocess.DEVNULL, check=True, timeout=60)
         return nodes
 

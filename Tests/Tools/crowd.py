@@ -20,6 +20,7 @@ import time
 from pathlib import Path
 
 import soak
+from backends import SentinelGroup
 from blocking_redis import Redis
 from loopback import free_port, wait_for
 
@@ -50,7 +51,7 @@ def receives(client: socket.socket, text: bytes, deadline: float) -> bool:
 
 
 def measure(program: str, kind: str, count: int, folder: Path) -> bool:
-    cluster = soak.Cluster(str(folder))
+    cluster = SentinelGroup(folder)
     port: int = free_port()
     admin = f"127.0.0.1:{free_port()}"
     flags = ["--sentinel", ",".join(f"127.0.0.1:{each}" for each in cluster.sentinels), "--listen", f"127.0.0.1:{port}", "--admin", admin]
@@ -70,7 +71,7 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
         return bool(master.command("PUBSUB", "NUMSUB", "news")[1] == count or f"{field}:{count}\r" in master.command("INFO", "clients"))
 
     soak.wait(f"{count} {kind}", are_there)
-    soak.wait("the replicas", cluster.all_in_step)
+    soak.wait("the replicas", cluster.is_in_sync)
     cpu_before, began = cpu_seconds(process), time.monotonic()
     subprocess.run([program, "failover", "--admin", admin], capture_output=True, check=True)
     sender.command(*(["PUBLISH", "news", "awaited"] if kind == "subscribers" else ["RPUSH", "jobs", *["awaited"] * count]))

@@ -29,6 +29,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import soak
+from backends import SentinelGroup, start_cluster
 from blocking_redis import Redis
 from loopback import free_port, wait_for
 
@@ -36,6 +37,8 @@ PACKAGE = "redis==7.1.0"
 HOST = "127.0.0.1"
 PACE_SECONDS = 0.02
 RETURN_POLLS_MAX = 1500
+# The default of Redis.
+FAILOVER_TIMEOUT_MILLISECONDS = 180_000
 # Its slot is 3300, which the first master of the cluster has.
 KEY = "{b}count"
 
@@ -68,63 +71,29 @@ def load_library() -> Any:
 
 
 class Servers:
-    """The first server is the master that goes."""
-
     def __init__(self, folder: Path, fault: Fault) -> None:
-        self.folder = folder
-        self.ports: list[int] = []
-        self.processes: list[subprocess.Popen[bytes]] = []
-        self.deciders = self.start_cluster(fault.timeout_milliseconds) if fault.is_cluster else self.start_group(fault.timeout_milliseconds)
-
-    def start(self, lines: list[str], program: str = "redis-server") -> int:
-        port: int = free_port()
-        folder = self.folder / str(port)
-        folder.mkdir()
-        (folder / "conf").write_text("\n".join([f"bind {HOST}", f"port {port}", f"dir {folder}", *lines, ""]))
-        self.processes.append(soak.start([program, folder / "conf"], subprocess.DEVNULL))
-        self.ports.append(port)
-        wait_for(port)
-        return port
+        if fault.is_cluster:
+            nodes = start_cluster(folder, [1, 0, 0], fault.timeout_milliseconds)
+            self.master = nodes[0]
+            self.deciders: list[int] = [node.port for node in nodes]
+        else:
+            group = SentinelGroup(folder, fault.timeout_milliseconds, FAILOVER_TIMEOUT_MILLISECONDS)
+            self.master = group.servers[group.master()]
+            self.deciders = group.sentinels
 
     def time_return(self) -> float:
         """Starts the former master unless it runs, and returns the seconds until it is a replica."""
-        if self.processes[0].poll() is not None:
-            soak.start(self.processes[0].args, subprocess.DEVNULL)
-        wait_for(self.ports[0])
+        if self.master.process.child.poll() is not None:
+            self.master.start()
+        wait_for(self.master.port)
         began = time.monotonic()
         for _ in range(RETURN_POLLS_MAX):
             # Its new role ends the connection.
             with contextlib.suppress(OSError, EOFError):
-                if "role:slave" in Redis(self.ports[0]).command("INFO", "replication"):
+                if "role:slave" in Redis(self.master.port).command("INFO", "replication"):
                     return time.monotonic() - began
             time.sleep(PACE_SECONDS)
         raise SystemExit("The former master has not become a replica.")
-
-    def start_group(self, timeout: int) -> list[int]:
-        master = self.start(['save ""', "repl-diskless-sync-delay 0"])
-        for _ in range(2):
-            self.start(['save ""', f"replicaof {HOST} {master}"])
-        soak.wait("the replicas", lambda: Redis(master).command("INFO", "replication").count("state=online") == 2)
-        lines = [f"sentinel monitor mymaster {HOST} {master} 2", f"sentinel down-after-milliseconds mymaster {timeout}"]
-        sentinels = [self.start(lines, "redis-sentinel") for _ in range(3)]
-        soak.wait("the sentinels", lambda: all("slaves=2,sentinels=3" in Redis(port).command("INFO", "sentinel") for port in sentinels))
-        return sentinels
-
-    def start_cluster(self, timeout: int) -> list[int]:
-        lines = ['save ""', "repl-diskless-sync-delay 0", "cluster-enabled yes", f"cluster-node-timeout {timeout}"]
-        buses = [free_port() for _ in range(4)]
-        nodes = [self.start([*lines, f"cluster-port {bus}"]) for bus in buses]
-        for index, node in enumerate(nodes[:3]):
-            Redis(node).command("CLUSTER", "ADDSLOTSRANGE", 16384 * index // 3, 16384 * (index + 1) // 3 - 1)
-            Redis(node).command("CLUSTER", "SET-CONFIG-EPOCH", index + 1)
-        for node, bus in zip(nodes[1:], buses[1:], strict=True):
-            Redis(nodes[0]).command("CLUSTER", "MEET", HOST, node, bus)
-        first = Redis(nodes[0]).command("CLUSTER", "MYID")
-        soak.wait("the cluster", lambda: all("state:ok" in Redis(node).command("CLUSTER", "INFO") for node in nodes))
-        Redis(nodes[3]).command("CLUSTER", "REPLICATE", first)
-        soak.wait("the replica", lambda: all("slave" in Redis(node).command("CLUSTER", "NODES") for node in nodes))
-        soak.wait("its data", lambda: "state=online" in Redis(nodes[0]).command("INFO", "replication"))
-        return nodes
 
 
 class Writer(threading.Thread):
@@ -173,8 +142,8 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
     for writer in writers:
         writer.longest_seconds = 0
     if fault.ending:
-        servers.processes[0].send_signal(fault.ending)
-        servers.processes[0].wait(30)
+        servers.master.process.child.send_signal(fault.ending)
+        servers.master.process.child.wait(30)
     else:
         subprocess.run([program, "failover", "--admin", admin], check=True, capture_output=True, timeout=40)
     ended = time.monotonic() + 0.1

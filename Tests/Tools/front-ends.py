@@ -6,6 +6,7 @@ streams of events at once, WebSockets, and what writes each time.
 """
 import base64, http.client, json, os, shutil, socket, subprocess, sys, tempfile, time
 
+from backends import start_server
 from loopback import free_port, wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -152,8 +153,7 @@ def check(name, port, direct):
 
 
 def main():
-    redis, gateway = free_port(), free_port()
-    start(['redis-server', '--port', str(redis), '--save', '', '--dir', FOLDER], redis)
+    redis, gateway = start_server(FOLDER).port, free_port()
     start([PROGRAM, '--upstream', '127.0.0.1:%d' % redis, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % gateway, '--http-base-path', '/redis',
            '--http-password', 's3cret', '--http-trusted-proxies', '127.0.0.1', '--http-forwarded-header', 'x-forwarded-for', '--http-forwarded-allow', CLIENT[0]], gateway)
     time.sleep(.5)

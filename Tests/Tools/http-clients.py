@@ -8,6 +8,7 @@ behind it; any difference ends the run with an error.
 """
 import asyncio, json, os, shutil, socket, subprocess, sys, tempfile, time
 
+from backends import start_server
 from loopback import free_port, wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -151,10 +152,9 @@ def main():
     install()
     folder = tempfile.mkdtemp(prefix='mastergate-clients')
     program = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
-    redis_port, open_port, token_port = free_port(), free_port(), free_port()
-    started = [subprocess.Popen(['redis-server', '--port', str(redis_port), '--bind', '127.0.0.1', '--save', '', '--dir', folder], stdout=subprocess.DEVNULL)]
+    redis_port, open_port, token_port = start_server(folder).port, free_port(), free_port()
+    started = []
     try:
-        wait_for(redis_port)
         for port, options in ((open_port, []), (token_port, ['--http-token', TOKEN, '--http-read-only-token', READ_ONLY_TOKEN])):
             log = open(os.path.join(folder, '%d.log' % port), 'wb')
             started.append(subprocess.Popen([program, 'run', '--upstream', '127.0.0.1:%d' % redis_port, '--listen', 'off', '--admin', 'off',

@@ -23,6 +23,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+import backends
 import turns
 from loopback import free_port
 
@@ -86,9 +87,9 @@ def is_paced(symbol: str) -> bool:
 
 
 def start_server(stack: contextlib.ExitStack, folder: str, is_cluster: bool = False) -> str:
-    port = free_port()
-    options = f"--cluster-enabled yes --cluster-port {free_port()}" if is_cluster else ""
-    turns.start(stack, f'redis-server --bind {HOST} --port {port} --save "" --dir {tempfile.mkdtemp(dir=folder)} {options}', port)
+    server = backends.start_server(folder, is_clustered=is_cluster)
+    stack.callback(server.kill)
+    port: int = server.port
     client = ["redis-cli", "-p", str(port)]
     if is_cluster:
         subprocess.check_output([*client, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"])

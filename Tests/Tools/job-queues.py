@@ -23,7 +23,8 @@ It ends with 1 on such a fault, with 2 when it could not run.
 import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, venv
 
 from loopback import wait_for
-from soak import ROOT, Cluster, Redis, free_ports, start, wait
+from backends import SentinelGroup
+from soak import ROOT, Redis, free_ports, start, wait
 
 VENV = os.path.join(ROOT, '.build', 'job-queues')
 PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]', 'bullmq', 'channels-redis', 'django', 'django-redis', 'django-cacheops']
@@ -254,7 +255,7 @@ def scenario(queues, cluster, move, is_planned, is_busy):
     """A failover, with jobs before, during and after; the number of faults."""
     for queue in queues:
         queue.enqueued, queue.refused, queue.longest = [], [], 0.0
-    wait('the cluster to be in step', cluster.all_in_step)
+    wait('the cluster to be in step', cluster.is_in_sync)
     enqueue(queues, 20 if is_busy else 5, .3 if is_busy else 0)
     if not is_busy:
         wait_until_done(queues)
@@ -274,8 +275,7 @@ def scenario(queues, cluster, move, is_planned, is_busy):
         threads = at_once(queues, go_on)
         print(move(), flush=True)
     else:
-        cluster.processes[old].kill()
-        cluster.processes[old].wait()
+        cluster.servers[old].kill()
         threads = at_once(queues, go_on)
         wait('another master', lambda: cluster.master() != old)
         print('killed %d, new master %d' % (old, cluster.master()), flush=True)
@@ -284,7 +284,7 @@ def scenario(queues, cluster, move, is_planned, is_busy):
     for thread in threads:
         thread.join(PATIENCE)
     if not is_planned:
-        cluster.start_server(old, cluster.master())
+        cluster.start_replica(old, cluster.master())
     enqueue(queues, 5, 0)
     wait_until_done(queues)
     what = '%s while %s' % ('moved' if is_planned else 'killed', 'at work' if is_busy else 'waiting')
@@ -391,7 +391,7 @@ def install():
 
 def move_and_kill(options, names, folder):
     """All scenarios, with a cluster and a Mastergate of our own. Returns the number of faults."""
-    cluster = Cluster(folder)
+    cluster = SentinelGroup(folder)
     port, admin = free_ports(2)
     with open(os.path.join(folder, 'mastergate.log'), 'wb') as log:
         start([options.program, 'run', '--sentinel', ','.join('127.0.0.1:%d' % sentinel for sentinel in cluster.sentinels), '--listen', '127.0.0.1:%d' % port,

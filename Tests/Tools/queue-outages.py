@@ -13,7 +13,6 @@ import importlib
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -22,7 +21,9 @@ from pathlib import Path
 from typing import Any
 
 import soak
+from backends import SentinelGroup, start_server
 from loopback import free_port, wait_for
+from servers import Server
 
 job_queues = importlib.import_module("job-queues")
 HOLD_SECONDS = 4
@@ -30,24 +31,12 @@ HOLD_SECONDS = 4
 SETTLING_SECONDS = 6
 
 
-class Server:
-    """A single server that keeps its data."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.port: int = free_port()
-        self.start()
-
-    def start(self) -> None:
-        words = ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--dir", str(self.folder), "--appendonly", "yes"]
-        self.process: subprocess.Popen[bytes] = soak.start(words, subprocess.DEVNULL)
-        wait_for(self.port)
-
-    def restart(self, ending: signal.Signals, seconds: float) -> None:
-        self.process.send_signal(ending)
-        self.process.wait()
-        time.sleep(seconds)
-        self.start()
+def restart(server: Server, ending: signal.Signals, seconds: float) -> None:
+    server.process.child.send_signal(ending)
+    server.process.child.wait()
+    time.sleep(seconds)
+    server.start()
+    wait_for(server.port)
 
 
 class Trial:
@@ -100,26 +89,26 @@ class Trial:
 
 
 def restart_of_a_server(program: str, names: list[str], folder: Path) -> int:
-    server = Server(folder)
+    server = start_server(folder, "appendonly yes")
     trial = Trial(program, names, folder, ["--upstream", f"127.0.0.1:{server.port}"], server.port)
-    return trial.run("a restart of a single server", lambda: server.restart(signal.SIGTERM, 1), is_busy=False)
+    return trial.run("a restart of a single server", lambda: restart(server, signal.SIGTERM, 1), is_busy=False)
 
 
 def long_outage(program: str, names: list[str], folder: Path) -> int:
-    server = Server(folder)
+    server = start_server(folder, "appendonly yes")
     trial = Trial(program, names, folder, ["--upstream", f"127.0.0.1:{server.port}", "--failover-hold", f"{HOLD_SECONDS}s"], server.port)
-    return trial.run("an outage longer than the hold", lambda: server.restart(signal.SIGKILL, 2.5 * HOLD_SECONDS), is_busy=False)
+    return trial.run("an outage longer than the hold", lambda: restart(server, signal.SIGKILL, 2.5 * HOLD_SECONDS), is_busy=False)
 
 
 def master_that_hangs_and_dies(program: str, names: list[str], folder: Path) -> int:
-    cluster = soak.Cluster(str(folder))
+    cluster = SentinelGroup(folder)
     former: int = cluster.master()
     trial = Trial(program, names, folder, ["--sentinel", ",".join(f"127.0.0.1:{port}" for port in cluster.sentinels)], former)
 
     def hang_and_die() -> None:
-        cluster.processes[former].send_signal(signal.SIGSTOP)
+        cluster.servers[former].process.freeze()
         time.sleep(0.5)
-        cluster.processes[former].kill()
+        cluster.servers[former].kill()
         soak.wait("another master", lambda: cluster.master() != former)
 
     return trial.run("a master that hangs and dies", hang_and_die, is_busy=True)

@@ -13,6 +13,7 @@ Clients over RESP and HTTP write to lists, each value once, and count what they 
 """
 import argparse, atexit, http.client, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time
 
+from backends import SentinelGroup, end_servers
 from blocking_redis import Redis
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -40,52 +41,11 @@ def start(words, log):
 
 @atexit.register
 def end_all():
+    end_servers()
     for process in PROCESSES:
         if process.poll() is None:
             process.kill()
             process.wait()
-
-
-class Cluster:
-    def __init__(self, folder):
-        self.folder = folder
-        self.log = open(os.path.join(folder, 'redis.log'), 'wb')
-        ports = free_ports(6)
-        self.servers, self.sentinels = ports[:3], ports[3:]
-        self.processes = {}
-        for port in self.servers:
-            self.start_server(port, None if port == self.servers[0] else self.servers[0])
-        wait('the replicas', lambda: Redis(self.servers[0]).command('INFO', 'replication').count('state=online') == 2)
-        for port in self.sentinels:
-            path = os.path.join(folder, 'sentinel-%d.conf' % port)
-            with open(path, 'w') as file:
-                file.write('port %d\nbind 127.0.0.1\ndir %s\nsentinel monitor mymaster 127.0.0.1 %d 2\n'
-                           'sentinel down-after-milliseconds mymaster 1200\nsentinel failover-timeout mymaster 5000\n'
-                           % (port, folder, self.servers[0]))
-            start(['redis-sentinel', path], self.log)
-        wait('the sentinels', lambda: all(self.sentinel_ready(port) for port in self.sentinels))
-
-    def start_server(self, port, master):
-        words = ['redis-server', '--port', str(port), '--bind', '127.0.0.1', '--save', '', '--dir', self.folder, '--repl-diskless-sync-delay', '0']
-        if master:
-            words += ['--replicaof', '127.0.0.1 %d' % master]
-        self.processes[port] = start(words, self.log)
-
-    def sentinel_ready(self, port):
-        fields = Redis(port).command('SENTINEL', 'MASTER', 'mymaster')
-        fields = dict(zip(fields[::2], fields[1::2]))
-        return fields['num-other-sentinels'] == '2' and fields['num-slaves'] == '2'
-
-    def master(self):
-        return int(Redis(self.sentinels[0]).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster')[1])
-
-    def all_in_step(self):
-        """Whether every sentinel names one master, that has two online replicas, and the sentinels know them as such."""
-        named = {tuple(Redis(port).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster')) for port in self.sentinels}
-        replicas = [dict(zip(r[::2], r[1::2])) for port in self.sentinels for r in Redis(port).command('SENTINEL', 'REPLICAS', 'mymaster')]
-        if sum(r['master-link-status'] == 'ok' and r['flags'] == 'slave' for r in replicas) < 2 * len(self.sentinels):
-            return False
-        return len(named) == 1 and Redis(int(named.pop()[1])).command('INFO', 'replication').count('state=online') == 2
 
 
 def wait(what, condition, seconds=40.0):
@@ -159,11 +119,10 @@ def failover(cluster, admin, writers, is_planned, problems):
         if answer.status != 200:
             problems.append('planned failover: ' + text)
     else:
-        cluster.processes[old].kill()
-        cluster.processes[old].wait()
+        cluster.servers[old].kill()
         wait('another master', lambda: cluster.master() != old)
         text = 'killed %d, new master %d' % (old, cluster.master())
-        cluster.start_server(old, cluster.master())
+        cluster.start_replica(old, cluster.master())
     time.sleep(2)
     after = [(w.count('unknown'), w.count('refused'), len(w.closed)) for w in writers]
     unknown, refused, closed = [sum(b[i] - a[i] for a, b in zip(before, after)) for i in range(3)]
@@ -180,9 +139,9 @@ def main():
     parser.add_argument('--binary', default=os.path.join(ROOT, '.build', 'release', 'mastergate'), metavar='PATH')
     options = parser.parse_args()
     folder = tempfile.mkdtemp(prefix='mastergate-soak-')
-    atexit.register(shutil.rmtree, folder, True)
+    atexit.register(lambda: (end_all(), shutil.rmtree(folder, True)))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    cluster = Cluster(folder)
+    cluster = SentinelGroup(folder)
     resp, web, admin = free_ports(3)
     log = os.path.join(folder, 'mastergate.log')
     proxy = start([options.binary, 'run', '--sentinel', ','.join('127.0.0.1:%d' % port for port in cluster.sentinels), '--listen', '127.0.0.1:%d' % resp,
@@ -195,7 +154,7 @@ def main():
     while time.monotonic() - began < options.seconds:
         next_failover = time.monotonic() + PERIOD
         count += 1
-        wait('the cluster to be in step', cluster.all_in_step)
+        wait('the cluster to be in step', cluster.is_in_sync)
         failover(cluster, admin, writers, count % 2 == 1, problems)
         while time.monotonic() < next_failover:
             samples.append(memory_and_files(proxy.pid))

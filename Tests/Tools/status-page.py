@@ -14,7 +14,8 @@ Chromium takes pictures of the page each time, wide, narrow and dark; look at th
 - promtool finds anything to complain of in /metrics.
 """
 import argparse, os, re, shutil, subprocess, sys, tempfile, threading, time, urllib.request
-from soak import ROOT, Cluster, Redis, free_ports, start, wait
+from backends import SentinelGroup
+from soak import ROOT, Redis, free_ports, start, wait
 
 SIZES = {'wide': (1280, 2200, False), 'narrow': (390, 3200, False), 'dark': (1280, 2200, True)}
 FAILURES = []
@@ -122,7 +123,7 @@ def main():
     os.makedirs(options.out, exist_ok=True)
     folder = tempfile.mkdtemp(prefix='mastergate-status-page-')
     try:
-        cluster = Cluster(folder)
+        cluster = SentinelGroup(folder)
         resp, web, admin = free_ports(3)
         log = open(os.path.join(folder, 'mastergate.log'), 'wb')
         start([options.program, 'run', '--sentinel', ','.join('127.0.0.1:%d' % port for port in cluster.sentinels), '--listen', '127.0.0.1:%d' % resp,
@@ -146,8 +147,7 @@ def main():
         # Before the sentinels agree on it, the page tells of trouble; they are given long for that, so that there is time to look.
         for port in cluster.sentinels:
             Redis(port).command('SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', '60000')
-        cluster.processes[old].kill()
-        cluster.processes[old].wait()
+        cluster.servers[old].kill()
         time.sleep(1)
         check('during', browser, admin, options.out, old, ['does not answer'])
         # No shorter: sentinels promote no replica that had been without its master for ten times this long when they noticed.

@@ -11,6 +11,7 @@ A command with {port} or {http}, and {redis} for the server's port, is run as it
 """
 import argparse, collections, contextlib, os, resource, shlex, socket, statistics, subprocess, tempfile, time
 
+from backends import start_server
 from loopback import free_port
 
 Measure = collections.namedtuple('Measure', 'request clients depth ending', defaults=(50, 1, 'keep'))
@@ -63,8 +64,9 @@ def build(name, folder, *options):
 def start_redis(stack, folder):
     """Runs a redis-server with the keys of all measures until `stack` is closed. Returns its port."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    port = free_port()
-    start(stack, 'redis-server --bind 127.0.0.1 --port %d --save "" --dir %s' % (port, folder), port)
+    server = start_server(folder)
+    stack.callback(server.kill)
+    port = server.port
     sizes = {'key': len(VALUE), 'big100k': 100_000, 'big1m': 1_000_000, **{'key:%012d' % number: len(VALUE) for number in range(KEYS)}}
     commands = resp(*('SET %s %s' % (key, 'v' * size) for key, size in sizes.items()))
     subprocess.run(['redis-cli', '-p', str(port), '--pipe'], input=commands.encode(), stdout=subprocess.DEVNULL, check=True)

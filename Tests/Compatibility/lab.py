@@ -1,12 +1,11 @@
-"""Starts Redis and Mastergate on 127.0.0.1, talks to them, and ends them."""
+"""Runs a Mastergate of any release before the servers of the promise matrix, and talks to both."""
 
 import contextlib
 import http.client
 import json
 import os
-import random
 import socket
-import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable
@@ -14,10 +13,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-PORTS = range(9500, 10000)
+sys.path.append(str(Path(__file__).resolve().parents[1] / "Promises"))
+
+from processes import Ports, Workspace
+from servers import Sentinel, Server
+
 # Only a failure waits this long. A sentinel that was kept from the CPU for 2 s does nothing for 30 s.
 PATIENCE = 120
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("MASTERGATE_")}
+PORTS = Ports()
 
 
 def wait(what: str, condition: Callable[[], object]) -> None:
@@ -89,38 +93,34 @@ class Lab(contextlib.ExitStack):
         super().__init__()
         self.program = program
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="mastergate-compatibility-")))
-        self.servers: dict[int, subprocess.Popen[bytes]] = {}
+        self.workspace = Workspace(self.folder, PORTS)
+        self.callback(self.workspace.close)
+        self.servers: dict[int, Server] = {}
 
     def port(self) -> int:
-        for port in random.sample(PORTS, len(PORTS)):
-            # The name keeps other threads and other runs from the port until its server listens.
-            with contextlib.ExitStack() as attempt, socket.socket() as probe, contextlib.suppress(OSError):
-                attempt.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0mastergate-compatibility-{port}")
-                probe.bind(("127.0.0.1", port))
-                self.push(attempt.pop_all())
-                return port
-        raise AssertionError(f"no port is free in {PORTS}")
+        return self.workspace.port()
 
-    def redis(self, *options: object) -> int:
-        port = self.port()
-        fixed = ("--bind", "127.0.0.1", "--port", port, "--save", "", "--dbfilename", f"{port}.rdb", "--repl-diskless-sync-delay", 0)
-        self.servers[port] = self._start(port, "redis-server", *fixed, *options)
-        return port
+    def redis(self, *configuration: str, is_clustered: bool = False) -> int:
+        server = Server(self.workspace, clustered=is_clustered, configuration=configuration)
+        server.start()
+        server.connect().close()
+        self.servers[server.port] = server
+        return server.port
 
     def replica(self, master: int) -> int:
-        port = self.redis("--replicaof", "127.0.0.1", master)
+        port = self.redis(f"replicaof 127.0.0.1 {master}")
         wait("a replica to catch up", lambda: "master_link_status:up" in ask(port, "INFO replication"))
         return port
 
     def sentinel(self, **masters: int) -> int:
-        port = self.port()
-        lines = ["bind 127.0.0.1", f"port {port}"]
-        for name, master in masters.items():
+        (first, master), *others = masters.items()
+        sentinel = Sentinel(self.workspace, first, self.servers[master], [])
+        for name, port in others:
             # A busy machine must not look like a dead master.
-            lines += [f"sentinel monitor {name} 127.0.0.1 {master} 1", f"sentinel down-after-milliseconds {name} {PATIENCE * 1000}"]
-        (self.folder / "sentinel.conf").write_text("\n".join(lines) + "\n")
-        self._start(port, "redis-server", "sentinel.conf", "--sentinel")
-        return port
+            sentinel.configuration += [f"sentinel monitor {name} 127.0.0.1 {port} 1", f"sentinel down-after-milliseconds {name} 600000"]
+        sentinel.start()
+        sentinel.connect().close()
+        return sentinel.port
 
     def mastergate(self, settings: dict[str, object], is_ready: bool = True) -> Gate:
         gate = Gate(self.port(), self.port(), self.port(), self.folder / "mastergate.yaml")
@@ -130,26 +130,14 @@ class Lab(contextlib.ExitStack):
         words = ["--config", str(gate.configuration)]
         for flag, port in (("--listen", gate.resp), ("--http", gate.http), ("--admin", gate.admin)):
             words += [flag, f"127.0.0.1:{port}"]
-        self._start(gate.admin, self.program, "run", *words)
-        wait("/readyz" if is_ready else "/livez", lambda: request(gate.admin, "/readyz" if is_ready else "/livez").status == 200)
+        process = self.workspace.start([self.program, "run", *words], self.workspace.subfolder(f"mastergate-{gate.admin}"))
+        path = "/readyz" if is_ready else "/livez"
+
+        def answers() -> bool:
+            if process.child.poll() == os.EX_CONFIG:
+                raise Unsupported(process.log.read_text().strip())
+            process.assert_alive()
+            return request(gate.admin, path).status == 200
+
+        wait(path, answers)
         return gate
-
-    def _start(self, port: int, *words: object) -> "subprocess.Popen[bytes]":
-        """Returns when the process listens on `port`."""
-        log = self.folder / f"{port}.log"
-        with log.open("w") as output:
-            process = subprocess.Popen(
-                list(map(str, words)), cwd=self.folder, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=output, stderr=output
-            )
-        self.callback(process.wait)
-        self.callback(process.kill)
-
-        def listens() -> bool:
-            if process.poll() == os.EX_CONFIG:
-                raise Unsupported(log.read_text().strip())
-            assert process.returncode is None, f"{words[0]} has ended:\n{log.read_text()}"
-            connect(port).close()
-            return True
-
-        wait(f"{words[0]} to listen", listens)
-        return process
