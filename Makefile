@@ -282,6 +282,13 @@ browser: dependencies build
 	python3 Tests/Tools/browser.py
 	python3 Tests/Tools/browser-upstash.py
 
+SETTINGS_PAGE = Sources/mastergate/Documentation.docc/AllSettings.md
+
+# The lines before the first table stay.
+settings-page: debug-program
+	sed -i '/^### /,$$d' $(SETTINGS_PAGE)
+	.build/debug/mastergate config-reference >>$(SETTINGS_PAGE)
+
 guides: dependencies build
 	python3 Tests/Tools/guides.py $(GUIDES)
 

@@ -67,7 +67,7 @@ public final class SuccessorProcess {
     private func channelClosed() {
         // Usually the successor has exited. Its exit code is available a moment later.
         deadline = LoopTimer(loop, milliseconds: 100) { [unowned self] in
-            let ending = process.exitCode.map { "it ended with \($0)" }
+            let ending = process.exitCode.map { "it exited with \($0); see its log" }
             end(.failed(refusal ?? ending ?? "it gave up"))
         }
     }

@@ -17,7 +17,7 @@ struct JSONTreeReader {
             let place = reader.place(of: error.offset, in: text)
             let cause = InputText.invisible(in: ParsedDocument.line(place.line - firstLine, of: bytes)).map { "; the line holds \($0)" }
             let isComment = bytes.indices.contains(error.offset) && "/#".utf8.contains(bytes[error.offset])
-            throw YAMLError(place: place, message: "no JSON: " + (isComment ? "it has no comments" : "\(error.reason)\(cause ?? "")"))
+            throw YAMLError(place: place, message: "invalid JSON: " + (isComment ? "JSON allows no comments" : "\(error.reason)\(cause ?? "")"))
         }
     }
 

@@ -193,18 +193,18 @@ struct YAMLReader: ~Copyable {
             let before = text.prefix(Int(parser.pointee.problem_offset))
             let column = before.reversed().prefix { $0 != ASCII.lineFeed }.count { !UTF8.isContinuation($0) } + 1
             let place = YAMLPlace(line: firstLine + before.count { $0 == ASCII.lineFeed }, column: column)
-            return YAMLError(place: place, message: "no YAML: \(problem); remove the character, or save the file as UTF-8")
+            return YAMLError(place: place, message: "invalid YAML: \(problem); remove the character, or save the file as UTF-8")
         }
         let place = YAMLPlace(parser.pointee.problem_mark, firstLine: firstLine)
         let line = ParsedDocument.line(place.line - firstLine, of: text).unicodeScalars
         if line.prefix(place.column).last == "\t" || line.prefix(while: \.properties.isWhitespace).contains("\t") {
-            return YAMLError(place: place, message: "no YAML: a tab stands here; indent with spaces")
+            return YAMLError(place: place, message: "invalid YAML: this is a tab; indent with spaces")
         }
         // A line that such a character has changed is often noticed in the next one.
         let causes = [place.line, place.line - 1].compactMap { number in
             InputText.invisible(in: ParsedDocument.line(number - firstLine, of: text)).map { "; line \(number) holds \($0): type a space there" }
         }
         let context = parser.pointee.context.map { " (\(String(cString: $0)))" } ?? ""
-        return YAMLError(place: place, message: "no YAML: \(problem)\(context)\(causes.first ?? "")")
+        return YAMLError(place: place, message: "invalid YAML: \(problem)\(context)\(causes.first ?? "")")
     }
 }

@@ -7,8 +7,18 @@ import Settings
 /// `mastergate check-config`: prints `ok`, or the errors with their places.
 struct CheckConfigCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
-        commandName: "check-config", abstract: "Check the configuration: prints ok, or the errors with their places.",
-        discussion: "Ends with 0 if all is well and 78 if not. TLS files are read once the settings are right. Nothing is connected to.")
+        commandName: "check-config", abstract: "Check the configuration, and print ok or each error with its place.",
+        discussion: """
+            Exits with 0 if the configuration is valid, and with 78 if it is not. If the settings are valid, the TLS files are checked too. \
+            No server is contacted. The command takes the flags of all settings, which `mastergate help check-config` lists.
+            """)
+
+    /// The help without the flags of the settings, which would fill twenty screens.
+    static var shortHelp: String {
+        let titles: [String] = [UpstreamOptions.title, FrontOptions.title, GatewayOptions.title, ProcessOptions.title].map { $0.uppercased() + ":" }
+        let sections: [Substring] = Mastergate.helpMessage(for: Self.self).split(separator: "\n\n")
+        return sections.filter { !titles.contains(where: $0.hasPrefix) }.joined(separator: "\n\n")
+    }
 
     @Flag(help: "Print who may do what: a row for each port and way to log in") var access = false
     @Argument(help: ArgumentHelp("The YAML file, or a webdis.json; --config does the same", valueName: "file"))

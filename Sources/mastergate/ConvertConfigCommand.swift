@@ -6,7 +6,7 @@ import Settings
 struct ConvertConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "convert-config", abstract: "Print a webdis.json as a configuration file of Mastergate.",
-        discussion: "Passwords are printed as they stand in the file, variables as env:NAME. Ends with 78 where the file is wrong.")
+        discussion: "Passwords are printed unmasked, and variables as env:NAME. Exits with 78 if the file is invalid.")
 
     @Argument(help: ArgumentHelp("The webdis.json", valueName: "file.json")) var file: String
 

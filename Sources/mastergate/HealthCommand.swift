@@ -4,9 +4,9 @@ import EventLoop
 /// `mastergate health`: for the health checks of containers and load balancers.
 struct HealthCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "health", abstract: "Whether a running Mastergate serves: ends with 0 if it does, else says why not.",
-        discussion: "Asks /readyz of the admin port: the master is known, confirmed and answering.")
-    @Flag(help: "Ask only whether the process lives, whatever becomes of Redis") var live = false
+        commandName: "health", abstract: "Check whether a running Mastergate can serve commands.",
+        discussion: "Asks /readyz at the admin port. Exits with 0 if the master is known, confirmed and answering. Otherwise prints the reason.")
+    @Flag(help: "Check only that the process responds, regardless of Redis") var live = false
     @OptionGroup var admin: AdminOptions
 
     func run() throws {
@@ -24,8 +24,8 @@ struct HealthCommand: ParsableCommand {
 /// `mastergate status`: the state of masters, sentinels and replicas.
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "The master and since when, each sentinel with its claim, the replicas, the last failovers.")
-    @Flag(help: "As JSON, with all there is") var json = false
+        commandName: "status", abstract: "Print the master, the sentinels, the replicas, the last failovers and the findings.")
+    @Flag(help: "Print the full status as JSON") var json = false
     @OptionGroup var admin: AdminOptions
 
     func run() throws {

@@ -29,16 +29,16 @@ struct Mastergate: ParsableCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "mastergate",
-        abstract: "A proxy that always leads to the Redis master that Sentinel names, over RESP and HTTP.",
+        abstract: "A proxy for Redis that follows the current master, for RESP and HTTP clients.",
         discussion: """
             Settings are keys of the YAML file. Most are also a flag and a MASTERGATE_ variable; pools, routes and other nested \
-            settings need the file. Flags win over variables, variables over the file. Secrets are a value, file:PATH or env:NAME. \
+            settings need the file. Flags override variables, and variables override the file. A secret is a value, file:PATH or env:NAME. \
             These are the flags that most people need; `mastergate --help-all` lists the rest.
 
               --sentinel HOST:PORT,...     the sentinels that know the master, or
               --upstream HOST:PORT         one Redis server without sentinels, or
               --cluster HOST:PORT,...      some nodes of a Redis Cluster
-              --master-name NAME           the master, by the sentinels' name: mymaster
+              --master-name NAME           the master's name at the sentinels: mymaster
               --redis-password SECRET      password for Redis
               --sentinel-password SECRET   password for the sentinels
               --tls                        TLS to Redis and the sentinels, with
@@ -50,12 +50,12 @@ struct Mastergate: ParsableCommand {
               --client-password SECRET     password for clients
               --allow CIDR,...             who may connect
               --admin ADDR:PORT            metrics, health, status: 127.0.0.1:9379
-              --config FILE                a YAML file with all this
+              --config FILE                a YAML file with these and other settings
               --log-level LEVEL            trace, debug, info, notice, warning, error
 
             Three choices are off by default. `mastergate doctor` tells which of them would work for your servers. In the file:
 
-            \(Hint.allCases.flatMap { $0.lines() }.map { "  " + $0 }.joined(separator: "\n"))
+            \(Hint.allCases.flatMap { $0.lines() }.joined(separator: "\n"))
 
             EXAMPLES:
               mastergate --sentinel a:26379,b:26379,c:26379
@@ -99,6 +99,10 @@ struct Mastergate: ParsableCommand {
         }
         if arguments.contains("--help-all") {
             StandardStreams.writeOutput(RunCommand.helpMessage() + "\n")
+            exit(withError: nil)
+        }
+        if arguments == ["check-config", "--help"] || arguments == ["check-config", "-h"] {
+            StandardStreams.writeOutput(CheckConfigCommand.shortHelp + "\n")
             exit(withError: nil)
         }
         do { if try DoctorCommand.run(plain: arguments) { return } } catch { exit(withError: error) }

@@ -10,7 +10,7 @@ struct AdminOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The admin.token of the running Mastergate, where its address list does not suffice (MASTERGATE_ADMIN_TOKEN)", valueName: "token"))
+            "The admin.token of the running Mastergate; needed from outside admin.commands_allow (MASTERGATE_ADMIN_TOKEN)", valueName: "token"))
     var token: String?
 
     /// Only an error from here comes with the usage of the command itself.
@@ -37,6 +37,26 @@ struct AdminOptions: ParsableArguments {
         throw ExitCode.failure
     }
 
+    /// Sends an operator's command and prints the response. Exits with an error if the command was refused.
+    ///
+    /// - Parameter path: on the admin port, if it differs from the command.
+    func give(_ command: String, at path: String? = nil, to masterName: String?, parameter: String? = nil) throws {
+        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, parameter].compactMap(\.self)
+        let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
+        // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
+        let answer = try ask("PUT", "/\(path ?? command)\(query)", timeoutMilliseconds: 40_000)
+        if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
+        StandardStreams.writeError("\(command): \(answer.text)")
+        throw ExitCode.failure
+    }
+
+    private static func escaped(_ name: String) -> String {
+        name.utf8.map { byte in
+            ASCII.isDigit(byte) || (byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7A) || byte == 0x2D || byte == 0x5F || byte == 0x2E
+                ? String(UnicodeScalar(byte)) : "%" + String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
+        }.joined()
+    }
+
     /// Returns the token, which is written like the setting.
     private func resolvedToken() throws -> String? {
         let environment = ProcessEnvironment.variables()
@@ -51,41 +71,22 @@ struct AdminOptions: ParsableArguments {
     }
 }
 
-/// The admin port of a running Mastergate, and the master that a command is for.
-struct OperationOptions: ParsableArguments {
-    @OptionGroup var admin: AdminOptions
-    @Option(help: ArgumentHelp("The pool or master; without it, the only one, or all for pause and resume", valueName: "name")) var masterName:
-        String?
-
-    /// Sends the command and prints the response. Exits with an error if the command was refused.
-    ///
-    /// - Parameter path: on the admin port, if it differs from the command.
-    func give(_ command: String, at path: String? = nil, parameter: String? = nil) throws {
-        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, parameter].compactMap(\.self)
-        let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
-        // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
-        let answer = try admin.ask("PUT", "/\(path ?? command)\(query)", timeoutMilliseconds: 40_000)
-        if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
-        StandardStreams.writeError("\(command): \(answer.text)")
-        throw ExitCode.failure
-    }
-
-    private static func escaped(_ name: String) -> String {
-        name.utf8.map { byte in
-            ASCII.isDigit(byte) || (byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7A) || byte == 0x2D || byte == 0x5F || byte == 0x2E
-                ? String(UnicodeScalar(byte)) : "%" + String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
-        }.joined()
-    }
+/// What `--master-name` means to each command.
+extension ArgumentHelp {
+    fileprivate static var onePool: ArgumentHelp { ArgumentHelp("The pool or master; needed if there are several", valueName: "name") }
+    fileprivate static var anyPool: ArgumentHelp { ArgumentHelp("The pool or master; the default is all of them", valueName: "name") }
+    fileprivate static var noPool: ArgumentHelp { ArgumentHelp("Has no effect, because this command is for the whole process", valueName: "name") }
 }
 
 /// `mastergate failover`: moves the master to a replica while clients wait.
 struct FailoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "failover", abstract: "Move the master to a replica, while commands wait.",
-        discussion: "Asks a running Mastergate by its admin port, and says which server is the master then.")
-    @OptionGroup var options: OperationOptions
+        discussion: "Asks a running Mastergate through its admin port, and prints the new master.")
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .onePool) var masterName: String?
     @Flag(help: "Replace a dead master, or move the master although a finding says that something will fail afterwards") var force = false
-    func run() throws { try options.give("failover", parameter: force ? "force=true" : nil) }
+    func run() throws { try admin.give("failover", to: masterName, parameter: force ? "force=true" : nil) }
 }
 
 /// `mastergate allow-restore`: keeps every instance from undoing the restoration of a backup.
@@ -93,37 +94,45 @@ struct AllowRestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "allow-restore", abstract: "Let the master come back with older data, to restore a backup.",
         discussion: """
-            With confirmed writes or failover.empty_master: replace, a master that lacks writes is replaced by a replica. Run this at \
-            one instance before you stop the master. It holds for all instances, for an hour or until the replicas have copied the backup.
+            With confirmed writes or failover.empty_master: replace, a master that lacks writes is replaced by a replica. Run this command at \
+            one instance before you stop the master. The permission applies to all instances. It ends after an hour, or when the replicas \
+            have copied the backup.
             """)
-    @OptionGroup var options: OperationOptions
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .onePool) var masterName: String?
     @Flag(help: "End the permission") var revoke = false
-    func run() throws { try options.give("allow-restore", at: "allow_restore", parameter: revoke ? "state=off" : nil) }
+    func run() throws { try admin.give("allow-restore", at: "allow_restore", to: masterName, parameter: revoke ? "state=off" : nil) }
 }
 
 /// `mastergate pause`: holds commands back.
 struct PauseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Hold all commands back until resume; ends when those in flight are answered.",
-        discussion: "Connections stay, new ones are taken, commands wait for as long as failover.pause_hold says.")
-    @OptionGroup var options: OperationOptions
-    func run() throws { try options.give("pause") }
+        commandName: "pause", abstract: "Make all commands wait until `mastergate resume`.",
+        discussion: """
+            Returns when Redis has answered the commands in flight. Clients stay connected, and new clients can connect. \
+            A command that has waited for failover.pause_hold is refused.
+            """)
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .anyPool) var masterName: String?
+    func run() throws { try admin.give("pause", to: masterName) }
 }
 
 /// `mastergate resume`: lets commands continue.
 struct ResumeCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "resume", abstract: "Let commands go on after pause.")
-    @OptionGroup var options: OperationOptions
-    func run() throws { try options.give("resume") }
+    static let configuration = CommandConfiguration(commandName: "resume", abstract: "End a pause.")
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .anyPool) var masterName: String?
+    func run() throws { try admin.give("resume", to: masterName) }
 }
 
 /// `mastergate reload`: reloads the configuration.
 struct ReloadCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reload", abstract: "Read the configuration again, secrets included, without closing a connection.",
-        discussion: "The same as SIGHUP, and says what is wrong: a wrong file is refused whole, and the settings in force stay.")
-    @OptionGroup var options: OperationOptions
-    func run() throws { try options.give("reload") }
+        commandName: "reload", abstract: "Read the configuration and its secrets again, without closing a connection.",
+        discussion: "SIGHUP does the same. If the configuration is invalid, this command prints the errors, and no setting changes.")
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .noPool) var masterName: String?
+    func run() throws { try admin.give("reload", to: masterName) }
 }
 
 /// `mastergate upgrade`: replaces the running program without interrupting clients.
@@ -131,10 +140,11 @@ struct UpgradeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "upgrade", abstract: "Start the newly installed program, and hand the ports over to it without a failed request.",
         discussion: """
-            The same as SIGUSR2. A running Mastergate starts its program anew with the same arguments and hands over the sockets it \
-            listens at. Once the new process leads to the master, all new connections are its own; the old one serves its clients until \
-            they leave (upgrade_timeout). If the new one does not get there, the old one goes on, and says why.
+            SIGUSR2 does the same. The running Mastergate starts a new process with the same arguments, and passes its listening sockets on. \
+            Once the new process has found the master, it gets all new connections. The old process serves its clients until they leave, \
+            or until upgrade_timeout. If the new process fails, the old process keeps serving, and this command prints the reason.
             """)
-    @OptionGroup var options: OperationOptions
-    func run() throws { try options.give("upgrade") }
+    @OptionGroup var admin: AdminOptions
+    @Option(help: .noPool) var masterName: String?
+    func run() throws { try admin.give("upgrade", to: masterName) }
 }

@@ -5,14 +5,14 @@ import Settings
 /// `mastergate rules`: about the rules of a configuration and of documents.
 struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rules", abstract: "Tell what the routes, mirrors and faults of a configuration mean.", subcommands: [ExplainRulesCommand.self])
+        commandName: "rules", abstract: "Explain the routes, mirrors and faults of a configuration.", subcommands: [ExplainRulesCommand.self])
 }
 
 /// `mastergate rules explain KEY [COMMAND]`: prints which rules a command would meet.
 struct ExplainRulesCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Print which route, pool, server, mirrors and faults a command would meet.",
-        discussion: "Reads the same configuration and documents as Mastergate. Nothing is connected to.")
+        discussion: "Reads the same configuration and documents as Mastergate. No server is contacted.")
 
     @Argument(help: "The key, as clients know it") var key: String
     @Argument(help: "The command, such as GET") var command: String?

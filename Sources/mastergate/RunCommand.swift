@@ -40,10 +40,16 @@ struct RunCommand: ParsableCommand, SettingsOptions {
         }
     }
 
+    private static let firstSteps: String = "`mastergate --help` shows the common flags, and `mastergate demo` starts a Redis to try them on.\n"
+
     /// Serves until a signal ends the process.
     static func serve(_ source: SettingsSource) throws {
         let documents = RuleDocuments()
-        let loaded = try source.loadOrExit(documents: documents)
+        let loaded = try source.loadOrExit(documents: documents) { errors in
+            // The operator of an upgrade reads the answer of the former process, and not this output.
+            InheritedSockets().predecessor?.decline("its configuration is invalid: \(errors)")
+            if CommandLine.arguments.count == 1 { StandardStreams.writeError(firstSteps) }
+        }
         do {
             try Server.run(loaded, version: Mastergate.version) { followed throws(SettingsErrors) in
                 documents.followed = followed

@@ -66,9 +66,12 @@ struct SettingsSource {
     }
 
     /// Loads the settings. If they are invalid, prints one error per line to standard error and ends the command.
-    func loadOrExit(documents: RuleDocuments = RuleDocuments()) throws -> LoadedSettings {
+    ///
+    /// - Parameter failed: called after the errors have been printed.
+    func loadOrExit(documents: RuleDocuments = RuleDocuments(), failed: (SettingsErrors) -> Void = { _ in }) throws -> LoadedSettings {
         do throws(SettingsErrors) { return try load(documents: documents) } catch {
             StandardStreams.writeError("\(error)\n")
+            failed(error)
             throw ExitCode.configuration
         }
     }

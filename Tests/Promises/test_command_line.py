@@ -20,3 +20,7 @@ def test_help_leaves_the_settings_to_run(cell):
     with Clinic(cell) as clinic:
         text = clinic.run("doctor", "--help").stdout
         expect(text.count("\n") < 40 and "mastergate run --help" in " ".join(text.split()), text)
+        text = clinic.run("check-config", "--help").stdout
+        expect(text.count("\n") < 40 and "--access" in text and "mastergate help check-config" in " ".join(text.split()), text)
+        result = clinic.run()
+        expect(result.returncode == 78 and "mastergate --help" in result.stderr and "mastergate demo" in result.stderr, result)

@@ -56,7 +56,10 @@ import Testing
             ("? [a]\n: b", "m.yaml:2:3: a key must be text"),
             ("---\na: b", "m.yaml:2:1: only one document is read"),
             ("a: [[[[[[[[[1]]]]]]]]]", "m.yaml:2:11: a: nested deeper than 8 levels"),
-            ("sentinel.password: ********", "m.yaml:2:21: no YAML: did not find expected alphabetic or numeric character (while scanning an alias)"),
+            (
+                "sentinel.password: ********",
+                "m.yaml:2:21: invalid YAML: did not find expected alphabetic or numeric character (while scanning an alias)"
+            ),
             ("redis.password: \"********\"", "m.yaml:2:17: redis.password: is the mask of a printed configuration, not a secret"),
             ("redis.password: env:NOPE", "m.yaml:2:17: redis.password: environment variable \"NOPE\" is not set"),
             ("redis.password: file:/nope", "m.yaml:2:17: redis.password: cannot read \"/nope\": no such file"),

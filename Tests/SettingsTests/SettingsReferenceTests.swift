@@ -4,11 +4,11 @@ import Testing
 @testable import Settings
 
 @Suite("Reference of the settings") struct SettingsReferenceTests {
-    @Test("the guide to the settings has each one as the program knows it: `mastergate config-reference` prints the table")
-    func readme() throws {
+    @Test("the manual has each setting as the program knows it: `make settings-page` writes the page")
+    func manual() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let readme = try String(contentsOf: root.appendingPathComponent("Sources/mastergate/Documentation.docc/Settings.md"), encoding: .utf8)
-        #expect(readme.contains(SettingsReference.markdown))
+        let page = try String(contentsOf: root.appendingPathComponent("Sources/mastergate/Documentation.docc/AllSettings.md"), encoding: .utf8)
+        #expect(page.hasSuffix(SettingsReference.markdown))
     }
 
     @Test("each setting is in exactly one group")

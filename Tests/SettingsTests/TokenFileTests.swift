@@ -43,7 +43,7 @@ import Testing
     @Test(
         "errors have their place and never reveal a token",
         arguments: [
-            ("{", "tokens.json:2:1: http.tokens: no YAML: did not find expected node content (while parsing a flow node)"),
+            ("{", "tokens.json:2:1: http.tokens: invalid YAML: did not find expected node content (while parsing a flow node)"),
             ("[]", "tokens.json:1:1: http.tokens: expected a mapping of tokens to their rights"),
             ("", "tokens.json: http.tokens: expected a mapping of tokens to their rights"),
             (

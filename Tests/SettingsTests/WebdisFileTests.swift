@@ -108,7 +108,7 @@ import Testing
             (#"{"acl": [{"http_basic_auth": "$NOT_SET"}]}"#, "acl.http_basic_auth: environment variable \"NOT_SET\" is not set"),
             (#"{"acl": [{"http_basic_auth": "me:${PW}"}]}"#, "acl.http_basic_auth: is a placeholder"),
             (#"{"ACL": []}"#, "webdis.json:1:2: ACL: Webdis has no such key; did you mean acl?"),
-            (#"{"http_hots": "127.0.0.1"}"#, "did you mean http_host?"), ("// mine\n{}", "webdis.json:1:1: no JSON: it has no comments"),
+            (#"{"http_hots": "127.0.0.1"}"#, "did you mean http_host?"), ("// mine\n{}", "webdis.json:1:1: invalid JSON: JSON allows no comments"),
             (#"{/* rules */ "acl": []}"#, "Webdis has no such key"),
             (#"{"redis_port": "$NOT_SET"}"#, "webdis.json:1:16: redis_port: environment variable \"NOT_SET\" is not set"),
             (#"{"client": {"password": "x"}}"#, "webdis.json:1:2: client: is a key of Mastergate, not of Webdis; give this file by --config"),
@@ -122,7 +122,7 @@ import Testing
     @Test("invalid JSON is an error with its line", arguments: ["{\"threads\": 1", "{\"a\"", "{\n  \"threads\": [\n}"])
     func broken(json: String) {
         #expect(errors(json).hasPrefix("webdis.json:"))
-        #expect(errors(json).contains("no JSON"))
+        #expect(errors(json).contains("invalid JSON"))
     }
 
     @Test("the settings converted to YAML are the same, including passwords")
