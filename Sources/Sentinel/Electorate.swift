@@ -131,7 +131,10 @@ package struct Electorate: Sendable {
     private mutating func forgetSilent(_ seeds: Seeds, now: Int) {
         let silent = voters.filter { !isLiving($0) }
         guard !silent.isEmpty else { return }
-        let livingCount = voters.count - silent.count
+        // A stray sentinel of other servers does not stand in for a silent one.
+        let living: [SentinelReport] = livingReports
+        let livingCount: Int =
+            living.map { own in living.count { $0.servers == own.servers || !$0.servers.isDisjoint(with: own.servers) } }.max() ?? 0
         let demands = demands(seeds, now: now)
         let needsPeers = livingReports.contains { $0.knownCount > 2 && $0.peers.contains { silent.contains($0.id) } }
         let areEnough = livingCount == 1 ? demands == [1, 1] && !needsPeers : livingCount >= Self.lowerMedian(demands)

@@ -105,6 +105,14 @@ import Testing
         #expect(driven.result == "2 of abz")
     }
 
+    @Test("a stray sentinel does not stand in for silent ones") func strayBesideSurvivor() {
+        let driven = Driven(seeds: "abcx", of: 1)
+        let stray = Group(living: "x", master: "theirs")
+        driven.hear(Group(living: "abc"), stray)
+        driven.hear(Group(living: "a", lost: "bc"), stray)
+        #expect(driven.result == "3 of abcx")
+    }
+
     @Test("one sentinel cannot declare the others gone", arguments: [1, 3]) func survivor(seedCount: Int) {
         let driven = Driven(seeds: String("abc".prefix(seedCount)), of: seedCount)
         driven.hear(Group(living: "abc"))
