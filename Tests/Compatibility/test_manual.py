@@ -18,7 +18,10 @@ SET_UPS = {
 def table():
     allowed = runpy.run_path(records.ROOT / "Tests/Promises/judge/allowed.py")["ALLOWED"]
     rows = [["difference", *SET_UPS.values()], ["---", *[":-:"] * len(SET_UPS)]]
-    rows += [[entry.reason, *("•" if name in entry.topologies else "" for name in SET_UPS)] for entry in allowed]
+    topologies = {}
+    for entry in allowed:
+        topologies.setdefault(entry.reason, set()).update(entry.topologies)
+    rows += [[reason, *("•" if name in names else "" for name in SET_UPS)] for reason, names in topologies.items()]
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
 
 

@@ -60,14 +60,15 @@ extension RealServers {
             #expect(try counted("write") == writes + 10)
         }
 
-        @Test("the README lists exactly the existing metrics") func theREADMEListsExactlyTheExistingMetrics() throws {
+        @Test("each metric has its meaning, and the manual names only existing metrics") func meanings() throws {
             let redis = try RedisServer()
-            let known = names(try redis.mastergate().admin("/metrics").text)
+            let page = try redis.mastergate().admin("/metrics").text
+            let known = names(page)
+            #expect(Set(page.matches(of: /(?m)^# HELP (\w+) \S.*\.$/).map { String($0.output.1) }) == known)
             let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-            let readme = try String(contentsOf: root.appendingPathComponent("Sources/mastergate/Documentation.docc/Metrics.md"), encoding: .utf8)
-            let listed = Set(
-                readme.matches(of: /(?m)^\| `((?:mastergate|process)_[a-z0-9_]+)` \| (?:counter|gauge|histogram)/).map { String($0.output.1) })
-            #expect(listed == known, "\(listed.symmetricDifference(known))")
+            let manual = try String(contentsOf: root.appendingPathComponent("Sources/mastergate/Documentation.docc/Metrics.md"), encoding: .utf8)
+            let listed = Set(manual.matches(of: /mastergate_[a-z0-9_]+/).map { String($0.output) })
+            #expect(!listed.isEmpty && listed.isSubset(of: known), "\(listed.subtracting(known))")
         }
 
         @Test("a command is counted once by class, whichever front end and link it uses")

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Measures the tables of WhatItCosts.md with turns.py. Each line has the first program's microseconds of CPU for a request, and the others' ratios.
+"""Measures the tables of the manual and Tests/Benchmarks with turns.py.
+
+Each line has the first program's microseconds of CPU for a request, and the others' ratios.
 
 Tests/Tools/costs.py floor            # against the C programs that do the least
 Tests/Tools/costs.py routes replicas  # against the same program without these settings

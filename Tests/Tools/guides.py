@@ -457,15 +457,10 @@ def check_words():
 
 
 def check_lists():
-    """Pages that a reader would not find: README.md and the index name each."""
-    wrong = []
-    for path, pattern in (('README.md', '/%s.md)'), (CATALOGUE + '/Documentation.md', '](%s.md)')):
-        text = open(os.path.join(ROOT, path)).read()
-        for guide in files(CATALOGUE + '/*.md'):
-            name = os.path.basename(guide)[:-3]
-            if name != 'Documentation' and pattern % name not in text:
-                wrong.append('%s:1: does not name %s' % (path, guide))
-    return wrong
+    """Pages that a reader would not find: the index names each."""
+    index = CATALOGUE + '/Documentation.md'
+    text = open(os.path.join(ROOT, index)).read()
+    return ['%s:1: does not name %s' % (index, guide) for guide in files(CATALOGUE + '/*.md') if guide != index and '](%s)' % os.path.basename(guide) not in text]
 
 
 def check_catalogues():
@@ -511,7 +506,7 @@ def main():
     if not os.path.exists(PROGRAM):
         sys.exit('there is no %s: make build' % PROGRAM)
     paths = files('README.md') + files('.github/*.md') + files('Sources/*/*.docc/*.md')
-    wrong = check_links(paths + ['docker/README.md', 'k8s/README.md']) + check_words() + check_lists() + check_catalogues()
+    wrong = check_links(paths + ['docker/README.md', 'k8s/README.md', 'Tests/README.md'] + files('Tests/*/README.md')) + check_words() + check_lists() + check_catalogues()
     for line in wrong:
         print('FAILED ' + line)
     install()

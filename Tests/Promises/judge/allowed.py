@@ -55,6 +55,7 @@ NOT_ON_ONE_MASTER = "-ERR this command (concerns all|concerns several|would chan
 REFUSED = "-(NOPERM|ERR unknown|ERR wrong number)"
 # Redis 6.2 has other words, and checks the right before it looks for the subcommand.
 NO_SUBCOMMAND = "-ERR [Uu]nknown subcommand|-NOPERM.*'client' command or its subcommand"
+ANOTHER_ERROR = "A command that Redis would refuse anyway can get another error"
 
 ALLOWED = [
     Inherent("`RENAME`, `MSETNX` and the like need all keys in one pool and slot", (*POOLS, "cluster"), rf"(RENAME|MSETNX) {TWO_SHARDS}", "-CROSS"),
@@ -107,7 +108,7 @@ ALLOWED = [
         "`SUNSUBSCRIBE` is accepted on Redis 6.2 too", COLLECTING, "SUNSUBSCRIBE", r".\[\$sunsubscribe", "-ERR unknown command", same_state=True
     ),
     Inherent(
-        "On Redis 6.2, a command that is not for subscribers is refused in other words",
+        ANOTHER_ERROR,
         COLLECTING,
         "",
         "-(ERR|EXECABORT.*) Can't execute|-ERR Unknown subcommand",
@@ -131,10 +132,10 @@ ALLOWED = [
         "-NOPERM.*key",
         history="AUTH limited.*(SCAN|DBSIZE|RANDOMKEY|FLUSH|EVAL)",
     ),
-    Fault("A malformed `MSET` gets its syntax error in place of `NOPERM`", CLUSTERS, "MSET", "-ERR wrong number", "-NOPERM", same_state=True),
-    Fault("`SELECT` of a missing database gets that error in place of `NOPERM`", ROUTED, "SELECT 99", "-ERR DB index", "-NOPERM", same_state=True),
+    Fault(ANOTHER_ERROR, CLUSTERS, "MSET", "-ERR wrong number", "-NOPERM", same_state=True),
+    Fault(ANOTHER_ERROR, ROUTED, "SELECT 99", "-ERR DB index", "-NOPERM", same_state=True),
     Fault(
-        "A subscriber's forbidden command gets another error than `NOPERM`",
+        ANOTHER_ERROR,
         COLLECTING,
         "",
         "-ERR Can't execute",
