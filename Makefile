@@ -31,7 +31,7 @@
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
-# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what; hit-counter too (root)
+# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what (root)
 # make pods-tls     the same scripts with TLS on every leg, and a certificate that is renewed (root)
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba, containerd, podman)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
@@ -42,12 +42,13 @@
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks
 #                   to the gateway as the JavaScript SDK of Upstash does (needs chromium)
+# make settings-page   writes the manual's list of all settings
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 # make release-check   the long checks that CI leaves out: instructions, the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
-#                   doctor-judge, browser and kubernetes
+#                   sentinel-clients, http-clients, doctor-judge, browser, status-page, hit-counter, pods, pods-tls and kubernetes
 
-.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation
+.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation settings-page
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -249,7 +250,7 @@ http-clients: dependencies build
 check-deploy: dependencies build
 	python3 Tests/Tools/check-deploy.py
 
-pods: dependencies build hit-counter
+pods: dependencies build
 	python3 Tests/Tools/pods.py
 
 kubernetes: dependencies build
@@ -303,8 +304,14 @@ release-check:
 	$(MAKE) fuzz
 	$(MAKE) sanitize
 	$(MAKE) job-queues
+	$(MAKE) sentinel-clients
+	$(MAKE) http-clients
 	$(MAKE) doctor-judge
 	$(MAKE) browser
+	$(MAKE) status-page
+	$(MAKE) hit-counter
+	$(MAKE) pods
+	$(MAKE) pods-tls
 	$(MAKE) kubernetes
 
 # These four install by apt what is not there, and say nothing when all is.
