@@ -80,7 +80,15 @@ struct ContactRules {
             list.add(
                 .passwordRefused, login.hasWorked ? .warning : .critical, at: server.address, among: [server.address],
                 "\(server.address) refuses \(login.names)" + (login.hasWorked ? "; an earlier login is in use, which a restart forgets" : ""),
-                fix: Fix(steps))
+                fix: Fix(steps + stepsForSentinels(lockedOutOf: server)))
         }
+    }
+
+    /// A changed password often locks out the sentinels and the replicas too.
+    private func stepsForSentinels(lockedOutOf server: ServerEvidence) -> [Fix.Step] {
+        let waits: [Int] = pool.reports.flatMap(\.unansweredMilliseconds).filter { $0.key.description == server.address }.map(\.value)
+        guard waits.contains(where: { $0 > SentinelRules.reconnectionMilliseconds }) else { return [] }
+        let command: String = "SENTINEL SET \(pool.settings.masterName) auth-pass PASSWORD"
+        return [.run(command, after: "The sentinels cannot log in either. At each sentinel, run"), "Give all servers that password as masterauth."]
     }
 }

@@ -17,7 +17,7 @@ package enum FindingText {
             lines += step.command.map { ["  \(index + 1). \(step.text):", "       \($0)"] } ?? ["  \(index + 1). \(step.text)"]
         }
         guard !group.consequences.isEmpty else { return lines }
-        lines.append("  The same steps end:")
+        lines.append("  These steps also fix:")
         lines += group.consequences.prefix(consequencesMax).map { "    \($0.severity.name) [\($0.id)] \($0.summary)" }
         return lines + (group.consequences.count > consequencesMax ? ["    and \(group.consequences.count - consequencesMax) more"] : [])
     }

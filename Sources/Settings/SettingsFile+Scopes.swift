@@ -49,7 +49,7 @@ extension SettingsFile {
             add(member.value.place, whole, "expected a mapping of settings, found \(member.value.kind)")
         } else {
             let nearest = NearestName.find(path, among: kind.keys.map(\.path)).map { "\(kind.rawValue).\(name).\($0)" }
-            add(member.keyPlace, whole, "unknown key", suggestion: nearest)
+            addUnknownKey(member, in: String(whole.dropLast(member.key.count + 1)), suggestion: nearest)
         }
     }
 }

@@ -52,8 +52,17 @@ struct SettingsFile {
             let sections = section == nil ? SettingKey.sections.sorted() + SettingScope.Kind.allCases.map(\.rawValue) : []
             let known = (SettingKey.all + SettingKey.fileKeys).map(\.path) + sections
             let nearest = NearestName.find(path, among: known + Self.synonyms.keys.sorted()).map { Self.synonyms[$0] ?? $0 }
-            errors.append(SettingsError(source(member.keyPlace), key: path, "unknown key", suggestion: nearest))
+            addUnknownKey(member, in: section, suggestion: nearest)
         }
+    }
+
+    /// Between braces, a forgotten colon or an unquoted comma turns a part of a secret into a key without a value. Such a key is not shown.
+    mutating func addUnknownKey(_ member: YAMLNode.Entry, in section: String?, suggestion: String?) {
+        if case .null = member.value.content, suggestion == nil || member.key.contains(" ") {
+            let message: String = "an unknown key without a value; a key needs a colon, and between braces, a value with a comma needs quotes"
+            return add(member.keyPlace, section ?? "", message)
+        }
+        add(member.keyPlace, (section.map { $0 + "." } ?? "") + member.key, "unknown key", suggestion: suggestion)
     }
 
     /// Names that other programs, or our own flags, use for these keys. They are suggested but not accepted.

@@ -47,7 +47,7 @@ struct RunCommand: ParsableCommand, SettingsOptions {
         let documents = RuleDocuments()
         let loaded = try source.loadOrExit(documents: documents) { errors in
             // The operator of an upgrade reads the answer of the former process, and not this output.
-            InheritedSockets().predecessor?.decline("its configuration is invalid: \(errors)")
+            InheritedSockets().predecessor?.decline("its configuration is invalid (\(errors))")
             if CommandLine.arguments.count == 1 { StandardStreams.writeError(firstSteps) }
         }
         do {

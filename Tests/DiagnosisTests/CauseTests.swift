@@ -56,6 +56,15 @@ import Testing
         #expect(scene.findings[0].fix.steps[0].command == "SENTINEL CONFIG SET sentinel-pass PASSWORD")
     }
 
+    @Test("a changed password is given to the sentinels too, if they are locked out") func lockedOutSentinels() throws {
+        var scene = try Scene(.sentinels)
+        scene.master.refusedLogins = [.init(settings: LoginSettings(prefix: "redis."), hasUser: false, hasWorked: false)]
+        scene.master.state = .refusing
+        #expect(!scene.findings[0].fix.text.contains("auth-pass"))
+        scene.changeReports { $0.unansweredMilliseconds[.init(host: "master", port: 6379)] = 9000 }
+        #expect(scene.findings[0].id == "password-refused" && scene.findings[0].fix.text.contains("`SENTINEL SET mymaster auth-pass PASSWORD`"))
+    }
+
     @Test("servers that want a password are one finding, which names the setting") func forgottenPassword() throws {
         var scene = try Scene(.sentinels)
         scene.testify(hello: .error("NOAUTH Authentication required."))

@@ -165,7 +165,7 @@ extension RealServers {
             try "log:\n  level: nonsense\n".write(toFile: settings, atomically: true, encoding: .utf8)
             let (code, output) = try Program.run(["upgrade", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: redis.folder)
             #expect(code == 1)
-            #expect(output.contains("the new process does not serve: its configuration is invalid: \(settings):2:10: log.level"), "\(output)")
+            #expect(output.contains("the new process does not serve: its configuration is invalid (\(settings):2:10: log.level"), "\(output)")
             #expect(output.contains("this process goes on"))
             #expect(try client.command("GET", "k") == .bulk("v"))
             #expect(try proxy.resp().command("GET", "k") == .bulk("v"))

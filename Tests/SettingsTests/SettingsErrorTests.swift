@@ -132,4 +132,12 @@ import Testing
         let texts = ["[", "{", "a: [", "\u{0}", "%YAML 9.9", "\"", "a: |", "- - - -", "? ? ?", String(repeating: "[", count: 5000), "a: b: c"]
         for text in texts { #expect(!SettingsFixture(text).errors().isEmpty) }
     }
+
+    @Test(
+        "a part of a secret that is read as a key is not shown",
+        arguments: ["redis: {password: abc,hunter2}", "redis: {password hunter2}", "pools: {a: {sentinel: {password: abc,hunter2}}}"])
+    func secretAsKey(yaml: String) {
+        let errors = SettingsFixture(yaml).errors().joined()
+        #expect(errors.contains("an unknown key without a value") && !errors.contains("hunter2"))
+    }
 }
