@@ -166,6 +166,16 @@ import Testing
         #expect(replies.map { $0.prefix { $0 != " " } } == ["_", "-NOREPLICAS", "_", "+OK", "+QUEUED", "-EXECABORT", "-NOREPLICAS"])
     }
 
+    @Test("when a replica is back, the waiting writes of clients that have left do not run") func departedClients() {
+        let link = used()
+        link.conditions.mayWrite = false
+        #expect(link.send("INCR a", "DECR b", "MULTI", "INCR c", "EXEC", "INCR d") == [])
+        let departed = JournalDriver.bytes(["INCR d"]).count + 1...JournalDriver.bytes(["DECR b", "MULTI", "INCR c", "EXEC", "INCR d"]).count
+        link.conditions.mayWrite = true
+        link.conditions.hasClientLeft = { departed.contains($0) }
+        #expect(link.send().filter { $0 != "ClienT" && $0 != "PexpireaT" } == ["INCR", "PinG", "MULTI", "INCR", "DiscarD", "INCR"])
+    }
+
     @Test("a subscriber's messages wait only once it has written") func subscriber() {
         let link = used()
         link.send("SUBSCRIBE a b")

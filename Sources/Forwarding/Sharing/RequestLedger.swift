@@ -186,6 +186,16 @@ public struct RequestLedger: ~Copyable {
         return true
     }
 
+    /// Returns the owner of the kept byte that is `byteCount` bytes before the end; nil if fewer bytes are kept.
+    public func owner(ofLast byteCount: Int) -> Owner? {
+        var left: Int = byteCount
+        for index in (0..<used).reversed() {
+            left -= Int(ring[(head + index) & mask].byteCount)
+            if left <= 0 { return ring[(head + index) & mask].owner }
+        }
+        return nil
+    }
+
     /// Returns whether `owner` awaits a reply.
     public func awaits(_ owner: Owner) -> Bool {
         for index in 0..<used where ring[(head &+ index) & mask].owner == owner { return true }

@@ -674,6 +674,12 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if count > NewcomerWindow.usualMax { retire() }
     }
 
+    public func hasClientLeft(ofLast byteCount: Int) -> Bool {
+        // A rewritten request has another length on the link than in the ledger.
+        guard translations == nil, large == nil, let owner = session.ledger.owner(ofLast: byteCount), owner != .nobody else { return false }
+        return clients[owner]?.hasEnded != false
+    }
+
     /// Gives up on a client that others have waited for too long.
     func giveUpOnSlowClient(now: Int) {
         guard let pausedSince, let owner = fullOwner, !session.ledger.isOnly(owner),

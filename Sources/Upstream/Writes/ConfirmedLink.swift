@@ -15,6 +15,8 @@ final class ConfirmedLink: TurnEndWorker {
     private var markers: [PlacedMarker] = []
     private var isDue = false
     private var isListed = false
+    /// Whether the pending requests have waited for a replica. Their clients may have given up meanwhile.
+    private var hasLackedReplicas: Bool = false
     /// Whether the owner waits to hear that its bytes are sent.
     var reportsWhenSent = false
     /// Reads that have passed the journal by, and are unanswered. It cannot tell their replies from others, so it waits for them.
@@ -89,7 +91,9 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
+        if hasLackedReplicas { conditions.hasClientLeft = { link.owner?.hasClientLeft(ofLast: $0) == true } }
         journal.send(to: &output, conditions)
+        hasLackedReplicas = journal.isBlocked && (hasLackedReplicas || !conditions.mayWrite)
         if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
         output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
         if let failure = journal.failure { return link.abandon(failure) }

@@ -1,9 +1,9 @@
 import Bytes
 import Forwarding
-import Sentinel
 
 @testable import EventLoop
 @testable import Proxy
+@testable import Sentinel
 @testable import Watch
 
 /// Compares what the real watch decides with what the sentinels and servers have told it, after each turn of the control loop:
@@ -47,6 +47,8 @@ final class WatchJudge {
     /// The end of the last stall of the whole process that it must notice.
     private var wokeAt: Int?
     private var stallEnd = 0
+    /// By the proxy's clock.
+    private var successionStart = 0
 
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
@@ -157,6 +159,12 @@ final class WatchJudge {
                     groundless[hold, default: 0] += max(0, now - max(since, stallEnd))
                 }
                 continue
+            }
+            // One hold can end, and the next begin, within a turn.
+            if hold == .succession, let start = watch?.policy.successionSince, exchange(&successionStart, with: start) != start,
+                let since = heldSince.removeValue(forKey: hold)
+            {
+                groundless[hold, default: 0] += max(0, now - max(since, stallEnd))
             }
             // Each sentinel may hold in vain for two limits and a tenth of the time, and so may all hellos together.
             let allowance = (hold == .promotion ? world.sentinels.count : 1) * (2 * limit + now / 10)

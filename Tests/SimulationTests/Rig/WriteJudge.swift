@@ -59,7 +59,12 @@ final class WriteJudge {
         for word in words { sendCounts[word, default: 0] += 1 }
         guard words.contains("RPUSH") else { return }
         writeIsSent(wire)
-        for word in words where timeline.now - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
+        // A transaction that ends in DISCARD does not run.
+        let running = words.indices.filter { index in
+            abandonedAt[String(words[index])] != nil && words[index...].first { ["EXEC", "MULTI", "DISCARD"].contains($0) } != "DISCARD"
+        }
+        for word in running.map({ words[$0] })
+        where timeline.now - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
             violations.append("at \(timeline.now) \(word) is sent for a client that has left")
         }
         writingLinks.removeAll { $0.wire === wire || $0.wire?.isOpen != true }
