@@ -77,6 +77,22 @@ import Testing
         }
     }
 
+    @Test("a write that loses its last replica on a shared link runs only if its client is still there") func departedWriter() throws {
+        try withProxy(flags: ["writes-confirm": "replicas", "failover-hold": "30s"]) { world, proxy in
+            let clients = (0..<4).map { _ in PlainClient(of: proxy, in: world) }
+            for client in clients { client.call("LLEN", "list") }
+            for replica in world.servers.dropFirst() { replica.host.side = 1 }
+            for (client, key) in zip(clients, ["left", "left", "stayed", "stayed"]) { client.send("RPUSH", key, "a") }
+            world.timeline.run(for: 2000)
+            for client in clients.prefix(2) { client.close() }
+            world.timeline.run(for: 1000)
+            for replica in world.servers.dropFirst() { replica.host.side = 0 }
+            world.timeline.run(for: 10_000)
+            let reader = PlainClient(of: proxy, in: world)
+            #expect(["left", "stayed"].map { reader.call("LLEN", $0).reply } == [.integer(0), .integer(2)], "\(world.lastEvents)")
+        }
+    }
+
     @Test("the next outage has the whole hold again") func secondOutage() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             world.servers[0].crash()
