@@ -385,7 +385,9 @@ final class MasterWatch: PoolWatch, MasterFinder {
                 context.log.info(
                     "a majority of sentinels answers",
                     metadata: ["master": "\(name)", "answering": "\(answering)", "known": "\(known)"])
-            case .contradicted(let sentinel, let claim): noteContradiction(sentinel, claim)
+            case .contradicted(let sentinel, let claim):
+                noteContradiction(sentinel, claim)
+                publishIfChanged()
             }
         }
         let backing = agreement.backing(now: now)
