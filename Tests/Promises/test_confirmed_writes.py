@@ -424,6 +424,8 @@ def test_write_that_the_master_dropped_as_a_replica_is_not_acknowledged(cell):
         gate = cell.own_gate(CONFIRM | {"upstream": master.address})
         wait_until(lambda: len(status(gate)[0]["confirmed_writes"][0]["replicas_in_step"]) == 2, "both replicas are in step")
         client = cell.connect(gate)
+        # The client keeps a link of its own. A shared link is replaced after a slow write, and the next link's marker would wait for `other`.
+        client.must("WATCH", "unchanged")
         client.must("SET", "key", 0)
         other.direct.must("REPLICAOF", "NO", "ONE")
         client.send("INCR", "key")
