@@ -18,7 +18,7 @@
 # make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
 # make failover-waits   how long a client waits when the master goes, with and without failover.leader, beside redis-py alone (PyPI)
 # make migration-rate   how fast and in how much memory a million keys move to a cluster, beside redis-cli --cluster import
-# make sanitize     every Swift test with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
+# make sanitize     the Swift tests with the address sanitizer, then with the thread sanitizer (SANITIZE=thread for one)
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every Swift test, real servers included, with the address sanitizer and then with the thread sanitizer.
+# Runs the Swift tests, real servers included, with the address sanitizer and then with the thread sanitizer.
 #
 #     Tests/Tools/sanitize.sh                          # both
 #     Tests/Tools/sanitize.sh thread --integration     # one; the rest goes to run-tests.py
@@ -14,7 +14,7 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 # Not run here, and why:
 # - how much memory large values, slow readers and idle clients take: a sanitizer multiplies memory, and keeps what is freed for a while.
 # - how long clients wait behind large replies: a sanitizer makes the program several times slower, but not the Redis it is compared with.
-# - what a sentinel's list of thousands of names costs: with a sanitizer, reading one list takes longer than the pause between two questions.
+# - a sentinel that lists thousands of host names: with a sanitizer, parsing each reply takes so long that the wait for readiness can time out.
 skipped=(
     --skip unusedMemoryIsReturnedToTheSystem
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
