@@ -3,7 +3,7 @@
 import json
 
 from processes import HOST, wait_until
-from servers import Sentinel, Server
+from servers import Sentinel, Server, await_meeting
 
 
 class Group:
@@ -28,6 +28,7 @@ class Group:
         for sentinel in self.sentinels:
             sentinel.start()
         wait_until(lambda: all(sentinel.reaches(replica) for sentinel in self.sentinels for replica in self.replicas), "the replicas are known")
+        await_meeting(self.sentinels)
         return self
 
     def __exit__(self, *_):

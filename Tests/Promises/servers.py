@@ -145,10 +145,17 @@ class Sentinel(Daemon):
         # It refuses until it has heard from a replica.
         wait_until(lambda: self.direct.call("SENTINEL", "FAILOVER", self.name) == "OK", "the sentinel begins a failover")
 
+    def listed(self, kind):
+        """Its REPLICAS or SENTINELS."""
+        return [dict(zip(entry[::2], entry[1::2], strict=True)) for entry in self.direct.must("SENTINEL", kind, self.name)]
+
     def replica(self, server):
         """What it knows of that replica."""
-        entries = (dict(zip(entry[::2], entry[1::2], strict=True)) for entry in self.direct.must("SENTINEL", "REPLICAS", self.name))
-        return next((entry for entry in entries if entry["port"] == str(server.port)), {})
+        return next((entry for entry in self.listed("REPLICAS") if entry["port"] == str(server.port)), {})
+
+    def connected_peers(self):
+        """Their ids."""
+        return {entry["runid"] for entry in self.listed("SENTINELS") if "disconnected" not in entry["flags"]}
 
     def reaches(self, server):
         entry = self.replica(server)
@@ -156,3 +163,9 @@ class Sentinel(Daemon):
 
     def names(self, server):
         return self.direct.must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.name) == [HOST, str(server.port)]
+
+
+def await_meeting(sentinels):
+    """A sentinel counts a peer as soon as it hears the peer's hello. It connects later, and may still list the id from before a restart."""
+    ids = {sentinel: sentinel.direct.must("SENTINEL", "MYID") for sentinel in sentinels}
+    wait_until(lambda: all(each.connected_peers() == set(ids.values()) - {ids[each]} for each in sentinels), "the sentinels have met")

@@ -12,7 +12,7 @@ from matrix import expect, expect_equal, needs_version
 from network import Network
 from processes import HOST, wait_until
 from selection import thorough
-from servers import PASSWORD, Sentinel, Server, version
+from servers import PASSWORD, Sentinel, Server, await_meeting, version
 
 USER, USER_PASSWORD = "proxy", "proxy-secret"
 # The section of the settings for each leg, and the setting with its addresses. The leg "master" is that to the Redis which the sentinels name.
@@ -48,7 +48,7 @@ class Site:
             for other in self.nodes[:index]:
                 node.direct.must("CLUSTER", "MEET", HOST, other.public_port, other.bus)
         wait_until(lambda: all("cluster_state:ok" in node.direct.must("CLUSTER", "INFO") for node in self.nodes), "the cluster stands")
-        wait_until(lambda: all("sentinels=3" in each.direct.must("INFO", "sentinel") for each in self.sentinels), "the sentinels have met")
+        await_meeting(self.sentinels)
 
     def sentinel(self):
         sentinel = Sentinel(self.workspace, "mymaster", self.master, [], quorum=2)
@@ -192,7 +192,7 @@ def check_protected_mode(clinic, site, usual):
                 sentinel.configuration.append(f"requirepass {PASSWORD}")
                 sentinel.password = PASSWORD
                 sentinel.start()
-            wait_until(lambda: all("sentinels=3" in each.direct.must("INFO", "sentinel") for each in site.sentinels), "the sentinels have met")
+            await_meeting(site.sentinels)
             left = causes(clinic, site.settings(leg) | changes | {password: PASSWORD})
             expect_equal([finding for finding in left if finding["id"] not in usual[leg]], [], "the findings after the fix")
         else:

@@ -11,7 +11,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Promises"))
 
 from processes import HOST, Ports, Workspace, wait_until  # noqa: E402
-from servers import Sentinel, Server  # noqa: E402
+from servers import Sentinel, Server, await_meeting  # noqa: E402
 from shards import ClusterShard, form_cluster  # noqa: E402
 from topologies import TOPOLOGIES, Layout, OneServer  # noqa: E402
 
@@ -70,7 +70,7 @@ class SentinelGroup:
         for sentinel in self.monitors:
             sentinel.configuration.append(f"sentinel failover-timeout mymaster {failover_timeout_milliseconds}")
             sentinel.start()
-        wait_until(lambda: all("sentinels=3" in each.direct.must("INFO", "sentinel") for each in self.monitors), "the sentinels have met")
+        await_meeting(self.monitors)
 
     def start_replica(self, port: int, master: int) -> None:
         self.servers[port].configuration.append(f"replicaof {HOST} {master}")
