@@ -33,9 +33,13 @@ extension RealServers {
             }
             #expect(told.contains("Content-Type: text/event-stream") && told.contains("data: changed\n\n"))
 
-            let facts = try #require(try JSONSerialization.jsonObject(with: Data(proxy.admin("/?format=json").body)) as? [String: Any])
+            // A checkup can come before the other replica follows the new master. The state is then "degraded" until the next checkup.
+            var facts: [String: Any] = [:]
+            try Patience.wait("the state to be serving") {
+                facts = try #require(try JSONSerialization.jsonObject(with: Data(proxy.admin("/?format=json").body)) as? [String: Any])
+                return facts["state"] as? String == "serving"
+            }
             #expect(((facts["masters"] as? [[String: Any]])?.first)?["master"] as? String == "127.0.0.1:\(new)")
-            #expect(facts["state"] as? String == "serving")
             #expect((facts["configuration"] as? String)?.contains("sentinel:") == true)
             #expect((facts["problems"] as? [[String: Any]])?.isEmpty == false)
         }
