@@ -142,6 +142,8 @@ final class ModelRedis: ModelListener {
         if endpoint == nil {
             promotionCount += 1
             beginHistory()
+            // Redis disconnects its replicas, so that they learn of the new history.
+            for replica in replicas { replica.dropLink() }
         }
         if !keepingClients { disconnectClients() }
     }

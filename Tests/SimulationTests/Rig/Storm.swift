@@ -17,6 +17,8 @@ final class Storm {
     private static let stormMilliseconds = 6000
     /// A connection that was begun before the end of a partition takes `redis.connect_timeout` to fail.
     private static let healingMilliseconds = 1200
+    /// A process that wakes has yet to notice its stall, and to send what it had queued. Until then, it only seems to have recovered.
+    private static let wakingMilliseconds = 100
     /// The sentinels may need a second election.
     private static let settlingMilliseconds = 12_000
     /// The longest groundless hold: `failover.early_hold`, and a reconnection.
@@ -48,7 +50,12 @@ final class Storm {
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
         if world.flags["writes-confirm"] == "replicas" {
-            world.judge.confirmingMaster = { [unowned world, unowned proxy] in world.servers.first { $0.endpoint == proxy.master } }
+            // After a reload, commands still go to the same master while the new watch has adopted none.
+            var adopted: Endpoint?
+            world.judge.confirmingMaster = { [unowned world, unowned proxy] in
+                adopted = proxy.master ?? adopted
+                return world.servers.first { $0.endpoint == adopted }
+            }
         }
         clients = (0..<3).map { _ in world.client(of: proxy) }
     }
@@ -247,6 +254,6 @@ final class Storm {
         }
         for sentinel in world.sentinels where !sentinel.process.isAlive { sentinel.restart() }
         // Freezes and pauses end by themselves.
-        timeline.run(for: max(faultsEndAt - timeline.now, Self.healingMilliseconds))
+        timeline.run(for: max(faultsEndAt + Self.wakingMilliseconds - timeline.now, Self.healingMilliseconds))
     }
 }
