@@ -231,8 +231,8 @@ final class OwnLink: UpstreamLinkOwner {
             client.session.forgetLinkID()
             return true
         }
-        // The rest of a large request must not complete it at the former master.
-        if client.session.isMidRequest, client.session.awaitedCount == 1 {
+        // The rest of a large request must not complete it at a master that may have lost its keys.
+        if client.session.isMidRequest, client.session.awaitedCount == 1, client.pool.group.map.masterOfAllKeys != pool.index {
             giveUp()
             return true
         }

@@ -156,6 +156,19 @@ def test_half_sent_write_does_not_reach_the_former_pool(cell, change):
     expect_equal(len(new.elements(cell.key())), 0 if "not executed" in str(reply) else reply, "elements in the new pool")
 
 
+@promise(CALM, [RESP2], where=fleet, servers=["upstream", "cluster"])
+def test_half_sent_write_runs_if_its_pool_stays(cell, servers):
+    operator = Operator(cell, [servers])
+    client = connect(cell, operator.gate)
+    megabyte = b"x" * 1_000_000
+    client.socket.sendall(f"*3\r\n$5\r\nRPUSH\r\n${len(cell.key())}\r\n{cell.key()}\r\n$10000000\r\n".encode() + 9 * megabyte)
+    operator.gate.rewrite({"faults": [{"type": "error", "percentage": 100, "commands": ["SCARD"]}]})
+    operator.order("RELOAD")
+    client.socket.sendall(megabyte + b"\r\n")
+    expect_equal(client.receive(), 1, "RPUSH")
+    expect(isinstance(client.call("SCARD", cell.key("other")), Error), "the next command meets the new fault")
+
+
 @promise(CALM, [RESP3], where=fleet)
 def test_former_pool_invalidates_nothing(cell):
     operator = Operator(cell, ["mirror", "swapped_mirror"])

@@ -10,6 +10,7 @@ public struct RequestBeginning {
     /// Their slot; nil if there is no key.
     public let slot: Int?
     public let callsScript: Bool
+    private let pool: Int
     /// Nil in a Redis Cluster.
     public let route: KeyRoutes.Route?
     /// The request up to the end of its keys as the server gets it, and how many of the client's bytes that replaces.
@@ -36,6 +37,7 @@ public struct RequestBeginning {
         keys = names.map { route?.serverName(of: $0.span) ?? $0 }
         self.slot = names.isEmpty ? nil : slot
         self.route = route
+        pool = map.pool(ofSlot: slot)
         callsScript = request.kind.callsScript
         guard route?.renamesKeys == true, let last = places.last else { return }
         var reader = ReplyReader()
@@ -48,4 +50,8 @@ public struct RequestBeginning {
         head = (rewritten, reader.offset)
     }
 
+    /// Returns whether both plans of one request lead to the same keys of the same pool, and to the same mirrors.
+    public func goesSameWay(as other: RequestBeginning) -> Bool {
+        pool == other.pool && keys == other.keys && route?.mirrors ?? [] == other.route?.mirrors ?? []
+    }
 }

@@ -12,10 +12,10 @@ public final class RoutingRules: Sendable {
         self.hasReplicas = hasReplicas
     }
 
-    /// The pool that gets every command as it is; nil if there is none.
-    var solePool: Int? {
+    /// The pool that has every key under the client's name, without a mirror; nil if there is none.
+    var poolOfAllKeys: Int? {
         let takesAll = routes.pools.count == 1 && routes.route(of: Span()) != nil
-        return takesAll && !routes.renamesKeys && !routes.hasMirrors && faults == nil ? routes.pools.first : nil
+        return takesAll && !routes.renamesKeys && !routes.hasMirrors ? routes.pools.first : nil
     }
 
     public var withoutFaults: RoutingRules { RoutingRules(routes, hasReplicas: hasReplicas) }

@@ -30,6 +30,8 @@ public final class ShardMap: Sendable {
     public let hasClusters: Bool
     /// Whether any route is standalone.
     public let hasStandaloneRoutes: Bool
+    /// The master that has every key under the client's name, without a mirror; nil if there is none.
+    public let masterOfAllKeys: Node?
     /// The master that the plan of any command names, with no rewrite, mirror or fault; nil if there is none.
     public let soleMaster: Node?
     /// Whether replicas may answer reads.
@@ -57,7 +59,8 @@ public final class ShardMap: Sendable {
         hasFaults = faults != nil
         commands = rules == nil ? .standard : .acrossPools
         hasClusters = pools.contains { $0.cluster != nil }
-        soleMaster = hasClusters ? nil : rules?.solePool
+        masterOfAllKeys = hasClusters ? nil : rules?.poolOfAllKeys
+        soleMaster = hasFaults ? nil : masterOfAllKeys
         hasReplicas = rules?.hasReplicas == true || pools.contains { $0.cluster?.hasReplicas == true }
         dividesPlainly = routes.map { !$0.renamesKeys && !$0.hasMirrors } ?? true
         dividesReadsPlainly = routes.map { !$0.renamesKeys && !$0.mirrorsReads } ?? true

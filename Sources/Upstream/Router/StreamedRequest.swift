@@ -73,7 +73,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         switch phase {
         case .over: break
         case .sending:
-            guard next?.slot != beginning.slot || next?.route != beginning.route, let link else { return }
+            guard next?.goesSameWay(as: beginning) != true, let link else { return }
             if isReadWhole { link.pool.recall.add(link, endsBlocking: false) } else { end(.failed(.cutShort)) }
         case .connecting, .locating:
             guard let next else { return end(.failed(.cutShort)) }
