@@ -26,9 +26,10 @@ public struct Outage {
 
     public mutating func routeClosed(now: Int) { closedSince = closedSince ?? now }
 
+    /// No link is tried while the route is closed, so the watch's word is newer than any failure.
     public mutating func routeOpened(isToAnotherMaster: Bool, now: Int) {
-        closedSince = nil
-        if isToAnotherMaster { masterAnswered(now: now) }
+        let wasClosed = closedSince.take() != nil
+        if isToAnotherMaster || wasClosed && !isReportedGone { masterAnswered(now: now) }
     }
 
     public mutating func linkFailed(openedAt: Int) { unreachableSince = unreachableSince ?? max(openedAt, answeredAt) }
