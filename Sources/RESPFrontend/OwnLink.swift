@@ -688,7 +688,7 @@ final class OwnLink: UpstreamLinkOwner {
             client.pool.counters.unknownOutcomes += awaited
             return client.leave()
         }
-        if let generation { pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, generation: generation) }
+        pool.dedicatedLinks.lost(requests.count, isBlocked: wasBlocked, closedBy: generation)
         if client.session.needsRestoration {
             Self.noteRestoration(of: client)
             client.waitForLink()

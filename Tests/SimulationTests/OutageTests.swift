@@ -54,6 +54,21 @@ import Testing
         }
     }
 
+    @Test("a read that may have crashed one master costs no later read its second try") func formerSuspect() throws {
+        try withProxy(flags: ["failover-hold": "15s"]) { world, proxy in
+            let client = PlainClient(of: proxy, in: world)
+            client.call("LLEN", "list")
+            world.servers[0].process.freeze(for: 1000)
+            world.timeline.after(50) { world.servers[0].crash() }
+            try #require(client.call("LLEN", "list").reply?.errorText?.hasPrefix("UNKNOWN") == true)
+            world.timeline.run(for: 3000)
+            // The watched key gives the client a link of its own, which the proxy cuts at the next failover.
+            client.call("WATCH", "list")
+            world.rightMaster?.process.freeze(for: 10_000)
+            #expect(client.call("LLEN", "list").reply == .integer(0))
+        }
+    }
+
     @Test("a frozen master that the sentinels call down gets no commands after the hold") func frozenMaster() throws {
         try withProxy { world, proxy in
             let client = PlainClient(of: proxy, in: world)

@@ -574,11 +574,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
             busyMilliseconds: loop.nowMilliseconds - busySince)
-        if let closedByServer {
-            pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, generation: closedByServer)
-        } else if !all.isEmpty {
-            pool.dedicatedLinks.forgetLosses()
-        }
+        pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, closedBy: closedByServer)
         if !writes.isEmpty { writes.lost(.shared) }
         (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)
         if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted(by: pool.index) } }

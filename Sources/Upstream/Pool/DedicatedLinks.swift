@@ -31,10 +31,13 @@ public final class DedicatedLinks {
         return link
     }
 
-    /// Notes that a server closed a link with `count` requests in flight.
+    /// Notes that a link has ended with `count` requests in flight.
     ///
-    /// - Parameter isBlocked: whether one of them was a blocking command. Losing that is nothing unusual.
-    public func lost(_ count: Int, isBlocked: Bool, generation: UInt64) {
+    /// - Parameters:
+    ///   - isBlocked: whether one of them was a blocking command. Losing that is nothing unusual.
+    ///   - generation: that of the server which has closed the link; nil if the proxy has given the link up.
+    public func lost(_ count: Int, isBlocked: Bool, closedBy generation: UInt64?) {
+        guard let generation else { return count > 0 ? forgetLosses() : () }
         if lostRequests.generation != generation { lostRequests = LostRequests(generation: generation) }
         lostRequests.count += isBlocked ? count + 1 : count
         if count > 0 { predecessor = nil }
