@@ -148,7 +148,9 @@ package final class LocalCluster {
         for sentinel in sentinels {
             try waitUntil("\(sentinel.name) to know the others", of: sentinel) {
                 let fields = try self.sentinelClient(sentinel).command("SENTINEL", "MASTER", self.options.masterName).fields ?? [:]
-                return fields["num-other-sentinels"] == "\(self.options.sentinelCount - 1)"
+                // A sentinel lists a peer when it hears that peer's hello, and connects later.
+                let peers = try self.sentinelClient(sentinel).command("SENTINEL", "SENTINELS", self.options.masterName).elements ?? []
+                return peers.count { $0.fields?["flags"] == "sentinel" } == self.options.sentinelCount - 1
                     && fields["num-slaves"] == "\(self.options.replicaCount)" && fields["flags"] == "master"
             }
         }
