@@ -14,6 +14,9 @@ final class ModelConnection {
     /// The parts of a sentinel's report, which may change between two commands.
     var toldEpoch: UInt64 = 0
     var toldMaster: Endpoint?
+    var reportCount = 0
+    /// The numbers of the reports that an empty hello has followed. Those decide on a lead, and not on the master.
+    var testimonies: Set<Int> = []
     var id = 0
     /// CLIENT REPLY OFF.
     var isSilent = false

@@ -47,6 +47,8 @@ final class ModelNetwork {
     }
     private(set) var servers: [ModelRedis] = []
     private(set) var sentinels: [ModelSentinel] = []
+    /// Sentinels that have just been replaced. A hello in their names may be on its way, so an operator has the others forget them later.
+    var departingSentinels: [ModelSentinel] = []
     /// Addresses that pass each connection to one of several listeners, as a Kubernetes Service does.
     var services: [SocketAddress: [any ModelListener]] = [:]
     /// What names lead to before the addresses of their hosts.
@@ -85,7 +87,9 @@ final class ModelNetwork {
     func dismantle() {
         for end in ends { end.dismantle() }
         ends = []
+        for server in servers { server.postponed = [] }
         listeners = []
+        departingSentinels = []
         services = [:]
     }
 

@@ -34,6 +34,8 @@ final class ModelRedis: ModelListener {
     var fullSyncMilliseconds = 300
     /// CLIENT PAUSE, which makes replicas wait too.
     var pausedUntil = 0
+    /// What goes on after that pause, in the order of arrival. So no client starves between one pause and the next.
+    var postponed: [() -> Void] = []
     var writesPausedUntil = 0
     /// The end of a script that has run past its time limit.
     var busyUntil = 0
@@ -108,6 +110,14 @@ final class ModelRedis: ModelListener {
         disconnectClients()
     }
 
+    /// Reads nothing more from `connection` until the pause is over and `finish` has run.
+    func postpone(_ connection: ModelConnection, _ finish: @escaping () -> Void) {
+        connection.isBlocked = true
+        postponed.append { if connection.isOpen { connection.unblock(after: finish) } }
+        guard postponed.count == 1 else { return }
+        process.after(pausedUntil - timeline.now) { [unowned self] in for resume in exchange(&postponed, with: []) { resume() } }
+    }
+
     /// Pauses writes and says so, as after SIGTERM, and then ends.
     func shutDown(after milliseconds: Int) {
         isShuttingDown = true
@@ -126,6 +136,7 @@ final class ModelRedis: ModelListener {
         loadsUntil = timeline.now + milliseconds
         isShuttingDown = false
         pausedUntil = 0
+        postponed = []
         busyUntil = 0
         writesPausedUntil = 0
         boot()

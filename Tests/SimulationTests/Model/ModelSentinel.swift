@@ -160,7 +160,8 @@ final class ModelSentinel: ModelListener {
     /// Takes a hello that a client has published.
     func helloReceived(_ text: String) {
         guard let hello = SentinelHello(text) else { return }
-        guard let peer = peers.first(where: { $0.runID == hello.runID }) else { preconditionFailure("Cannot forget a sentinel that a hello adds") }
+        let known = peers + network.departingSentinels
+        guard let peer = known.first(where: { $0.runID == hello.runID }) else { preconditionFailure("Cannot forget a sentinel that a hello adds") }
         learn(epoch: Int(hello.currentEpoch))
         heard(of: hello.claim.endpoint, epoch: Int(hello.claim.epoch), from: peer)
     }

@@ -15,6 +15,7 @@ struct RedisCommands {
 
     func answer(_ words: [String]) {
         let name = words[0].uppercased()
+        guard !server.isPaused else { return server.postpone(connection) { answer(words) } }
         guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
         server.commandCounts[
             ["CLUSTER", "CLIENT", "INFO"].contains(name) ? words.prefix(2).joined(separator: " ").uppercased() : name, default: 0] += 1
@@ -40,7 +41,7 @@ struct RedisCommands {
     private func isPostponed(_ name: String) -> Bool {
         let mayWrite =
             Self.writes.contains(name) || name == "EXEC" && connection.transaction?.contains { Self.writes.contains($0[0].uppercased()) } == true
-        return server.isPaused || mayWrite && (server.isShuttingDown || server.network.timeline.now < server.writesPausedUntil)
+        return mayWrite && (server.isShuttingDown || server.network.timeline.now < server.writesPausedUntil)
     }
 
     private func refusal(of name: String) -> ReplyValue? {

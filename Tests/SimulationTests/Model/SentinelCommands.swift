@@ -18,6 +18,7 @@ struct SentinelCommands {
             let state = "run_id:\(sentinel.processID)\r\nsentinel_tilt:\(sentinel.isInTilt ? 1 : 0)\r\n"
             connection.send(.bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\n" + state))
         case "PUBLISH":
+            if words[2].isEmpty { connection.testimonies.insert(connection.reportCount) }
             sentinel.helloReceived(words[2])
             connection.send(.integer(1))
         case "SENTINEL" where words[1] == "IS-MASTER-DOWN-BY-ADDR":
@@ -33,9 +34,12 @@ struct SentinelCommands {
         if subcommand == "MASTER" { connection.toldEpoch = sentinel.claim.epoch }
         if subcommand == "GET-MASTER-ADDR-BY-NAME" { connection.toldMaster = sentinel.claim.endpoint }
         let told = connection.toldMaster.map { MasterClaim($0, epoch: connection.toldEpoch) }
-        connection.send(reply(to: subcommand)) { [sentinel, now = sentinel.network.timeline.now, reader = connection.end.peer?.host] in
-            // A watch asks for the peers last.
-            if subcommand == "SENTINELS", let told { sentinel.reportWasRead(told, now, reader) }
+        // A watch asks for the peers last.
+        guard subcommand == "SENTINELS", let told else { return connection.send(reply(to: subcommand)) }
+        connection.reportCount += 1
+        let (number, now, reader) = (connection.reportCount, sentinel.network.timeline.now, connection.end.peer?.host)
+        connection.send(reply(to: subcommand)) { [sentinel, connection] in
+            if connection.testimonies.remove(number) == nil { sentinel.reportWasRead(told, now, reader) }
         }
     }
 

@@ -131,13 +131,16 @@ final class WatchJudge {
         if backers < agreement.majority { violated("the route is open, although only \(backers) have named \(adopted) within the lease") }
     }
 
+    /// A server that only liars name is no rival.
+    private func isMember(_ server: Endpoint) -> Bool { world.sentinels.contains { $0.master == server || $0.replicas.contains(server) } }
+
     private func judgeAdoption(of claim: MasterClaim, majority: Int) {
         if majority < 2 { violated("\(claim) is adopted while one sentinel counts as a majority") }
         // Whoever names the same server in a later epoch backs it too.
         let backers = backerCount { $0.endpoint == claim.endpoint && $0.epoch >= claim.epoch }
         if roles[claim.endpoint]?.isMaster != true { violated("\(claim) is adopted, and has not said that it is a master") }
         if backers == 0, !world.servers.contains(where: { $0.hellos.contains(claim) }) { violated("\(claim) is adopted, and nobody names it") }
-        let rivals = backerCount { $0.epoch == claim.epoch && $0.endpoint != claim.endpoint && $0.endpoint != world.stranger.endpoint }
+        let rivals = backerCount { $0.epoch == claim.epoch && $0.endpoint != claim.endpoint && isMember($0.endpoint) }
         if rivals > 0, backers < majority { violated("\(claim) is adopted with \(backers) for it and \(rivals) against it in its epoch") }
         guard let adopted else { return }
         occurrences.insert(claim.epoch > adopted.epoch ? "higher epoch" : claim.epoch < adopted.epoch ? "lower epoch" : "same epoch")

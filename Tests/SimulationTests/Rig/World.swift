@@ -12,6 +12,8 @@ final class World {
     }
 
     static let downAfterMilliseconds = 1000
+    /// How long after a sentinel's end the others are told to forget it. The votes of a lead last as long.
+    private static let forgettingMilliseconds = 1000
 
     let seed: UInt64
     let timeline: Timeline
@@ -128,6 +130,8 @@ final class World {
         let former = sentinels[index]
         former.crash()
         formerSentinels.append(former)
+        network.departingSentinels.append(former)
+        timeline.after(Self.forgettingMilliseconds) { [network] in network.departingSentinels.removeFirst() }
         network.listeners.removeAll { $0 === former }
         let host = addHost("successor\(formerSentinels.count)", "10.0.5.\(formerSentinels.count)")
         host.names = exchange(&former.host.names, with: [])
