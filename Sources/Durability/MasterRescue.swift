@@ -37,6 +37,7 @@ public struct MasterRescue: ~Copyable {
         var obstacle: String?
         var lastRefusal: String?
         var isRestoreAllowed = false
+        var isLate = false
     }
 
     /// How long a master may have been writable unseen, or may have had a replica. After that its own writes count.
@@ -57,6 +58,9 @@ public struct MasterRescue: ~Copyable {
 
     /// The servers that have writes which the master lacks, the best first; empty unless one of them is to be promoted.
     public var holders: [Endpoint] { attempt?.obstacle == nil && attempt?.isRestoreAllowed == false ? serversAhead : [] }
+
+    /// Whether half of the time is over. A failover that the sentinels may undo is then better than none.
+    public var isLate: Bool { attempt?.isLate == true }
 
     /// Whether each server has answered, or is known to be gone.
     public var haveAllReported: Bool {
@@ -102,6 +106,7 @@ public struct MasterRescue: ~Copyable {
         next.master = master
         next.servers = servers
         next.beganAt = master.isLoading ? nil : next.beganAt ?? now
+        next.isLate = now - (next.beganAt ?? now) >= limitMilliseconds / 2
         if mayBeInUse(master, now: now) { next.obstacle = "it may have been in use for more than 5 s, and a replacement would discard those writes" }
         attempt = next
         guard let beganAt = next.beganAt else { return .hold }

@@ -64,6 +64,8 @@ package struct MasterChange: ~Copyable {
         /// The replicas at whose promotion by a sentinel the master is demoted, the best first; nil for any.
         var successors: [Endpoint]?
         var deadline: Int = .max
+        /// Whether a successor will do that a quorum of the sentinels cannot reach.
+        var isLastResort: Bool = false
         var hasDetached: Bool = false
         /// The replica that has refused to be detached.
         var undetached: Endpoint?
@@ -124,17 +126,21 @@ package struct MasterChange: ~Copyable {
         let isMasterDead: Bool = isForced && group.isMasterSilent
         request = Request(master: master, beganAt: group.now, isForced: isForced, isMasterDead: isMasterDead)
         let first: [Action] = begin(.planned, at: master.endpoint, successors: nil, deadline: group.now + Self.limitMilliseconds)
+        job?.isLastResort = isForced
         if isMasterDead { return first + [.cancelLead] + askSentinel(in: group) }
         return first + (group.canLead ? lead(.planned) : catchUp(isForLead: false, in: group))
     }
 
     /// A rescue repeats this until another master is adopted.
     ///
-    /// - Parameter holders: the servers that have the writes which `master` lacks, the best first.
-    package mutating func rescueAsked(toReplace master: Endpoint, by holders: [Endpoint], in group: GroupState) -> [Action] {
+    /// - Parameters:
+    ///   - holders: the servers that have the writes which `master` lacks, the best first.
+    ///   - isLate: whether the rescue will soon give those writes up.
+    package mutating func rescueAsked(toReplace master: Endpoint, by holders: [Endpoint], isLate: Bool = false, in group: GroupState) -> [Action] {
         let cause: FailoverCause = .rescue(holders)
         if case .leading = state, job?.cause == cause, job?.master == master { return [] }
         let first: [Action] = begin(cause, at: master, successors: holders, deadline: group.now + Self.limitMilliseconds)
+        job?.isLastResort = isLate
         switch state {
         // A forced failover takes no vote, so a second one would promote another server.
         case .asking: return first
@@ -214,9 +220,11 @@ package struct MasterChange: ~Copyable {
     // MARK: A sentinel leads
 
     /// Returns the sentinels that may be asked now, because they would choose rightly.
-    package func fitSentinels(in group: GroupState) -> Set<SentinelID> {
+    package func fitSentinels(in group: GroupState) -> Set<SentinelID> { fitSentinels(in: group, isLastResort: job?.isLastResort == true) }
+
+    private func fitSentinels(in group: GroupState, isLastResort: Bool) -> Set<SentinelID> {
         guard let job, let claim = group.master, claim.endpoint == job.master else { return [] }
-        return group.prospects.leaders(replacing: claim, byOneOf: job.successors.map(Set.init))
+        return group.prospects.leaders(replacing: claim, byOneOf: job.successors.map(Set.init), isLastResort: isLastResort)
     }
 
     /// - Parameter refusal: nil if the failover has begun.
@@ -271,6 +279,8 @@ package struct MasterChange: ~Copyable {
     private static let busy: ServerFailure = ServerFailure(.other, "the sentinels are busy with a failover; try again in a few seconds")
     private static let wrongChoice: ServerFailure = ServerFailure(
         .other, "the sentinels would promote a replica that lacks the writes; see replica-priority")
+    private static let outOfReach: ServerFailure = ServerFailure(
+        .other, "a quorum of the sentinels does not reach the next master, and would replace it; check the network, and try again in a few seconds")
 
     private var catchUp: CatchUp? {
         switch state {
@@ -325,6 +335,7 @@ package struct MasterChange: ~Copyable {
         self.job = job
         if group.hasAnsweringSentinel, fitSentinels(in: group).isEmpty {
             if group.prospects.isFailoverUnderWay { return actions + refused(Self.busy, in: group) }
+            if !fitSentinels(in: group, isLastResort: true).isEmpty { return actions + refused(Self.outOfReach, in: group) }
             if job.successors != nil { return actions + refused(Self.wrongChoice, in: group) }
         }
         state = .asking

@@ -33,12 +33,9 @@ package struct SentinelPanel: Sendable {
     var parallelSyncs: Int { informed.map(\.report.parallelSyncs).min() ?? 1 }
 
     /// Returns whether most sentinels cannot reach `replica`, and so would pass it over.
-    func misses(_ replica: Endpoint) -> Bool { informed.count { $0.misses(replica) } >= majority }
+    func misses(_ replica: Endpoint) -> Bool { informed.count { $0.report.misses(replica) } >= majority }
 
-    /// Returns whether so many sentinels cannot reach `replica` that they would replace it as their master.
-    func wouldDepose(_ replica: Endpoint) -> Bool {
-        informed.count { $0.doubts(replica) } >= informed.reduce(majority) { min($0, max(1, $1.report.quorum)) }
-    }
+    func wouldDepose(_ replica: Endpoint) -> Bool { informed.map(\.report).wouldDepose(replica, majority: majority) }
 
     /// What stands in the way whatever becomes of the master.
     package var standingObstacle: LeadObstacle? {

@@ -7,7 +7,6 @@ import Servers
 package struct SentinelTestimony: Sendable {
     /// A sentinel that is about to call the master down would begin its own failover beside Mastergate's.
     private static let downMarginMilliseconds = 250
-    private static let pingMillisecondsMax = 500
 
     package let id: SentinelID
     package let address: Endpoint
@@ -65,11 +64,6 @@ package struct SentinelTestimony: Sendable {
         let isNearlyDown = unanswered > max(report.downAfterMilliseconds ?? .max, 2 * Self.downMarginMilliseconds) - Self.downMarginMilliseconds
         return isNearlyDown || report.callsMasterDown || report.isFailingOver
     }
-
-    func misses(_ replica: Endpoint) -> Bool { !report.replicas.contains { $0.endpoint == replica && $0.isAnswering } }
-
-    /// Returns whether it misses `replica`, or will once its PING has stayed unanswered for long enough.
-    func doubts(_ replica: Endpoint) -> Bool { misses(replica) || report.unansweredMilliseconds[replica] ?? 0 > Self.pingMillisecondsMax }
 
     /// Returns the commands that take its vote in `epoch`. The first one shows whether somebody else has been quicker.
     package func voteRequest(in epoch: UInt64) -> [[String]] { [0, epoch].map { SentinelProtocol.vote(in: $0, of: runID, on: master) } }

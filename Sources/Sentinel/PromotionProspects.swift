@@ -24,10 +24,10 @@ package struct PromotionProspects: Sendable {
         return entries.isEmpty ? nil : entries.contains(where: \.mayBePromoted)
     }
 
-    /// Returns whether every sentinel that lists `replica` finds that it has been without its master for too long.
+    /// Returns whether every sentinel that reaches `replica` finds that it has been without its master for too long.
     package func isTooOld(_ replica: Endpoint) -> Bool {
         let verdicts = reports.values.flatMap { entry in
-            entry.report.replicas.filter { $0.endpoint == replica }.map(entry.report.isTooOld)
+            entry.report.replicas.filter { $0.endpoint == replica && $0.isAnswering }.map(entry.report.isTooOld)
         }
         return !verdicts.isEmpty && verdicts.allSatisfy(\.self)
     }
@@ -75,8 +75,12 @@ package struct PromotionProspects: Sendable {
     /// The leader that has promoted `master` still monitors the predecessor, until the replicas have copied `master`. A failover to any other
     /// server makes that leader drop its work. One to the predecessor does not: the leader finishes, and the sentinels are split for good.
     ///
-    /// - Parameter successors: nil for any server.
-    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?) -> Set<SentinelID> {
+    /// A quorum that cannot reach the successor promotes the former master again, which splits the sentinels in that way too.
+    ///
+    /// - Parameters:
+    ///   - successors: nil for any server.
+    ///   - isLastResort: whether a successor will do that a quorum cannot reach.
+    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?, isLastResort: Bool = false) -> Set<SentinelID> {
         let claims = reports.filter { !outsiders.contains($0.key) }.values.compactMap(\.report.claim)
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
@@ -86,9 +90,15 @@ package struct PromotionProspects: Sendable {
             let favourites = Self.favourites(of: report)
             return favourites.isDisjoint(with: predecessors) && favourites.isSubset(of: successors ?? favourites)
         }
-        // A sentinel without a favourite would refuse. It is asked only for its reason.
-        let willing = able.filter { !Self.favourites(of: $1).isEmpty }
-        return Set((willing.isEmpty ? able : willing).keys)
+        let willing = able.mapValues(Self.favourites).filter { !$1.isEmpty }
+        // A sentinel without a favourite is asked only for the reason of its refusal. But it may have found one by then.
+        let choices = willing.isEmpty ? able.mapValues { _ in successors ?? [] } : willing
+        return Set(choices.filter { isLastResort || !$1.contains(where: wouldBeDeposed) }.keys)
+    }
+
+    /// A sentinel that does not list `replica` says nothing of its reach.
+    private func wouldBeDeposed(_ replica: Endpoint) -> Bool {
+        members.map(\.report).filter { $0.replicas.contains { $0.endpoint == replica } }.wouldDepose(replica)
     }
 
     /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.

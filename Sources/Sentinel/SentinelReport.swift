@@ -11,6 +11,8 @@ package struct SentinelReport: Sendable, Equatable {
     private static let hostBytesMax = 255
     /// Sentinels promote no replica that has been without its master for this many times `down-after-milliseconds`.
     private static let linkDownFactor = 10
+    /// How long a PING may stay unanswered before the sentinel's word that it reaches the server no longer counts.
+    private static let pingMillisecondsMax = 500
 
     /// Nil if the sentinel knows no address for this master.
     package var claim: MasterClaim?
@@ -76,6 +78,11 @@ package struct SentinelReport: Sendable, Equatable {
     /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
     package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0) } }
 
+    package func misses(_ replica: Endpoint) -> Bool { !replicas.contains { $0.endpoint == replica && $0.isAnswering } }
+
+    /// Returns whether it misses `replica`, or will once its PING has stayed unanswered for long enough.
+    func doubts(_ replica: Endpoint) -> Bool { misses(replica) || unansweredMilliseconds[replica] ?? 0 > Self.pingMillisecondsMax }
+
     func rank(of replica: ReplicaState) -> ReplicaRank {
         ReplicaRank(priority: replica.priority, offset: replica.offset ?? 0, runID: runIDs[replica.endpoint] ?? "")
     }
@@ -85,6 +92,15 @@ package struct SentinelReport: Sendable, Equatable {
         let downAfter = min(max(0, downAfterMilliseconds ?? .max), 1 << 40)
         let down = callsMasterDown ? max(0, min(downMilliseconds ?? (reachedAgoMilliseconds ?? 0) - downAfter, 1 << 40)) : 0
         return replica.linkDownMilliseconds > downAfter * Self.linkDownFactor + down
+    }
+}
+
+extension [SentinelReport] {
+    /// Returns whether so many of these sentinels cannot reach `replica` that they would replace it as their master.
+    ///
+    /// - Parameter majority: so many are enough, whatever their quorum is.
+    package func wouldDepose(_ replica: Endpoint, majority: Int = .max) -> Bool {
+        count { $0.doubts(replica) } >= reduce(majority) { Swift.min($0, Swift.max(1, $1.quorum)) }
     }
 }
 

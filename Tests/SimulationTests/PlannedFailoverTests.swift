@@ -29,6 +29,20 @@ import Testing
         }
     }
 
+    @Test("the master stays while a quorum of the sentinels reaches no replica", arguments: ["redis", "mastergate"])
+    func replicasOutOfReach(leader: String) throws {
+        try play {
+            $0.flags["failover-leader"] = leader
+        } _: { scene in
+            let world = scene.world
+            for sentinel in world.sentinels.prefix(2) { sentinel.unreachable = Set(world.servers.dropFirst().map(\.endpoint)) }
+            world.timeline.run(for: 2000)
+            let refusal = try failOver(scene)
+            #expect(refusal?.contains("a quorum of the sentinels does not reach") == true, "\(refusal ?? "the master has moved")")
+            #expect(scene.write(within: 1000) === world.servers[0])
+        }
+    }
+
     @Test("a forced failover that can make no replica eligible names the step that does") func forcedWithoutRights() throws {
         try World.run { world in
             let proxy = try world.startProxy()

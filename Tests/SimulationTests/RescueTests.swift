@@ -90,6 +90,29 @@ import Testing
         #expect(problem == nil)
     }
 
+    @Test("no server is promoted while a quorum of the sentinels is cut off from it, and would undo that", arguments: [false, true])
+    func healingPartition(isLed: Bool) throws {
+        let problem = try play(seed: 3, isLed: isLed) { world in
+            let failovers = inflict(.stalePromotion, on: world)
+            let cutOff = world.sentinels.filter { $0.failover != nil } + world.sentinels.filter { $0.failover == nil }.prefix(1)
+            for sentinel in cutOff { sentinel.unreachable = Set(world.servers.prefix(2).map(\.endpoint)) }
+            world.timeline.after(5000) { for sentinel in cutOff { sentinel.unreachable = [] } }
+            return failovers
+        }
+        #expect(problem == nil)
+    }
+
+    @Test("such a server is promoted before its writes are given up") func lastingPartition() throws {
+        let problem = try play(seed: 2) { world in
+            for sentinel in world.sentinels.prefix(2) {
+                sentinel.downAfterMilliseconds = 5000
+                sentinel.unreachable = Set(world.servers.dropFirst().map(\.endpoint))
+            }
+            return inflict(.emptyRestart, on: world)
+        }
+        #expect(problem == nil)
+    }
+
     @Test("a master that is back with all its data stays the master", arguments: Restart.allCases)
     func wholeMaster(restart: Restart) throws {
         for seed in Self.seeds {

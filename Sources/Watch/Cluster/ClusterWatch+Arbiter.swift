@@ -49,7 +49,7 @@ extension ClusterWatch: MasterReplacer {
 
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
     /// The former master follows the winner as soon as it hears of the election.
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], isLate: Bool, _ done: @escaping (ServerFailure?) -> Void) {
         let candidates = nodes[master]?.links.flatMap(shard(at:))?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
         let successor = successors.first(where: candidates.contains).flatMap { nodes[$0] }
         guard let successor, successor.isAnswering, let interest = successor.interest else {

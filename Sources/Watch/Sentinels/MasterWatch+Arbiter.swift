@@ -36,9 +36,9 @@ extension MasterWatch: MasterReplacer {
 
     func commonTag(at context: WatchContext) -> String? { "" }
 
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], isLate: Bool, _ done: @escaping (ServerFailure?) -> Void) {
         askArbiters()
-        changes.rescue(master, byOneOf: successors, done)
+        changes.rescue(master, byOneOf: successors, isLate: isLate, done)
     }
 
     func rescueEnded(_ outcome: RescueOutcome) { context.lastRescue = outcome }

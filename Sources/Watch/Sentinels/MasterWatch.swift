@@ -107,7 +107,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         }
         tick = LoopTimer(context.loop, milliseconds: Self.tickMilliseconds, repeating: true) { [unowned self] in
             follow(agreement.timePassed(now: now))
-            failovers.timePassed { _ in !isAnswering || isSilenceRecorded }
+            failovers.timePassed { _ in !isAnswering || isSilenceRecorded || changes.isChangingMaster }
             changes.adaptLeader()
             changes.reviewMembers()
         }

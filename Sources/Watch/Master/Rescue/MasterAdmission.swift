@@ -211,7 +211,8 @@ final class MasterAdmission {
     private func replace(_ master: Applicant) {
         let holders = rescue.holders
         guard !holders.isEmpty, let replacer else { return }
-        attempt?.replace(master, byOneOf: holders, haveAllReported: rescue.haveAllReported, through: replacer) { [weak self] refusal in
+        attempt?.replace(master, byOneOf: holders, haveAllReported: rescue.haveAllReported, isLate: rescue.isLate, through: replacer) {
+            [weak self] refusal in
             self?.rescue.failoverRefused(refusal.description, isFinal: refusal.kind == .forbidden || refusal.kind == .unknownCommand)
         }
     }

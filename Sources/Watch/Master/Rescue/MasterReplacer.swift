@@ -11,8 +11,10 @@ protocol MasterReplacer: FailoverArbiter {
     func commonTag(at context: WatchContext) -> String?
     /// Asks for a failover to one of `successors`, the best first, if one could succeed now.
     ///
-    /// - Parameter done: gets why no failover has begun; nil if one has.
-    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], _ done: @escaping (ServerFailure?) -> Void)
+    /// - Parameters:
+    ///   - isLate: see ``MasterRescue/isLate``.
+    ///   - done: gets why no failover has begun; nil if one has.
+    func replace(_ master: Endpoint, byOneOf successors: [Endpoint], isLate: Bool, _ done: @escaping (ServerFailure?) -> Void)
     func rescueEnded(_ outcome: RescueOutcome)
 }
 

@@ -47,7 +47,7 @@ final class RescueAttempt {
     ///
     /// - Parameter refused: gets why no failover has begun.
     func replace(
-        _ master: MasterAdmission.Applicant, byOneOf holders: [Endpoint], haveAllReported: Bool, through replacer: any MasterReplacer,
+        _ master: MasterAdmission.Applicant, byOneOf holders: [Endpoint], haveAllReported: Bool, isLate: Bool, through replacer: any MasterReplacer,
         refused: @escaping (ServerFailure) -> Void
     ) {
         if fences[master.address] == nil { fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address) }
@@ -60,7 +60,7 @@ final class RescueAttempt {
         }
         guard now >= nextRequestAt, haveAllReported || now - (stale?.at ?? now) >= Self.searchMilliseconds else { return }
         nextRequestAt = now + Self.requestPauseMilliseconds
-        replacer.replace(master.endpoint, byOneOf: holders) { [weak self] refusal in
+        replacer.replace(master.endpoint, byOneOf: holders, isLate: isLate) { [weak self] refusal in
             guard let self, let refusal else { return }
             nextRequestAt = now + Self.retryMilliseconds
             refused(refusal)

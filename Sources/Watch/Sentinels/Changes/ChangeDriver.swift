@@ -46,10 +46,10 @@ final class ChangeDriver {
     }
 
     /// - Parameter done: gets why no failover has begun; nil if one has. A later call takes its place.
-    func rescue(_ master: Endpoint, byOneOf holders: [Endpoint], _ done: @escaping (ServerFailure?) -> Void) {
+    func rescue(_ master: Endpoint, byOneOf holders: [Endpoint], isLate: Bool, _ done: @escaping (ServerFailure?) -> Void) {
         if !isChangingMaster { watch.failovers.noteTrouble("the master lacks writes that another server has", master: master.description) }
         rescueAnswered = done
-        advance { $0.rescueAsked(toReplace: master, by: holders, in: $1) }
+        advance { $0.rescueAsked(toReplace: master, by: holders, isLate: isLate, in: $1) }
     }
 
     func signSeen(_ sign: FailoverCause, at master: Endpoint) {
