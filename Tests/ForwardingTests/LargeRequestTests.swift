@@ -47,6 +47,18 @@ import Testing
         expect(session.isPinOver)
     }
 
+    @Test("no reply is owed for a request that is half sent")
+    func owedReply() {
+        let input = large(200_000)
+        var session = session()
+        #expect(session.next(Array(input[..<65_536])) == .needLink(end: nil))
+        session.pinned()
+        _ = session.next(Array(input[..<65_536]))
+        #expect(session.owedOnOwnLink(heldBytes: 0, blockedBefore: 0) == 0)
+        _ = session.next(Array(input[65_536...]))
+        #expect(session.owedOnOwnLink(heldBytes: 0, blockedBefore: 0) == 1)
+    }
+
     @Test("earlier commands on the shared link are answered before a large request uses the own link")
     func order() {
         let input = Array((request("GET a") + large(100_000)).prefix(80_000))

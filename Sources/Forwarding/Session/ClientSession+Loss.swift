@@ -74,7 +74,9 @@ extension ClientSession {
         guard let box = pinBox, isMatched, let kind = box.sent.firstKind, let sentAt = box.sent.firstSentAt else { return 0 }
         let mayBlock = [.blocking, .blocksWhenTold, .readBlocksWhenTold, .waitsForReplicas].contains(kind)
         if mayBlock, sentAt < blockedBefore { return 0 }
-        return heldBytes == 0 ? box.sent.count : box.sent.all(unsentBytes: heldBytes).count { $0.wasHandedOver }
+        // The rest of a half-sent request would be held too, so nobody must wait for its reply.
+        let wholeCount = box.sent.count - (box.session.isStreaming ? 1 : 0)
+        return heldBytes == 0 ? wholeCount : min(wholeCount, box.sent.all(unsentBytes: heldBytes).count { $0.wasHandedOver })
     }
 
     /// Refuses the complete request of the last ``Step/needLink(end:)`` for lack of a master. Returns the reply to

@@ -235,7 +235,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     var awaitedReplyCount: Int? { if case .sending = phase { 1 } else { 0 } }
 
     func owedReplyCount(on link: UpstreamLink) -> Int {
-        guard case .sending = phase, link.heldBackBytes == 0 else { return 0 }
+        guard case .sending = phase, isReadWhole, link.heldBackBytes == 0 else { return 0 }
         return 1
     }
 
