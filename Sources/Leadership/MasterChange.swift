@@ -280,7 +280,7 @@ package struct MasterChange: ~Copyable {
     private static let wrongChoice: ServerFailure = ServerFailure(
         .other, "the sentinels would promote a replica that lacks the writes; see replica-priority")
     private static let outOfReach: ServerFailure = ServerFailure(
-        .other, "a quorum of the sentinels does not reach the next master, and would replace it; check the network, and try again in a few seconds")
+        .other, "a quorum of the sentinels does not reach the next master, and would replace it; if that lasts, `mastergate doctor` names the cause")
 
     private var catchUp: CatchUp? {
         switch state {

@@ -81,7 +81,12 @@ package struct SentinelReport: Sendable, Equatable {
     package func misses(_ replica: Endpoint) -> Bool { !replicas.contains { $0.endpoint == replica && $0.isAnswering } }
 
     /// Returns whether it misses `replica`, or will once its PING has stayed unanswered for long enough.
-    func doubts(_ replica: Endpoint) -> Bool { misses(replica) || unansweredMilliseconds[replica] ?? 0 > Self.pingMillisecondsMax }
+    ///
+    /// After a change of master, a sentinel calls each replica connected as soon as it begins to connect. Only an answer shows more.
+    func doubts(_ replica: Endpoint) -> Bool {
+        let hasAnswered = replicas.contains { $0.endpoint == replica && $0.isAnswering && $0.isIdentified }
+        return !hasAnswered || unansweredMilliseconds[replica] ?? 0 > Self.pingMillisecondsMax
+    }
 
     func rank(of replica: ReplicaState) -> ReplicaRank {
         ReplicaRank(priority: replica.priority, offset: replica.offset ?? 0, runID: runIDs[replica.endpoint] ?? "")

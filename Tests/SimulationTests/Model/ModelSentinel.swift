@@ -42,6 +42,8 @@ final class ModelSentinel: ModelListener {
     var reportWasRead: (_ claim: MasterClaim, _ answeredAt: Int, _ reader: ModelHost?) -> Void = { _, _, _ in }
     private var down: [Endpoint] = []
     private var answeredAt: [Endpoint: Int] = [:]
+    /// The servers that have answered since the last change of master.
+    private var identified: Set<Endpoint> = []
     private var wrongSince: [Endpoint: Int] = [:]
     private(set) var votedEpoch = 0
     private var nextElectionAt = 0
@@ -71,6 +73,8 @@ final class ModelSentinel: ModelListener {
     func server(at endpoint: Endpoint) -> ModelRedis? { unreachable.contains(endpoint) ? nil : network.server(at: endpoint, from: host) }
     func spelling(of endpoint: Endpoint) -> String { (announcesNames ? server(at: endpoint)?.host.label : nil) ?? endpoint.host }
     func reaches(_ peer: ModelSentinel) -> Bool { peer.process.isRunning && peer.host.side == host.side }
+    /// A connection counts from its first packet on, even if a firewall drops that.
+    func isConnecting(to server: Endpoint) -> Bool { unreachable.contains(server) && !identified.contains(server) }
     func isDown(_ server: Endpoint) -> Bool { down.contains(server) }
     func silence(of server: Endpoint) -> Int { timeline.now - answeredAt[server, default: timeline.now] }
 
@@ -181,6 +185,7 @@ final class ModelSentinel: ModelListener {
         isObjectivelyDown = false
         down = []
         answeredAt = [:]
+        identified = []
         wrongSince = [:]
         nextElectionAt = 0
     }
@@ -204,6 +209,7 @@ final class ModelSentinel: ModelListener {
 
     private func ping(_ endpoint: Endpoint) {
         let found = server(at: endpoint)
+        if found != nil { identified.insert(endpoint) }
         if found != nil || answeredAt[endpoint] == nil { answeredAt[endpoint] = timeline.now }
         let isMisplaced = endpoint == master ? found?.isMaster == false : found.map { $0.master != master } ?? false
         wrongSince[endpoint] = isMisplaced ? wrongSince[endpoint] ?? timeline.now : nil

@@ -64,9 +64,10 @@ struct SentinelCommands {
 
     private func fields(of endpoint: Endpoint, flags: [String]) -> [(String, String)] {
         let server = sentinel.server(at: endpoint)
-        let allFlags = (sentinel.isDown(endpoint) ? ["s_down"] : []) + flags + (server == nil ? ["disconnected"] : [])
+        let isConnecting = sentinel.isConnecting(to: endpoint)
+        let allFlags = (sentinel.isDown(endpoint) ? ["s_down"] : []) + flags + (server == nil && !isConnecting ? ["disconnected"] : [])
         return [
-            ("ip", sentinel.spelling(of: endpoint)), ("port", "\(endpoint.port)"), ("runid", server?.runID ?? "unknown"),
+            ("ip", sentinel.spelling(of: endpoint)), ("port", "\(endpoint.port)"), ("runid", isConnecting ? "" : server?.runID ?? "unknown"),
             ("flags", allFlags.joined(separator: ",")),
             ("last-ping-sent", server == nil ? "\(sentinel.silence(of: endpoint))" : "0"),
             ("last-ok-ping-reply", "\(sentinel.silence(of: endpoint))"),
