@@ -64,8 +64,7 @@ package struct MasterChange: ~Copyable {
         /// The replicas at whose promotion by a sentinel the master is demoted, the best first; nil for any.
         var successors: [Endpoint]?
         var deadline: Int = .max
-        /// Whether a successor will do that a quorum of the sentinels cannot reach.
-        var isLastResort: Bool = false
+        var reach: PromotionProspects.Reach = .any
         var hasDetached: Bool = false
         /// The replica that has refused to be detached.
         var undetached: Endpoint?
@@ -126,7 +125,7 @@ package struct MasterChange: ~Copyable {
         let isMasterDead: Bool = isForced && group.isMasterSilent
         request = Request(master: master, beganAt: group.now, isForced: isForced, isMasterDead: isMasterDead)
         let first: [Action] = begin(.planned, at: master.endpoint, successors: nil, deadline: group.now + Self.limitMilliseconds)
-        job?.isLastResort = isForced
+        job?.reach = isForced ? .any : .undisputed
         if isMasterDead { return first + [.cancelLead] + askSentinel(in: group) }
         return first + (group.canLead ? lead(.planned) : catchUp(isForLead: false, in: group))
     }
@@ -140,12 +139,16 @@ package struct MasterChange: ~Copyable {
         let cause: FailoverCause = .rescue(holders)
         if case .leading = state, job?.cause == cause, job?.master == master { return [] }
         let first: [Action] = begin(cause, at: master, successors: holders, deadline: group.now + Self.limitMilliseconds)
-        job?.isLastResort = isLate
+        let reach: PromotionProspects.Reach = isLate ? .any : .confirmed
+        job?.reach = reach
         switch state {
         // A forced failover takes no vote, so a second one would promote another server.
         case .asking: return first
         case .promoting: return first + (group.prospects.isFailoverUnderWay ? [.answerRescue(refusal: Self.busy)] : askSentinel(in: group))
-        default: return first + (group.canLead ? lead(cause) : askSentinel(in: group))
+        default:
+            guard group.canLead else { return first + askSentinel(in: group) }
+            // A lead may choose any of the holders, and hears only the sentinels that answer.
+            return first + (holders.allSatisfy { group.prospects.isReached($0, reach) } ? lead(cause) : [.cancelLead] + askSentinel(in: group))
         }
     }
 
@@ -220,11 +223,11 @@ package struct MasterChange: ~Copyable {
     // MARK: A sentinel leads
 
     /// Returns the sentinels that may be asked now, because they would choose rightly.
-    package func fitSentinels(in group: GroupState) -> Set<SentinelID> { fitSentinels(in: group, isLastResort: job?.isLastResort == true) }
+    package func fitSentinels(in group: GroupState) -> Set<SentinelID> { fitSentinels(in: group, reach: job?.reach ?? .any) }
 
-    private func fitSentinels(in group: GroupState, isLastResort: Bool) -> Set<SentinelID> {
+    private func fitSentinels(in group: GroupState, reach: PromotionProspects.Reach) -> Set<SentinelID> {
         guard let job, let claim = group.master, claim.endpoint == job.master else { return [] }
-        return group.prospects.leaders(replacing: claim, byOneOf: job.successors.map(Set.init), isLastResort: isLastResort)
+        return group.prospects.leaders(replacing: claim, byOneOf: job.successors.map(Set.init), reach: reach)
     }
 
     /// - Parameter refusal: nil if the failover has begun.
@@ -335,7 +338,7 @@ package struct MasterChange: ~Copyable {
         self.job = job
         if group.hasAnsweringSentinel, fitSentinels(in: group).isEmpty {
             if group.prospects.isFailoverUnderWay { return actions + refused(Self.busy, in: group) }
-            if !fitSentinels(in: group, isLastResort: true).isEmpty { return actions + refused(Self.outOfReach, in: group) }
+            if !fitSentinels(in: group, reach: .any).isEmpty { return actions + refused(Self.outOfReach, in: group) }
             if job.successors != nil { return actions + refused(Self.wrongChoice, in: group) }
         }
         state = .asking

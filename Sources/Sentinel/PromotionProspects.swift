@@ -2,15 +2,28 @@ import Bytes
 
 /// Which servers each sentinel could promote, by its last report. Pure.
 package struct PromotionProspects: Sendable {
+    /// How certain it must be that no quorum of the sentinels is cut off from a successor.
+    package enum Reach: Sendable {
+        case any
+        /// No quorum says that it is cut off.
+        case undisputed
+        /// The sentinels that have fallen silent count as cut off, because the connections through a partition resume one by one.
+        case confirmed
+    }
+
     private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
     /// The sentinels that the others do not know.
     private var outsiders: Set<SentinelID> = []
+    /// The sentinels that have ever reported, as long as others list them.
+    private var heard: Set<SentinelID> = []
 
     package init() {}
 
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int, isOutsider: Bool = false) {
         reports[sentinel] = (report, askedAt)
         if isOutsider { outsiders.insert(sentinel) } else { outsiders.remove(sentinel) }
+        heard.insert(sentinel)
+        heard = heard.filter { id in reports[id] != nil || reports.values.contains { $0.report.peers.contains { $0.id == id } } }
     }
 
     package mutating func forget(before time: Int) {
@@ -79,8 +92,8 @@ package struct PromotionProspects: Sendable {
     ///
     /// - Parameters:
     ///   - successors: nil for any server.
-    ///   - isLastResort: whether a successor will do that a quorum cannot reach.
-    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?, isLastResort: Bool = false) -> Set<SentinelID> {
+    ///   - reach: what must be known of the sentinels' connections to the successor.
+    package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?, reach: Reach = .any) -> Set<SentinelID> {
         let claims = reports.filter { !outsiders.contains($0.key) }.values.compactMap(\.report.claim)
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
@@ -93,12 +106,18 @@ package struct PromotionProspects: Sendable {
         let willing = able.mapValues(Self.favourites).filter { !$1.isEmpty }
         // A sentinel without a favourite is asked only for the reason of its refusal. But it may have found one by then.
         let choices = willing.isEmpty ? able.mapValues { _ in successors ?? [] } : willing
-        return Set(choices.filter { isLastResort || !$1.contains(where: wouldBeDeposed) }.keys)
+        return Set(choices.filter { $1.allSatisfy { isReached($0, reach) } }.keys)
     }
 
-    /// A sentinel that does not list `replica` says nothing of its reach.
-    private func wouldBeDeposed(_ replica: Endpoint) -> Bool {
-        members.map(\.report).filter { $0.replicas.contains { $0.endpoint == replica } }.wouldDepose(replica)
+    /// Returns whether too few sentinels are cut off from `replica` to replace it as their master.
+    package func isReached(_ replica: Endpoint, _ reach: Reach) -> Bool {
+        // A sentinel that does not list the replica says nothing of it.
+        let listing = members.map(\.report).filter { $0.replicas.contains { $0.endpoint == replica } }
+        return switch reach {
+        case .any: true
+        case .undisputed: !listing.wouldDepose(replica)
+        case .confirmed: !listing.wouldDepose(replica, silentCount: heard.count { reports[$0] == nil })
+        }
     }
 
     /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.

@@ -103,9 +103,11 @@ package struct SentinelReport: Sendable, Equatable {
 extension [SentinelReport] {
     /// Returns whether so many of these sentinels cannot reach `replica` that they would replace it as their master.
     ///
-    /// - Parameter majority: so many are enough, whatever their quorum is.
-    package func wouldDepose(_ replica: Endpoint, majority: Int = .max) -> Bool {
-        count { $0.doubts(replica) } >= reduce(majority) { Swift.min($0, Swift.max(1, $1.quorum)) }
+    /// - Parameters:
+    ///   - majority: so many are enough, whatever their quorum is.
+    ///   - silentCount: how many further sentinels may not reach `replica`.
+    package func wouldDepose(_ replica: Endpoint, majority: Int = .max, silentCount: Int = 0) -> Bool {
+        silentCount + count { $0.doubts(replica) } >= reduce(majority) { Swift.min($0, Swift.max(1, $1.quorum)) }
     }
 }
 

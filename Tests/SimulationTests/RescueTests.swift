@@ -90,14 +90,23 @@ import Testing
         #expect(problem == nil)
     }
 
-    @Test("no server is promoted while a quorum of the sentinels is cut off from it, and would undo that", arguments: [false, true])
-    func healingPartition(isLed: Bool) throws {
+    @Test(
+        "no server is promoted while a quorum of the sentinels is cut off from it, and would undo that",
+        arguments: [(false, false), (true, false), (false, true), (true, true)])
+    func healingPartition(isLed: Bool, isOneHeardLate: Bool) throws {
         let problem = try play(seed: 3, isLed: isLed) { world in
-            let failovers = inflict(.stalePromotion, on: world)
-            let cutOff = world.sentinels.filter { $0.failover != nil } + world.sentinels.filter { $0.failover == nil }.prefix(1)
+            let (stale, timeline) = (world.servers[2], world.timeline)
+            let cutOff = world.sentinels.prefix(2)
+            stale.lagMilliseconds = 60_000
+            if isOneHeardLate { cutOff[1].process.freeze(for: 3800) }
+            timeline.run(for: 3000)
+            cutOff[0].forceFailover()
+            cutOff[0].failover?.preferred = stale.endpoint
+            _ = timeline.run(atMost: 1000) { stale.isMaster }
+            stale.lagMilliseconds = 1
             for sentinel in cutOff { sentinel.unreachable = Set(world.servers.prefix(2).map(\.endpoint)) }
-            world.timeline.after(5000) { for sentinel in cutOff { sentinel.unreachable = [] } }
-            return failovers
+            timeline.after(5000) { for sentinel in cutOff { sentinel.unreachable = [] } }
+            return 2
         }
         #expect(problem == nil)
     }
