@@ -7,6 +7,8 @@ final class SocketWire: StreamCarrier {
     let remote: SocketAddress
     weak var socket: StreamSocket?
     private(set) var end: WireEnd?
+    /// When it has made a marker that no write has followed yet.
+    var markerMadeAt: Int?
     private unowned let system: VirtualSystem
     private let loop: EventLoop
 

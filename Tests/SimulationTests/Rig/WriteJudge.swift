@@ -54,17 +54,20 @@ final class WriteJudge {
     func proxyStalls(until end: Int) { stallEnd = max(stallEnd, end) }
 
     func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
-        guard bytes.contains(UInt8(ascii: "-")), wire.remote.port == ModelRedis.usualPort else { return }
+        guard bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_") }), wire.remote.port == ModelRedis.usualPort else { return }
         let words = String(decoding: bytes, as: UTF8.self).split(separator: "\r\n")
         for word in words { sendCounts[word, default: 0] += 1 }
+        if words.contains("PXAT") { wire.markerMadeAt = timeline.now }
         guard words.contains("RPUSH") else { return }
+        // A link's first write is on its way once its marker is. It runs like that of a direct client which sends and leaves.
+        let sentAt = wire.markerMadeAt.take() ?? timeline.now
         writeIsSent(wire)
         // A transaction that ends in DISCARD does not run.
         let running = words.indices.filter { index in
             abandonedAt[String(words[index])] != nil && words[index...].first { ["EXEC", "MULTI", "DISCARD"].contains($0) } != "DISCARD"
         }
         for word in running.map({ words[$0] })
-        where timeline.now - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
+        where sentAt - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
             violations.append("at \(timeline.now) \(word) is sent for a client that has left")
         }
         writingLinks.removeAll { $0.wire === wire || $0.wire?.isOpen != true }
