@@ -124,6 +124,7 @@ def archive_alone(folder):
     os.makedirs(path('/opt/archive'))
     run('tar', '-xzf', archive, '-C', path('/opt/archive'), '--strip-components', '1')
     check_manual('/opt/archive')
+    check_man_page('/opt/archive')
     assert LIBC.unshare(CLONE_NEWNET) == 0, 'no network namespace'
     run('ip', 'link', 'set', 'lo', 'up')
     start_redis(folder)
@@ -145,6 +146,15 @@ def check_manual(prefix):
     links = [link for page in os.listdir(path(folder)) if page.endswith('.md') for link in re.findall(r'\]\(([\w./-]+)[#)]', read(folder + page))]
     missing = [page for page in ['README.md', '../CHANGELOG.md'] + pages + links if not os.path.isfile(path(folder + page))]
     assert not missing, 'the manual below %s lacks %s' % (prefix, missing)
+
+
+def check_man_page(prefix):
+    """The settings of --help can be copied from the page, and no heading of --help is left below another."""
+    page = [line.strip() for line in run('man', '--local-file', path(prefix + '/share/man/man1/mastergate.1')).splitlines()]
+    settings = re.findall(r'^[a-z_.]+: \w+$', inside(prefix + '/bin/mastergate', '--help'), re.MULTILINE)
+    assert settings, '--help shows no setting'
+    missing = [line for line in settings + ['EXAMPLES', 'EXIT STATUS', 'MANUAL', 'COMMANDS'] if line not in page]
+    assert not missing, 'the manual page lacks the lines %s' % missing
 
 
 def check_served():
