@@ -8,7 +8,7 @@ What the registries would give is made here by debootstrap: a Debian that is as 
 conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and the same with this machine's Swift toolchain for swift:…
 (mounted while the image is built). So neither a registry nor an engine is needed. Images are kept below .build/containers. On Debian:
 
-    apt-get install podman buildah runc debootstrap netavark aardvark-dns redis-tools
+    apt-get install podman buildah runc debootstrap netavark aardvark-dns iptables redis-tools
 """
 import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback, venv
 
@@ -419,7 +419,7 @@ def main():
     parser.add_argument('--no-build', action='store_true', help='take the image that is there')
     parser.add_argument('--program', help='put this program into the image instead of building one; a debug build will do')
     arguments = parser.parse_args()
-    missing = [name for name in ('podman', 'buildah', 'runc', 'debootstrap', 'redis-cli') if not shutil.which(name)]
+    missing = [name for name in ('podman', 'buildah', 'runc', 'debootstrap', 'iptables', 'redis-cli') if not shutil.which(name)]
     if missing or os.geteuid() != 0:
         sys.exit('not installed: %s' % ', '.join(missing) if missing else 'only root can do this')
     settings()
