@@ -369,7 +369,8 @@ def check_service(folder):
     atexit.register(lambda: subprocess.run(['podman', 'rm', '-f', '-t', '0', name], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
 
     def inside(command):
-        return run('podman', 'exec', name, 'sh', '-c', command)
+        # podman's own warnings, such as those about a missing cgroup, would become part of the command's output.
+        return run('podman', '--log-level', 'error', 'exec', name, 'sh', '-c', command)
 
     wait('systemd', lambda: inside('systemctl is-system-running || true').strip() in ('running', 'degraded'))
     inside('cp /units/* /etc/systemd/system/; mkdir /etc/systemd/system/mastergate.service.d; cp /etc/mastergate/here.conf /etc/systemd/system/mastergate.service.d/;'
