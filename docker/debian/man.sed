@@ -4,5 +4,5 @@ s/^OVERVIEW: //
 /^USAGE: /d
 s/^\.SS "SUBCOMMANDS:"/.SH COMMANDS/
 s/^\.SS "\([A-Z ]*\):"/.SH "\1"/
-/^\.SH "\?EXAMPLES/,/^\.S[SH]/s/^mastergate /.br\n&/
+/^\.SH "EXAMPLES"/,/^\.S[SH]/s/^mastergate /.br\n&/
 /^# /,/^[a-z_.]*: /s/.*/.nf\n&\n.fi/

@@ -7,7 +7,7 @@ final class SocketWire: StreamCarrier {
     let remote: SocketAddress
     weak var socket: StreamSocket?
     private(set) var end: WireEnd?
-    /// When it has made a marker that no write has followed yet.
+    /// When the proxy sent the marker key that precedes a connection's first confirmed write. Nil once that write has followed.
     var markerMadeAt: Int?
     private unowned let system: VirtualSystem
     private let loop: EventLoop
