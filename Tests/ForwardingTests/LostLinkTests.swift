@@ -176,6 +176,19 @@ extension ClientSession {
         #expect(third.session.answers("EXEC") == ["_\r\n"])
     }
 
+    @Test("a lost watch or transaction also holds for a client that has its own link again")
+    func pinnedAgain() {
+        var watching = lost(before: [("WATCH k", ok)])
+        watching.session.sawLargeReply()
+        watching.session.runs("GET k", ":1\r\n")
+        #expect(watching.session.answers("MULTI", "SET k 1", "EXEC") == [ok, queued, "*-1\r\n"])
+
+        var open = lost(before: [("MULTI", ok), ("DECR a", queued)])
+        open.session.pinned()
+        #expect(open.session.answers("INCR b") == [queued])
+        #expect(open.session.answers("EXEC")[0].hasPrefix("-EXECABORT "))
+    }
+
     @Test("a WATCH on its way is lost too, so that no transaction behind it runs unwatched") func watchInFlight() {
         let inFlight = ["UNWATCH", "MULTI", "DISCARD", "WATCH k", "MULTI", "SET k 1", "EXEC"]
         var client = lost(before: [("WATCH j", ok)], inFlight: inFlight, unsentBytes: 1)

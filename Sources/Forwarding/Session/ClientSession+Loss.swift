@@ -105,6 +105,8 @@ extension ClientSession {
         aftermath?.replyToSkipped = []
     }
 
+    var hasLostTransaction: Bool { (aftermath?.transaction ?? .none) != .none }
+
     /// Returns the reply to `request` if a lost transaction determines it; nil if it is sent to Redis as usual.
     mutating func replyAfterLoss(to request: ClientRequest) -> [UInt8]? {
         guard let aftermath else { return nil }

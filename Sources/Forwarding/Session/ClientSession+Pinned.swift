@@ -9,6 +9,7 @@ extension ClientSession {
         guard inFlight == 0 else { return nextScan(bytes, from: start, box) }
         if box.session.isEnding { return .wait }
         if let failure = box.failure { return closeWhenAnswered(failure, from: start, box) }
+        if hasLostTransaction { return nextUnusual(bytes, from: start, box, binding) }
         if binding.isPlanned, let step = nextReads(bytes, from: start, box, binding) { return step }
         var end = start
         let (kinds, limits) = (rules.kinds, rules.limits)
@@ -113,6 +114,10 @@ extension ClientSession {
             }
             let end = start + frame.byteCount
             if request.isEmpty { return .skip(end: end) }
+            if hasLostTransaction {
+                guard mayAnswer(box), !isMessageBegun || box.session.isEndless else { return .wait }
+                if let reply = replyAfterLoss(to: request) { return .answer(reply, end: end) }
+            }
             if binding.isPlanned, box.session.runsNextCommand(protocolVersion: state.protocolVersion) {
                 noteForPlan(request, frame, rest)
                 if rules.run.requests.first?.isAboutClients == true {
@@ -298,6 +303,11 @@ extension ClientSession {
         guard let head = partial?.scanner.incompleteHead, let request = ClientRequest(head, rest, kinds: rules.kinds, isComplete: false)
         else { return rest.count < 2 * Self.streamedRequestBytes ? .needInput : tooLong(box) }
         if !request.mayBeLong { return tooLong(box) }
+        if let reply = replyAfterLoss(to: request) {
+            aftermath?.isSkipping = true
+            aftermath?.replyToSkipped = reply
+            return .skip(end: start)
+        }
         if box.session.mustWait(request.kind) || box.session.awaited.count >= rules.inFlightMax { return .wait }
         let awaitedBefore = box.session.awaited.count
         if request.kind == .clientID { noteLinkIDKnown() }
