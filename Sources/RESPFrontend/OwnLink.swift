@@ -454,8 +454,8 @@ final class OwnLink: UpstreamLinkOwner {
             if isWhole, replacement == nil, client.pool.cluster != nil { replacement = client.session.withListenerNumber(reply) }
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
-            case .settled:
-                link.carried = client.session.state
+            case .settled(let change):
+                change.apply(to: &link.carried)
                 if isWhole { replacement = withClientNumber(reply) }
             case .linkID(let id):
                 if isWhole, client.knowsNumber { replacement = Array(":\(client.number.value)\r\n".utf8) }
@@ -466,7 +466,8 @@ final class OwnLink: UpstreamLinkOwner {
             case .reset:
                 client.forgetAll()
                 return RepliesRead(passed: bytes.count)
-            case .authenticated(let user, let password):
+            case .authenticated(let user, let password, let change):
+                change.apply(to: &link.carried)
                 authenticated(user, password, on: link)
                 if isWhole { replacement = withClientNumber(reply) }
             }
@@ -497,7 +498,7 @@ final class OwnLink: UpstreamLinkOwner {
     /// Handles a login that Redis has accepted.
     private func authenticated(_ user: [UInt8]?, _ password: [UInt8], on link: UpstreamLink) {
         client.loggedIn(as: pool.users.identity(user: user, password: password))
-        link.carried = client.session.state
+        link.carried.identity = client.session.state.identity
     }
 
     /// Returns the reply to INFO as that of the cluster which the port says it is; nil if it stays as it is.

@@ -153,7 +153,8 @@ import Testing
         session.sends("AUTH q")
         #expect(session.answered("-WRONGPASS\r\n") == .loginRefused(user: nil))
         session.sends("HELLO 3 AUTH u p SETNAME n")
-        #expect(session.answered("%1\r\n$5\r\nproto\r\n:3\r\n") == .authenticated(user: bytes("u"), password: bytes("p")))
+        let change = StateChange(protocolVersion: 3, name: bytes("n"))
+        #expect(session.answered("%1\r\n$5\r\nproto\r\n:3\r\n") == .authenticated(user: bytes("u"), password: bytes("p"), change))
         #expect(session.state.protocolVersion == 3)
         #expect(session.state.name == bytes("n"))
     }

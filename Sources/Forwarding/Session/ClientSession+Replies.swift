@@ -75,8 +75,8 @@ extension ClientSession {
         defer { if rules.keepsClients { box.replyTaken(awaitedBefore: awaitedBefore) } }
         switch box.session.replyArrived(marker: marker, edges: edges, protocolVersion: state.protocolVersion) {
         case .none: return .none
-        case .database(let database): state.database = database
-        case .name(let name): state.name = name
+        case .database(let database): return .settled(applied(StateChange(database: database)))
+        case .name(let name): return .settled(applied(StateChange(name: name)))
         case .id(let id): return .linkID(id)
         case .authenticated(let user, let password): return .authenticated(user: user, password: password)
         case .loginRefused(let user): return .loginRefused(user: user)
@@ -84,11 +84,14 @@ extension ClientSession {
         case .reconfigured: return .serverReconfigured
         case .reset: return .reset
         case .greeted(let hello):
-            if let version = hello.version { state.protocolVersion = version }
-            if let name = hello.name { state.name = name }
-            if let password = hello.password { return .authenticated(user: hello.user, password: password) }
+            let change = applied(StateChange(protocolVersion: hello.version, name: hello.name))
+            return hello.password.map { .authenticated(user: hello.user, password: $0, change) } ?? .settled(change)
         }
-        return .settled
+    }
+
+    private mutating func applied(_ change: StateChange) -> StateChange {
+        change.apply(to: &state)
+        return change
     }
 
     /// Keeps the client on its own link until it disconnects.

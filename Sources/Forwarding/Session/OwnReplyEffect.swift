@@ -3,10 +3,10 @@ public enum OwnReplyEffect: Equatable, Sendable {
     case none
     /// The client now knows that its link has this id at Redis.
     case linkID(Int)
-    /// ``ClientSession/state`` has changed, and the link already carries it.
-    case settled
-    /// Redis has accepted these credentials.
-    case authenticated(user: [UInt8]?, password: [UInt8])
+    /// Redis has confirmed this change, which ``ClientSession/state`` has by now.
+    case settled(StateChange)
+    /// The same, and Redis has accepted these credentials.
+    case authenticated(user: [UInt8]?, password: [UInt8], StateChange = StateChange())
     /// Redis refused the credentials of this user; nil if none was named.
     case loginRefused(user: [UInt8]?)
     /// Redis blocks writes for this long from now on; 0 for no longer.

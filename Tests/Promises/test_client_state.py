@@ -1,0 +1,25 @@
+"""What a client has set on its connection holds, whichever link its next command takes."""
+
+from clients import RESP2
+from matrix import expect_equal, promise
+from stages import CRASH, Moment
+
+
+def add_user(cell):
+    """Returns the login of a user that every server knows."""
+    shards = [*cell.layout.shards, *([cell.layout.mirror] if cell.layout.has_mirror else [])]
+    for server in (server for shard in shards for server in shard.servers):
+        server.direct.must("ACL", "SETUSER", cell.name, "on", ">secret", "~*", "+@all", "allchannels")
+    return cell.name, "secret"
+
+
+@promise(CRASH, [RESP2], where=lambda layout: layout.has_databases, without=["single"])
+def test_login_after_a_failover_keeps_the_database(cell):
+    login = add_user(cell)
+    client = cell.connect(login=login)
+    client.must("SELECT", 1)
+    client.must("CLIENT", "ID")
+    yield Moment.REPLACED
+    client.must("AUTH", *login)
+    client.must("EVAL", "return redis.call('SET', KEYS[1], 'written')", 1, cell.key())
+    expect_equal(client.call("GET", cell.key()), "written", "the key in database 1")
