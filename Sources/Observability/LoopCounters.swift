@@ -17,6 +17,8 @@ package struct LoopCounters: Sendable, Equatable {
     package var memoryRefusals = 0
     package var authenticationFailures = 0
     package var protocolErrors = 0
+    /// Replies of Redis that answered no request.
+    package var surplusReplies = 0
     /// Clients disconnected because their unread output exceeded the limit.
     package var outputLimitDisconnects = 0
     /// Clients disconnected because their TLS handshake failed or timed out.
@@ -65,6 +67,7 @@ package struct LoopCounters: Sendable, Equatable {
         memoryRefusals += other.memoryRefusals
         authenticationFailures += other.authenticationFailures
         protocolErrors += other.protocolErrors
+        surplusReplies += other.surplusReplies
         outputLimitDisconnects += other.outputLimitDisconnects
         handshakesFailed.add(other.handshakesFailed)
         clientBufferBytes += other.clientBufferBytes

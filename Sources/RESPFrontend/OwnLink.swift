@@ -454,6 +454,7 @@ final class OwnLink: UpstreamLinkOwner {
             if isWhole, replacement == nil, client.pool.cluster != nil { replacement = client.session.withListenerNumber(reply) }
             switch client.session.ownReplyArrived(marker: marker, edges: edges) {
             case .none: break
+            case .surplus: context.sawSurplusReply(at: pool, isShared: false)
             case .settled(let change):
                 change.apply(to: &link.carried)
                 if isWhole { replacement = withClientNumber(reply) }

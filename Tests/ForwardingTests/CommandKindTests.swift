@@ -10,6 +10,17 @@ import Testing
         return CommandKinds.standard.kind(of: name.span, second: second.span)
     }
 
+    @Test("a SET that Redis 8.8 answers twice shares no link, however it arrives") func malformedDigest() {
+        func isShared(_ input: [UInt8]) -> Bool { run(session(), input).own.isEmpty }
+        for line in ["SET k v IFDEQ 1 GET", "set k v get ex 5 ifdne 0123456789abcdeg"] {
+            #expect(!isShared(request(line)) && !isShared(bytes(line + "\r\n")), "\(line)")
+            #expect(WholeTransaction(requests("MULTI", line, "EXEC").span, .standard) == nil)
+        }
+        for line in ["SET k v IFDEQ 0123456789abcdef GET", "SET k v IFDEQ 1 EX 5", "SET IFDEQ 1 GET EX 5", "DEL k v IFDEQ 1 GET"] {
+            #expect(isShared(request(line)), "\(line)")
+        }
+    }
+
     enum Placement { case shared, exclusive, last }
 
     private func placement(_ line: String, serverIsPaused: Bool = false) -> Placement {

@@ -155,7 +155,7 @@ struct LinkWorld: ~Copyable {
                 own = nil
                 session.forgotAll()
                 shared = ModelLink()
-            case .none, .linkID, .settled, .serverPaused, .serverReconfigured, .loginRefused: break
+            case .none, .linkID, .settled, .serverPaused, .serverReconfigured, .loginRefused, .surplus: break
             }
         }
         unread.removeFirst(start)

@@ -36,6 +36,7 @@ import Testing
                 events.append(isReadOnly ? "read only" : "denied")
                 start = next
             case .disownedRead: start = all.count
+            case .surplus: return events + ["surplus"]
             case .failed(let reason): return events + ["failed: \(reason)"]
             }
         }
@@ -122,14 +123,14 @@ import Testing
         #expect(read(&session, ">2\r\n$1\r\na\r\n$1\r\nb\r\n") == [])
         send(&session, one, "GET a")
         #expect(read(&session, ":1\r\n>1\r\n$1\r\na\r\n") == ["1 x1: :1\r\n"])
-        #expect(read(&session, ":2\r\n") == ["failed: a reply that nobody asked for"])
+        #expect(read(&session, ":2\r\n") == ["surplus"])
         var other = SharedLinkSession()
         send(&other, one, "GET a")
         let surplus = bytes(":1\r\n:2\r\n")
         guard case .replies(1, _, let next) = other.read(surplus.span, from: 0, .together, trust: SharedLinkSession.Trust(believesDenials: true))
         else { return #expect(Bool(false), "the first reply is the client's") }
         send(&other, two, "GET secret")
-        guard case .failed = other.read(surplus.span, from: next, .together, trust: SharedLinkSession.Trust(believesDenials: true))
+        guard case .surplus = other.read(surplus.span, from: next, .together, trust: SharedLinkSession.Trust(believesDenials: true))
         else { return #expect(Bool(false), "the second one is nobody's") }
     }
 

@@ -39,6 +39,7 @@ import Testing
         counters.bytesToClients = 7
         counters.authenticationFailures = 14
         counters.protocolErrors = 15
+        counters.surplusReplies = 151
         counters.outputLimitDisconnects = 24
         for hundreds in 0...5 { for format in LoopCounters.HTTPFormat.allCases { counters.countResponse(status: 100 * hundreds, format) } }
         counters.httpLatencies.record(38)

@@ -26,6 +26,8 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     case slow
     /// Answered once, but about its own connection, or not known to leave it unchanged: no other client gets the link afterwards.
     case spending
+    /// A write that some servers answer twice (``DigestCondition``). On a shared link, the second reply would go to the next client.
+    case mayAnswerTwice
     /// CLIENT KILL and CLIENT UNBLOCK: like ``spending``, but may name another client (``NamedClient``).
     case namesClient
     /// CONFIG SET, ACL SETUSER and the like: like ``alone``, but what the proxy knows of the server may be outdated afterwards.
@@ -70,7 +72,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
             .sentinelHello, .clusterQuestion:
             true
         case .spending, .namesClient, .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .ssubscribe, .sunsubscribe, .select, .hello, .auth, .quit,
-            .reset,
+            .reset, .mayAnswerTwice,
             .clientSetName, .clientGetName, .clientSetInfo, .clientID, .clientReply, .clientTracking, .clientNoEvict, .clientNoTouch, .clientPause,
             .clientUnpause, .endless, .monitor, .stays, .scriptDebug, .unknown, .disguised, .crossProtocol:
             false
@@ -209,8 +211,16 @@ public final class CommandKinds {
     /// Returns the row and the kind of the request that `bytes` begin with.
     @usableFromInline @inline(__always) func lookUp(_ frame: RequestFrame, in bytes: Span<UInt8>) -> (row: Int?, kind: CommandKind) {
         let spelling = RecentCommands.spelling(of: frame.name, in: bytes)
-        if let spelling, let known = recent[spelling] { return (Int(known.row), known.kind) }
-        return search(bytes.extracting(frame.name), second: bytes.extracting(frame.second), spelling: spelling)
+        var found: (row: Int?, kind: CommandKind)
+        if let spelling, let known = recent[spelling] {
+            found = (Int(known.row), known.kind)
+        } else {
+            found = search(bytes.extracting(frame.name), second: bytes.extracting(frame.second), spelling: spelling)
+        }
+        if frame.argumentCount >= DigestCondition.argumentCountMin, DigestCondition.mayBeAnsweredTwice(frame, in: bytes) {
+            found.kind = .mayAnswerTwice
+        }
+        return found
     }
 
     @inline(never) private func search(_ name: Span<UInt8>, second: Span<UInt8>, spelling: UInt64?) -> (row: Int?, kind: CommandKind) {

@@ -52,7 +52,7 @@ extension CommandKind {
     public var commandClass: CommandClass {
         switch self {
         case .read, .scan, .information, .readBlocksWhenTold: .read
-        case .plain, .blocksWhenTold: .write
+        case .plain, .blocksWhenTold, .mayAnswerTwice: .write
         case .blocking, .waitsForReplicas: .blocking
         case .multi, .exec, .discard, .watch, .unwatch: .transaction
         case .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .ssubscribe, .sunsubscribe, .sentinelHello: .pubsub

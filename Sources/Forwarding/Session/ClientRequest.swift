@@ -22,18 +22,16 @@ struct ClientRequest {
             let lineEnd = frame.byteCount - 1
             let contentEnd = lineEnd > 0 && bytes[lineEnd - 1] == ASCII.carriageReturn ? lineEnd - 1 : lineEnd
             guard let words = InlineRequest.arguments(of: bytes.extracting(0..<contentEnd)) else { return nil }
-            let name = words.first ?? []
-            let second = words.count > 1 ? words[1] : []
             var encoded: [UInt8] = []
             if !words.isEmpty { CommandWriter.append(words, to: &encoded) }
-            kind = words.isEmpty ? .plain : kinds.kind(of: name.span, second: second.span)
+            kind = words.isEmpty ? .plain : KeptRequest.kind(of: encoded.span, kinds)
             argumentCount = words.count
             arguments = words
             blocks = kind.blocks(encoded.span)
             self.encoded = encoded
         } else {
             let request = isComplete ? bytes.extracting(0..<frame.byteCount) : bytes
-            let told = kinds.kind(of: bytes.extracting(frame.name), second: bytes.extracting(frame.second))
+            let told = Request(frame, in: bytes, kinds).kind
             // A second argument too long to wait for is no subcommand, but Redis may take its beginning for one.
             kind = told == .unknown && frame.argumentCount > 1 && frame.second.isEmpty ? .disguised : told
             argumentCount = frame.argumentCount

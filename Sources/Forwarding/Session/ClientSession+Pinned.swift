@@ -17,7 +17,7 @@ extension ClientSession {
         while partial == nil, hasRoom(box, awaitedMax: awaitedMax) {
             let rest = bytes.extracting(end..<bytes.count)
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { break }
-            let kind = kinds.kind(of: rest.extracting(frame.name), second: rest.extracting(frame.second))
+            let kind = Request(frame, in: rest, kinds).kind
             let request = rest.extracting(0..<frame.byteCount)
             guard kind.translation(of: request) == nil, kind != .waitsForReplicas, !isHandledHere(kind, box), !box.session.mustWait(kind) else {
                 break

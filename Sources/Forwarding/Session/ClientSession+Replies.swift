@@ -83,6 +83,7 @@ extension ClientSession {
         case .paused(let milliseconds): return .serverPaused(milliseconds: milliseconds)
         case .reconfigured: return .serverReconfigured
         case .reset: return .reset
+        case .surplus: return .surplus
         case .greeted(let hello):
             let change = applied(StateChange(protocolVersion: hello.version, name: hello.name))
             return hello.password.map { .authenticated(user: hello.user, password: $0, change) } ?? .settled(change)

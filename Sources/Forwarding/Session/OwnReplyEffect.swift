@@ -15,4 +15,6 @@ public enum OwnReplyEffect: Equatable, Sendable {
     case serverReconfigured
     /// Redis has run a RESET; to be confirmed by ``ClientSession/forgotAll()``.
     case reset
+    /// The reply answers no request.
+    case surplus
 }

@@ -43,6 +43,7 @@ extension PinnedSession {
         case loginRefused(user: [UInt8]?)
         case paused(milliseconds: Int)
         case reconfigured
+        case surplus
         case reset
     }
 }

@@ -111,7 +111,7 @@ struct PinnedSession: ~Copyable {
     /// Returns whether the effect of a command that may change the connection can be followed without the earlier replies.
     private func joinsPipeline(_ kind: CommandKind) -> Bool {
         switch kind {
-        case .spending: true
+        case .spending, .mayAnswerTwice: true
         case .select, .clientSetInfo, .clientSetName, .clientGetName: !asksForTransaction && !isInTransaction
         default: false
         }
@@ -186,7 +186,7 @@ struct PinnedSession: ~Copyable {
         switch kind {
         case .information: awaited.append(.information)
         case .read, .plain, .scan, .alone, .slow, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
-            .blocksWhenTold, .waitsForReplicas, .blocking, .clientGetName, .clientSetInfo, .sentinelHello:
+            .blocksWhenTold, .waitsForReplicas, .blocking, .clientGetName, .clientSetInfo, .sentinelHello, .mayAnswerTwice:
             awaited.append(blocks && !asksForTransaction ? .blocking : .plain)
         case .multi:
             asksForTransaction = true
@@ -273,8 +273,7 @@ struct PinnedSession: ~Copyable {
             // A reply without a request: something sent was not what it seemed, or CLIENT REPLY was refused.
             following = .unread(isEnding: false)
             isSpent = true
-            silence = .none
-            return .none
+            return exchange(&silence, with: .none) == .none ? .surplus : .none
         }
         let settlement = awaited.removeFirst()
         guard marker != UInt8(ascii: "-") else {

@@ -25,6 +25,8 @@ public struct SharedLinkSession: ~Copyable {
         case denied(isReadOnly: Bool, next: Int)
         /// All bytes were read. The server had already denied being a master.
         case disownedRead
+        /// A reply answers no request, so the link is unusable.
+        case surplus
         /// The link is unusable.
         case failed(String)
     }
@@ -145,7 +147,7 @@ public struct SharedLinkSession: ~Copyable {
         if disowned != nil { return readDisowned(bytes, from: offset) }
         if offset == 0 { hasSurplus = false }
         let owner = ledger.nextKey
-        if partialBytes == 0, owner == 0 || hasSurplus, bytes[offset] != UInt8(ascii: ">") { return .failed("a reply that nobody asked for") }
+        if partialBytes == 0, owner == 0 || hasSurplus, bytes[offset] != UInt8(ascii: ">") { return .surplus }
         if ledger.nextTransactionReplies > 0, !isPush, bytes[offset] != UInt8(ascii: ">") { return readTransaction(bytes, from: offset, trust) }
         var start = offset
         var count = 0
@@ -330,7 +332,7 @@ public struct SharedLinkSession: ~Copyable {
     }
 
     private mutating func refused(_ error: Span<UInt8>, _ verdict: Verdict, _ trust: Trust, next: Int) -> Event {
-        guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
+        guard let (owner, request) = ledger.takeFirst() else { return .surplus }
         if verdict == .refuses {
             hasSurplus = ledger.isEmpty
             return .refused(owner, request: request, error: [UInt8](error), next: next)
@@ -364,7 +366,7 @@ public struct SharedLinkSession: ~Copyable {
                     guard readDisownedTransaction(reply) else { return .failed("a transaction that EXEC did not end") }
                     continue
                 }
-                guard let (owner, request) = ledger.takeFirst() else { return .failed("a reply that nobody asked for") }
+                guard let (owner, request) = ledger.takeFirst() else { return .surplus }
                 disowned?.answered(owner, request, reply, kinds: kinds)
             }
         }

@@ -26,6 +26,7 @@ extension MetricsPage {
                 ([("reason", "host")], counters.httpMisdirected),
             ])
         page.add("mastergate_protocol_errors_total", .counter, "Clients disconnected for malformed requests.", counters.protocolErrors)
+        page.add("mastergate_surplus_replies_total", .counter, "Replies of Redis that answered no request.", counters.surplusReplies)
         page.add(
             "mastergate_client_output_limit_disconnects_total", .counter, "Clients disconnected because their unread output exceeded the limit.",
             counters.outputLimitDisconnects)

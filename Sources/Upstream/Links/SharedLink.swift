@@ -372,12 +372,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         while start < bytes.count {
             guard let next = read(bytes, from: start, on: link, for: session.ledger.next.flatMap { clients[$0] }) else { return }
             // A client may have released the link meanwhile.
-            if self.link == nil { return }
+            guard self.link != nil else { return noteSurplus(in: bytes, from: next, on: link) }
             start = next
         }
         if session.isDisowned { return endIfAnswered() }
         newcomers.noteQueue(session.ledger.count)
         if isRetired { recycleWhenIdle() }
+    }
+
+    /// Reports bytes behind the last reply on a link that has just been given back. Nobody else may use that link.
+    @inline(never) private func noteSurplus(in bytes: UnsafeRawBufferPointer, from offset: Int, on link: UpstreamLink) {
+        guard offset < bytes.count, session.isBetweenReplies, bytes[offset] != UInt8(ascii: ">"), !link.isGone else { return }
+        _ = handle(.surplus, on: link, byteCount: bytes.count)
     }
 
     /// Reads the replies to the next requests, which are those of `user`. Returns where reading goes on; nil if the link is unusable.
@@ -431,6 +437,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             disown(isReadOnly: isReadOnly)
             return next
         case .disownedRead: return byteCount
+        case .surplus:
+            context.sawSurplusReply(at: pool, isShared: !isOwn && !isDedicated)
+            link.abandon("a reply that nobody asked for")
+            return nil
         case .failed(let reason):
             link.abandon(reason)
             return nil

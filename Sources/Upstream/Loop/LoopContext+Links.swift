@@ -23,6 +23,15 @@ extension LoopContext {
             metadata: ["found": "\(differences.joined(separator: " "))", "after": "\(trail.joined(separator: ", "))"])
     }
 
+    /// Counts and logs a reply that answers no request.
+    public func sawSurplusReply(at pool: UpstreamPool, isShared: Bool) {
+        counters.surplusReplies += 1
+        let effect = isShared ? "clients of this shared connection may have got each other's replies" : "no other client gets this connection"
+        boundReached(
+            isShared ? "one reply for each shared request" : "one reply for each request", "Redis has sent a reply that answers no request",
+            ["pool": "\(pool.topology.masterName)", "server": "\(pool.lastAddress)", "effect": "\(effect)"])
+    }
+
     /// Notes on all loops that a client was told its link's id.
     func noteLinkID(_ id: Int, as number: ClientNumber, pool: Int) {
         let note: @Sendable (LoopContext) -> Void = { context in

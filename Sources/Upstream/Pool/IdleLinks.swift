@@ -184,7 +184,12 @@ public final class IdleLinks: UpstreamLinkOwner {
         links.append(link)
     }
 
-    public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) { link.abandon("bytes that nobody asked for") }
+    public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+        if bytes.first != UInt8(ascii: ">") {
+            pool.context.sawSurplusReply(at: pool, isShared: false)
+        }
+        link.abandon("bytes that nobody asked for")
+    }
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         if settling === link {
