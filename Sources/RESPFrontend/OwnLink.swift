@@ -342,7 +342,7 @@ final class OwnLink: UpstreamLinkOwner {
         client.pool.timeScripts(bytes, completing: 1, for: client.owner)
         if let restoring = replies.restoration { return read(bytes, restoring, on: link) }
         if let whole = replies.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
-        defer { if socket.unsentBytes > context.comfortableOutputBytes, self.link != nil { link.pauseReading() } }
+        defer { if !client.takesReplies, self.link != nil { link.pauseReading() } }
         // All that the server sends until it has run the QUIT is passed on.
         if client.session.isLinkEnding { return replies.beforeFarewell(bytes).withUnsafeBytes { pass($0, socket) } }
         var start = 0

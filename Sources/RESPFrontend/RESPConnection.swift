@@ -157,9 +157,19 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamDrained(_ socket: StreamSocket) {
         noteActivity()
+        resumeReplies()
+        balanceReading()
+    }
+
+    private func resumeReplies() {
         own?.clientDrained()
         dispatcher.clientDrained(owner, at: pool)
-        balanceReading()
+    }
+
+    /// Whether links go on reading the client's replies. A client whose input is not read may be stuck in a write, and read only afterwards.
+    var takesReplies: Bool {
+        guard let socket else { return true }
+        return socket.unsentBytes <= (socket.isReadingWanted ? context.comfortableOutputBytes : context.outputLimitBytes)
     }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
@@ -205,7 +215,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         slowPath?.waitsForMemory = waitsForMemory
         if isFull || waitsForMemory, isHeld { begunSlowPath.departureCheck = DepartureCheck() }
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
-        if isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes { socket.pauseReading() } else { socket.resumeReading() }
+        guard isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes else { return socket.resumeReading() }
+        socket.pauseReading()
+        if takesReplies {
+            resumeReplies()
+        }
     }
 
     // MARK: Requests
@@ -435,7 +449,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if socket.unsentBytes > context.comfortableOutputBytes {
             session.sawLargeReply()
             balanceReading()
-            dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)
+            if !takesReplies {
+                dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)
+            }
         }
         if let slowPath, count > 0 {
             slowPath.retries?.replyArrived()
@@ -614,12 +630,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
         if let socket, Departure.isGone(socket, hasEnded: hasEnded, silentMilliseconds: idle, router: router) { return leave() }
         if socket?.isReadingWanted == false, isHeld { noteUnreadWhileHeld() }
+        reviewUnreadReplies(now: now)
         guard let slowPath else { return }
         if slowPath.departureCheck != nil, !isHeld { proceed() }
         slowPath.own?.balanceMessages()
         slowPath.own?.sweep(now: now)
         if slowPath.isDraining { closeWhenSettled() }
-        if slowPath.waitsForMemory { balanceReading() }
         // The beginning of a request has waited too long for memory.
         if slowPath.waitsForMemory, socket != nil, isQuiet, !isWaiting, idle > context.memory.waitMilliseconds {
             context.counters.memoryRefusals += 1
@@ -627,6 +643,17 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             leave(lingering: true)
         }
         if slowPath.isOver { self.slowPath = nil }
+    }
+
+    /// Makes sure that the client and the proxy do not wait for each other for ever.
+    private func reviewUnreadReplies(now: Int) {
+        let formerStall = slowPath?.outputStall.take()
+        guard let socket, !socket.isReadingWanted else { return }
+        balanceReading()
+        guard !socket.isReadingWanted, !takesReplies, socket.hasUnreadInput else { return }
+        var stall = formerStall ?? OutputStall()
+        guard !stall.isOverdue(unsentBytes: socket.unsentBytes, now: now) else { return cutForOutput() }
+        begunSlowPath.outputStall = stall
     }
 
     private func noteUnreadWhileHeld() {

@@ -21,6 +21,8 @@ final class SlowPathState {
     var subscriberTicket: AwaitedSubscribers.Ticket?
     /// Nil unless reading was paused while the client was held.
     var departureCheck: DepartureCheck?
+    /// Nil unless the client writes on while its unread replies are at their limit.
+    var outputStall: OutputStall?
     /// Why the client's requests are refused during the current call.
     var refusal: Refusal?
     /// Whether reading is paused because there is no memory for the client's large input.
@@ -39,6 +41,6 @@ final class SlowPathState {
 
     var isOver: Bool {
         input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
-            && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+            && outputStall == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

@@ -1,4 +1,4 @@
-"""Commands of a pipeline that lose their link run again as they would have run."""
+"""A pipeline is answered as on a direct connection, however long it is, and also if it loses its link."""
 
 from clients import RESP2
 from matrix import expect_equal, promise
@@ -22,3 +22,14 @@ def test_lost_reads_keep_their_databases(cell):
     with cell.lost_replies(until=lambda: cell.relays.mentions("return 1") > scripts):
         client.send_all(commands)
     expect_equal([client.receive() for _ in commands][1:], wanted, "the replies after the loss")
+
+
+@promise(CALM, [RESP2])
+def test_client_may_write_a_long_pipeline_before_it_reads(cell):
+    """Requests and replies are each more than the buffers of the kernels hold."""
+    client = cell.connect()
+    value = "v" * 4000
+    count = 10_000
+    client.must("SET", cell.long_key(), value)
+    replies = client.pipeline(*[["GET", cell.long_key()]] * count)
+    expect_equal(replies.count(value), count, "the number of right replies")
