@@ -54,16 +54,26 @@ package struct SettingsInput {
         }
         entries += EnvironmentSettings.entries(environment, &errors)
         entries += flagEntries(&errors)
-        entries = entries[..<webdisCount] + AddressURLs.expanded(Array(entries[webdisCount...]), &errors)
-        // If sentinels are added to a Webdis configuration, they find the server that its file names, and requests wait for a new
-        // master as usual.
-        if entries[webdisCount...].contains(where: { $0.key.path == SettingKey.sentinelAddresses.path }) {
-            let superseded = [SettingKey.upstream.path, SettingKey.failoverHold.path]
-            entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + entries[webdisCount...]
-        }
+        let stronger = AddressURLs.expanded(Array(entries[webdisCount...]), &errors)
+        let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
+        entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + stronger
         // What the configuration says of the same pool or service counts.
         let given = Set(entries.map(\.key.path))
         return entries + documentEntries(entries, &errors).filter { !given.contains($0.key.path) }
+    }
+
+    /// Returns the settings of a Webdis file that give way to other keys in `entries`.
+    private static func webdisKeys(supersededBy entries: [SettingEntry]) -> [SettingKey] {
+        var keys: [SettingKey] = []
+        // Sentinels find the server that the file names, and requests wait for a new master as usual.
+        if entries.contains(where: { $0.key.path == SettingKey.sentinelAddresses.path }) {
+            keys += [.upstream, .failoverHold]
+        }
+        // The file admits everybody by http.allow, which would override the operator's list.
+        if let allowlist = entries.last(where: { $0.key.path == SettingKey.clientAllow.path }), !allowlist.items.isEmpty {
+            keys.append(.httpAllow)
+        }
+        return keys
     }
 
     /// Returns what the documents mean that `entries` name.
