@@ -23,7 +23,8 @@ public final class GatewayBatch {
     private let ends: [Int]
     /// The reasons for commands that are not run, by their position.
     private let refusals: [Int: GatewayAnswer]
-    private let database: Int
+    /// The database of all its commands.
+    public let database: Int
     private let shown: ReplyPresentation
     private let sender: CommandSender
     /// Position of the next command.

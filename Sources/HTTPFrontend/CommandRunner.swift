@@ -265,7 +265,7 @@ struct CommandRunner {
         guard client.inFlight.isEmpty else { return false }
         var (shown, identity) = (batch.answer.presentation, 0)
         if let isDone = waitOrRefusal(for: shown, &identity) { return isDone }
-        let (seen, (requests, count)) = (seen(as: identity, database: client.rules.database), batch.transaction)
+        let (seen, (requests, count)) = (seen(as: identity, database: batch.database), batch.transaction)
         let (kinds, run) = (context.kinds, context.run)
         let whole = WholeTransaction(requests.span, kinds, countMax: client.pipelineMax, run: run)
         if whole?.commandCount != count { run.read(requests.span, kinds) }

@@ -124,6 +124,8 @@ def test_url_of_a_token_only_selects_the_database(cell):
     script = ["EVAL", "return redis.call('INCR', KEYS[1])", 1, key]
     expect_equal([status("selecting", *script), status("selecting", "SCAN", 0)], [200, 200], "the statuses of a script and of SCAN")
     expect_equal([call_over_websocket(gate, "selecting", ["INCR", key]), cell.stored(key)], [{"INCR": 2}, None], "the values in 3 and in 0")
+    batches = [ask(cell, path, [["INCR", key]], gate=gate, token="selecting").value for path in ("/pipeline", "/multi-exec")]
+    expect_equal([*batches, cell.stored(key)], [[{"result": 3}], [{"result": 4}], None], "a pipeline and a transaction in 3, and the value in 0")
     others = [["MOVE", key, 0], ["COPY", key, key, "DB", 0], ["SWAPDB", 0, 3], ["FLUSHALL"], ["SELECT", 0]]
     expect_equal([command for command in others if status("selecting", *command) == 200], [], "the commands that reach another database")
     expect(status("confined", *script) != 200, "db= lets a script run")
