@@ -56,12 +56,12 @@ package struct Convergence {
     private var demoted: Endpoint?
 
     /// - Parameters:
-    ///   - former: the former master; nil if this instance has not seen it.
+    ///   - former: the former master.
     ///   - isDemoted: whether this instance has sent it a plain REPLICAOF.
-    package init(former: Endpoint?, isDemoted: Bool, failoverTimeoutMilliseconds: Int, now: Int) {
+    package init(former: Endpoint, isDemoted: Bool, failoverTimeoutMilliseconds: Int, now: Int) {
         beganAt = now
         endsAt = now + min(max(0, failoverTimeoutMilliseconds), Self.millisecondsMax)
-        if let former { members[former] = Member(wasMaster: true) }
+        members[former] = Member(wasMaster: true)
         demoted = isDemoted ? former : nil
     }
 

@@ -56,6 +56,30 @@ import Testing
         }
     }
 
+    @Test("an instance that starts among stale sentinels leaves the real master its role and its data") func staleSentinels() throws {
+        try World.run { world in
+            let (former, successor, informed) = (world.servers[0], world.servers[1], world.sentinels[2])
+            for sentinel in world.sentinels {
+                sentinel.configEpoch = 1
+            }
+            successor.follow(nil)
+            successor.data.lists["new"] = ["value"]
+            successor.propagate(10)
+            informed.configEpoch = 2
+            informed.switchMaster(to: successor.endpoint)
+            informed.crash()
+            former.restart(from: former.data)
+
+            let proxy = try world.startProxy(["failover-leader": "mastergate"])
+            world.timeline.run(for: 3000)
+            try #require(proxy.master == former.endpoint)
+            informed.restart()
+            world.timeline.run(for: 3000)
+            #expect(proxy.master == successor.endpoint, "\(world.lastEvents)")
+            #expect(successor.data.lists["new"] == ["value"])
+        }
+    }
+
     @Test("a master that is back empty while its successor is announced is no loss") func noFalseLoss() throws {
         try play { world in
             world.flags["failover-leader"] = "mastergate"

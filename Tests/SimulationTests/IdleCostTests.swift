@@ -144,20 +144,30 @@ import Testing
         }
     }
 
-    @Test("a dead replica is dialled at most once a second", arguments: [["redis-read-policy": "prefer_replica"], ["failover-leader": "mastergate"]])
-    func deadReplica(flags: [String: String]) throws {
+    /// After a change, a leading instance awaits both the replica's role and its hellos.
+    @Test(
+        "a dead replica is dialled about once a second for each purpose",
+        arguments: [
+            (["redis-read-policy": "prefer_replica"], false, 1...3), (["failover-leader": "mastergate"], false, 0...0),
+            (["failover-leader": "mastergate"], true, 1...7),
+        ])
+    func deadReplica(flags: [String: String], failsOver: Bool, dialCounts: ClosedRange<Int>) throws {
         try World.run { world in
             for sentinel in world.sentinels {
-                sentinel.configEpoch = 1
+                sentinel.configEpoch = failsOver ? 0 : 1
                 sentinel.failoverTimeoutMilliseconds = 180_000
             }
             world.servers[2].crash()
             world.timeline.run(for: 1500)
             _ = try world.startProxy(flags)
             world.timeline.run(for: 1000)
+            if failsOver {
+                world.sentinels[0].forceFailover()
+                world.timeline.run(for: 4000)
+            }
             let before = world.network.refusedCount
             world.timeline.run(for: 3000)
-            #expect((1...3).contains(world.network.refusedCount - before))
+            #expect(dialCounts.contains(world.network.refusedCount - before))
         }
     }
 

@@ -61,13 +61,16 @@ final class ChangeDriver {
 
     // MARK: What the watch learns
 
-    /// An instance that starts cannot tell how long ago the last change was, and its leader may have died. So it finishes that one too.
+    /// Finishes only a change that this instance has seen. At a start, a majority of stale sentinels may name a former master, and
+    /// the real one would lose its data by following it.
     func adopted(_ claim: MasterClaim, after former: Endpoint?) {
+        // An operator can have a dead master replaced that this instance has never adopted.
+        let outgoing: Endpoint? = change.master == claim.endpoint ? nil : change.master
         advance { $0.masterAdopted(claim, now: $1.now) }
         let demoted: Endpoint? = demoted.take()
         finisher.take()?.stop()
-        guard !context.isReadOnly, former != nil || claim.epoch > 0 else { return }
-        finisher = ChangeFinisher(watch, to: claim.endpoint, from: demoted ?? former, isDemoted: demoted != nil)
+        guard !context.isReadOnly, let replaced = demoted ?? former ?? outgoing else { return }
+        finisher = ChangeFinisher(watch, to: claim.endpoint, from: replaced, isDemoted: demoted != nil)
     }
 
     /// Follows `failover.leader` and the adopted master.

@@ -26,7 +26,7 @@ final class ChangeFinisher {
     /// When the sentinels and the master were last asked for a member that is astray.
     private var askedAt: Int = .min / 2
 
-    init(_ watch: MasterWatch, to master: Endpoint, from former: Endpoint?, isDemoted: Bool) {
+    init(_ watch: MasterWatch, to master: Endpoint, from former: Endpoint, isDemoted: Bool) {
         self.watch = watch
         self.master = master
         context = watch.context
