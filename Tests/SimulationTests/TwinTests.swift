@@ -25,14 +25,14 @@ import Testing
     /// Returns for how many milliseconds more a client may wait or lose writes. These are the exceptions of "The price" in the guide.
     private func price(of incident: Incident) -> (wait: Int, loss: Int) {
         let first = incident.instances[0]
-        // While no instance with the setting runs, nobody finishes a change.
+        // An instance that starts, or watches anew, leaves an earlier change to the sentinels.
         let isAttended = incident.instances.contains { $0.leads && $0.fate == .runs }
-        let unattended = isAttended ? 0 : first.awayMilliseconds + Self.lossMarginMilliseconds
+        let unattended = isAttended ? (wait: 0, loss: 0) : (wait: IncidentRun.failoverTimeoutMilliseconds, loss: 10_000)
         // The pause of a planned failover outlasts its instance.
-        if incident.event == .plannedFailover, first.fate == .restarts { return (Self.pauseMilliseconds, unattended) }
+        if incident.event == .plannedFailover, first.fate == .restarts { return (max(Self.pauseMilliseconds, unattended.wait), unattended.loss) }
         // A rescue moves the master although no file keeps the roles. The twin loses all data.
         let isRescued = !incident.keepsData && incident.instances.contains(where: \.replacesEmptyMaster)
-        return (incident.circumstance == .rolesAreFixed && isRescued ? Self.masterlessMilliseconds : unattended, unattended)
+        return (incident.circumstance == .rolesAreFixed && isRescued ? Self.masterlessMilliseconds : unattended.wait, unattended.loss)
     }
 
     /// Returns in what a client is worse off than in the twin.

@@ -17,7 +17,7 @@ final class IncidentRun {
     }
 
     private static let downAfterMilliseconds = 3000
-    private static let failoverTimeoutMilliseconds = 15_000
+    static let failoverTimeoutMilliseconds = 15_000
     /// When the last server and the last instance are back, and the firewall is gone.
     private static let troubleMilliseconds = 4000
     private static let firewallMilliseconds = 6000
