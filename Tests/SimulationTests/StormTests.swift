@@ -11,6 +11,7 @@ import Testing
         var faults: Set<Storm.Fault> = []
         var seedings: Set<Seeding> = []
         var outcomes: Set<String> = []
+        let exceptions = ExceptionCounts()
         for seed in Self.seeds {
             try World.run(seed: seed) { world in
                 world.timeline.isTracing = Self.seeds.count == 1
@@ -21,8 +22,10 @@ import Testing
                 faults.formUnion(storm.faults)
                 seedings.insert(storm.seeding)
                 outcomes.formUnion(storm.occurrences)
+                exceptions.add(world.judge.exceptions)
             }
         }
+        print("exceptions in \(Self.seeds.count) storms: \(exceptions)")
         guard Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))
         #expect(seedings == Set(Seeding.allCases))

@@ -2,16 +2,9 @@ import Testing
 
 /// Each seed is an ``Incident``. It runs twice, and the twin, in which Mastergate neither leads nor rescues, is the judge.
 @Suite("Mastergate's actions are never worse than none") struct TwinTests {
-    /// How much longer a client may wait: a master that is back during an election costs its lease.
-    private static let waitMarginMilliseconds = 1500
-    /// For how long a master that has returned may take writes, until it is made a replica.
-    private static let lossMarginMilliseconds = 300
-
-    private static let pauseMilliseconds = 6000
-    /// The sentinels' `down-after-milliseconds`, and 20 s.
-    private static let masterlessMilliseconds = 23_000
-
     private static let seeds = Seeds.range(count: 16)
+
+    private let exceptions = ExceptionCounts()
 
     private func play(seed: UInt64, acts: Bool, _ run: (World) throws -> IncidentRun.Outcome) rethrows -> IncidentRun.Outcome {
         try World.run(seed: seed) { world in
@@ -22,26 +15,38 @@ import Testing
         }
     }
 
-    /// Returns for how many milliseconds more a client may wait or lose writes. These are the exceptions of "The price" in the guide.
-    private func price(of incident: Incident) -> (wait: Int, loss: Int) {
-        let first = incident.instances[0]
-        // An instance that starts, or watches anew, leaves an earlier change to the sentinels.
-        let isAttended = incident.instances.contains { $0.leads && $0.fate == .runs }
-        let unattended = isAttended ? (wait: 0, loss: 0) : (wait: IncidentRun.failoverTimeoutMilliseconds, loss: 10_000)
-        // The pause of a planned failover outlasts its instance.
-        if incident.event == .plannedFailover, first.fate == .restarts { return (max(Self.pauseMilliseconds, unattended.wait), unattended.loss) }
-        // A rescue moves the master although no file keeps the roles. The twin loses all data.
+    /// Returns the exceptions that apply to this incident, beyond those for all.
+    private func price(of incident: Incident) -> [Exception] {
+        var price: [Exception] = []
+        if !incident.instances.contains(where: { $0.leads && $0.fate == .runs }) {
+            price.append(.unattendedChange)
+        }
+        if incident.event == .plannedFailover, incident.instances[0].fate == .restarts {
+            price.append(.pauseOutlastsInstance)
+        }
+        // The twin loses all data instead.
         let isRescued = !incident.keepsData && incident.instances.contains(where: \.replacesEmptyMaster)
-        return (incident.circumstance == .rolesAreFixed && isRescued ? Self.masterlessMilliseconds : unattended.wait, unattended.loss)
+        if incident.circumstance == .rolesAreFixed, isRescued {
+            price.append(.rescueWithoutRoleFiles)
+        }
+        return price
+    }
+
+    /// Returns whether the margin of `general` covers an excess, alone or together with one margin of `price`.
+    private func covers(_ milliseconds: Int, by general: Exception, and price: [Exception], margin: (Exception) -> Int) -> Bool {
+        let rest = milliseconds - margin(general)
+        return milliseconds <= 0 || exceptions.grant(general, if: rest <= 0) || price.contains { exceptions.grant($0, if: rest <= margin($0)) }
     }
 
     /// Returns in what a client is worse off than in the twin.
-    private func harms(_ outcome: IncidentRun.Outcome, beside twin: IncidentRun.Outcome, price: (wait: Int, loss: Int) = (0, 0)) -> [String] {
+    private func harms(_ outcome: IncidentRun.Outcome, beside twin: IncidentRun.Outcome, price: [Exception] = []) -> [String] {
         var harms = outcome.isSettled ? [] : ["there is no one master that all follow"]
-        let lossMargin = (Self.lossMarginMilliseconds + price.loss) / SteadyWriter.pauseMilliseconds
         for (client, other) in zip(outcome.clients, twin.clients) {
-            if client.lostCount > other.lostCount + lossMargin { harms.append("\(client.name) loses \(client.lostCount), not \(other.lostCount)") }
-            if client.waitMilliseconds > other.waitMilliseconds + Self.waitMarginMilliseconds + price.wait {
+            let loss = (client.lostCount - other.lostCount) * SteadyWriter.pauseMilliseconds
+            if !covers(loss, by: .formerMasterReturns, and: price, margin: \.margin.loss) {
+                harms.append("\(client.name) loses \(client.lostCount), not \(other.lostCount)")
+            }
+            if !covers(client.waitMilliseconds - other.waitMilliseconds, by: .masterBackInElection, and: price, margin: \.margin.wait) {
                 harms.append("\(client.name) waits \(client.waitMilliseconds) ms, not \(other.waitMilliseconds)")
             }
         }
@@ -58,6 +63,7 @@ import Testing
             if Self.seeds.count == 1 { print(incident) }
             ledCount += runs[0].ledCount
         }
+        print("exceptions in \(Self.seeds.count) twins: \(exceptions)")
         #expect(ledCount >= Self.seeds.count / 4)
     }
 
@@ -70,6 +76,7 @@ import Testing
             if !harms.isEmpty { Issue.record("STORM_SEED=\(seed): \(harms.joined(separator: "; "))") }
             ledCount += runs[0].ledCount
         }
+        print("exceptions in \(seeds.count) twins of a cluster: \(exceptions)")
         #expect(ledCount >= seeds.count / 2)
     }
 }

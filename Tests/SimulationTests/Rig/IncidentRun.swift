@@ -16,7 +16,7 @@ final class IncidentRun {
         let ledCount: Int
     }
 
-    private static let downAfterMilliseconds = 3000
+    static let downAfterMilliseconds = 3000
     static let failoverTimeoutMilliseconds = 15_000
     /// When the last server and the last instance are back, and the firewall is gone.
     private static let troubleMilliseconds = 4000

@@ -61,6 +61,7 @@ final class WatchJudge {
     }
 
     private var now: Int { world.timeline.now }
+    private var exceptions: ExceptionCounts { world.judge.exceptions }
 
     func listen(to server: ModelRedis) {
         server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt, reader in
@@ -108,7 +109,9 @@ final class WatchJudge {
             adopted = nil
             // The holds of the former watch last until the new one has found the master, or has given the route up.
             let settings = proxy.control.settings.sentinel
-            if !heldSince.isEmpty { stallEnd = max(stallEnd, now + settings.startWaitMilliseconds + settings.connectTimeoutMilliseconds) }
+            if exceptions.grant(.holdAcrossReload, if: !heldSince.isEmpty) {
+                stallEnd = max(stallEnd, now + settings.startWaitMilliseconds + settings.connectTimeoutMilliseconds)
+            }
         }
         watch = current
         let agreement = current.agreement
@@ -177,7 +180,8 @@ final class WatchJudge {
             if hold == .promotion, heldSince[hold] == nil, world.network.hosts.allSatisfy({ $0.side == 0 }) { hasAbort = false }
             let since = heldSince[hold] ?? now
             heldSince[hold] = since
-            if now - max(since, stallEnd) > (hold == .promotion && hasAbort ? 2 : 1) * limit + Self.latenessMilliseconds {
+            let excess = now - max(since, stallEnd) - limit - Self.latenessMilliseconds
+            if excess > 0, !exceptions.grant(.holdAfterAbort, if: hold == .promotion && hasAbort && excess <= limit) {
                 violated("commands are held (\(hold)) since \(since)")
             }
         }

@@ -19,6 +19,7 @@ final class WriteJudge {
 
     /// How often each outcome occurred, so that a test can check that all did.
     private(set) var counts: [String: Int] = [:]
+    let exceptions = ExceptionCounts()
     var holdMilliseconds = 15_000
     /// With `writes.confirm`, returns the master that the proxy has adopted.
     var confirmingMaster: (() -> ModelRedis?)?
@@ -80,14 +81,24 @@ final class WriteJudge {
     /// Forgets the runs of writes that are reported as not run, if the proxy's master lacks them.
     func clientIsTold(_ reply: ReplyValue, of values: [String]) {
         guard let master = confirmingMaster?(), reply == .null || reply.errorText.map({ !$0.hasPrefix("UNKNOWN") }) == true else { return }
-        for value in values where master.count(of: value) == 0 { runs[value] = nil }
+        for value in values where master.count(of: value) == 0 {
+            forgetRuns(of: value)
+        }
+    }
+
+    private func forgetRuns(of value: String) {
+        if runs.removeValue(forKey: value) != nil {
+            exceptions.grant(.runAtFormerMaster)
+        }
     }
 
     func serverRan(_ value: String, at server: ModelRedis, on connection: ModelConnection) {
         // A former master that wakes runs what it had been sent, and loses that with its role.
-        guard confirmingMaster?() ?? server === server else { return }
+        guard confirmingMaster?() ?? server === server else { return exceptions.grant(.runAtFormerMaster) }
         runCount += 1
-        if confirmingMaster != nil, server.count(of: value) == 1 { runs[value] = nil }
+        if confirmingMaster != nil, server.count(of: value) == 1 {
+            forgetRuns(of: value)
+        }
         runs[value, default: []].append(runCount)
         if runCount(of: value) > 1 { violations.append("\(value) ran twice") }
         if watchedValues.contains(value), connection.watched.isEmpty { violations.append("\(value) ran behind a watch that was lost") }
@@ -126,9 +137,12 @@ final class WriteJudge {
         case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
         case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
         case (.read, "UNKNOWN"), (.watch, "UNKNOWN"), (.unwatch, "UNKNOWN"):
-            if command.kind == .read && sendCounts[command.key[...], default: 0] > 1 || command.waitedMilliseconds >= holdMilliseconds { return nil }
+            let wasRetried = command.kind == .read && sendCounts[command.key[...], default: 0] > 1
+            if exceptions.grant(.readLostTwice, if: wasRetried) || exceptions.grant(.oldRead, if: command.waitedMilliseconds >= holdMilliseconds) {
+                return nil
+            }
             suspectsLeft -= 1
-            return suspectsLeft >= 0 ? nil : "without a second try"
+            return exceptions.grant(.suspectedRead, if: suspectsLeft >= 0) ? nil : "without a second try"
         case (_, nil), (_, "BUSY"), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
         default: return "which is no answer to it"
         }

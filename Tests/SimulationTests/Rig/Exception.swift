@@ -1,0 +1,41 @@
+/// A case in which a judge accepts what its rule forbids, because the manual says so.
+///
+/// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
+enum Exception: CaseIterable {
+    // Replies and data
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster
+    // The watch
+    case holdAfterAbort, holdAcrossReload
+    // The twins
+    case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles
+
+    /// The page of the manual, and its words.
+    var source: (page: String, sentence: String) {
+        switch self {
+        case .oldRead, .readLostTwice:
+            ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
+        case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
+        case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
+        case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
+        case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
+        case .masterBackInElection: ("QuickFailover", "A master that is back during the election stays, and its clients wait for about a second.")
+        case .formerMasterReturns: ("QuickFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")
+        case .unattendedChange: ("QuickFailover", "If no instance with the setting has seen the change and still runs, the sentinels finish it.")
+        case .pauseOutlastsInstance:
+            ("QuickFailover", "If an instance dies during `mastergate failover`, the master takes no writes until its pause of 6 s ends.")
+        case .rescueWithoutRoleFiles: ("QuickFailover", "a restart of all servers leaves no master for `down-after-milliseconds` plus 20 s.")
+        }
+    }
+
+    /// For how many milliseconds more than in the twin a client may wait, and may lose its writes.
+    var margin: (wait: Int, loss: Int) {
+        switch self {
+        case .masterBackInElection: (1500, 0)
+        case .formerMasterReturns: (0, 300)
+        case .unattendedChange: (IncidentRun.failoverTimeoutMilliseconds, 10_000)
+        case .pauseOutlastsInstance: (6000, 0)
+        case .rescueWithoutRoleFiles: (IncidentRun.downAfterMilliseconds + 20_000, 0)
+        default: (0, 0)
+        }
+    }
+}
