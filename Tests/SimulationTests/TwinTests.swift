@@ -43,7 +43,10 @@ import Testing
         var harms = outcome.isSettled ? [] : ["there is no one master that all follow"]
         for (client, other) in zip(outcome.clients, twin.clients) {
             let loss = (client.lostCount - other.lostCount) * SteadyWriter.pauseMilliseconds
-            if !covers(loss, by: .formerMasterReturns, and: price, margin: \.margin.loss) {
+            // If both twins serve an empty master, each loses as much as it happens to have written.
+            let mustLoseNothing = client.hasConfirmedWrites && other.lostCount == 0
+            let isAccepted = mustLoseNothing ? loss <= 0 : covers(loss, by: .formerMasterReturns, and: price, margin: \.margin.loss)
+            if !isAccepted {
                 harms.append("\(client.name) loses \(client.lostCount), not \(other.lostCount)")
             }
             if !covers(client.waitMilliseconds - other.waitMilliseconds, by: .masterBackInElection, and: price, margin: \.margin.wait) {

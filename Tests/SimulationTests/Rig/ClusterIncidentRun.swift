@@ -26,13 +26,16 @@ final class ClusterIncidentRun {
     }
 
     func play() throws -> IncidentRun.Outcome {
-        world.flags = ["cluster": "redis3:6379", "writes-confirm": random.chance(30) ? "replicas" : "none"]
+        let confirmsWrites = random.chance(30)
+        world.flags = ["cluster": "redis3:6379", "writes-confirm": confirmsWrites ? "replicas" : "none"]
         let proxies = try (0..<random.number(1...2)).map { index in
             let leads = index == 0 || random.chance(50)
             return try world.startProxy(["failover-leader": acts && leads ? "mastergate" : "redis"])
         }
         writers = proxies.enumerated().map { index, proxy in
-            SteadyWriter("the client of instance \(index)", world.timeline) { [unowned world] in world.connect(to: proxy) }
+            SteadyWriter("the client of instance \(index)", world.timeline, hasConfirmedWrites: confirmsWrites) { [unowned world] in
+                world.connect(to: proxy)
+            }
         }
         writers.append(.direct("the client that follows redirections", in: world) { [cluster] in cluster.owner })
         var isSettled = true
@@ -42,7 +45,7 @@ final class ClusterIncidentRun {
             isSettled = isSettled && world.timeline.run(atMost: Self.settlingMilliseconds) { self.isSettled }
         }
         return IncidentRun.Outcome(
-            clients: writers.map { .init(name: $0.name, lostCount: $0.lostCount(at: cluster.owner), waitMilliseconds: $0.waitMilliseconds) },
+            clients: writers.map { $0.outcome(at: cluster.owner) },
             isSettled: isSettled, ledCount: proxies.compactMap { $0.pool.finder?.recorder?.ledCount }.reduce(0, +))
     }
 

@@ -6,6 +6,7 @@ final class IncidentRun {
     struct Outcome {
         struct Client {
             let name: String
+            let hasConfirmedWrites: Bool
             let lostCount: Int
             let waitMilliseconds: Int
         }
@@ -44,7 +45,8 @@ final class IncidentRun {
         prepareServers()
         for (index, instance) in incident.instances.enumerated() {
             if instance.fate != .startsLate { start(index) }
-            writers.append(SteadyWriter("the client of instance \(index)", timeline) { [unowned self] in proxies[index].map(world.connect) })
+            let connect = { [unowned self] in proxies[index].map(world.connect) }
+            writers.append(SteadyWriter("the client of instance \(index)", timeline, hasConfirmedWrites: incident.confirmsWrites, connect: connect))
         }
         writers += [.askingSentinels(in: world), .checkingRoles(in: world)]
         timeline.run(for: 700)
@@ -55,7 +57,7 @@ final class IncidentRun {
         timeline.run(for: Self.troubleMilliseconds)
         let isSettled = timeline.run(atMost: Self.settlingMilliseconds) { self.isSettled }
         return Outcome(
-            clients: writers.map { .init(name: $0.name, lostCount: $0.lostCount(at: world.rightMaster), waitMilliseconds: $0.waitMilliseconds) },
+            clients: writers.map { $0.outcome(at: world.rightMaster) },
             isSettled: isSettled, ledCount: proxies.compactMap { $0?.pool.finder?.recorder?.ledCount }.reduce(0, +))
     }
 

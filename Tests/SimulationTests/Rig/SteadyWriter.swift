@@ -4,7 +4,8 @@ import RESP
 final class SteadyWriter {
     static let pauseMilliseconds = 40
 
-    let name: String
+    private let name: String
+    private let hasConfirmedWrites: Bool
     private let timeline: Timeline
     private let process: ModelProcess
     private let connect: () -> WireEnd?
@@ -16,8 +17,9 @@ final class SteadyWriter {
     private var longestWait = 0
 
     /// - Parameter connect: returns nil if the client finds no master.
-    init(_ name: String, _ timeline: Timeline, connect: @escaping () -> WireEnd?) {
+    init(_ name: String, _ timeline: Timeline, hasConfirmedWrites: Bool = false, connect: @escaping () -> WireEnd?) {
         self.name = name
+        self.hasConfirmedWrites = hasConfirmedWrites
         self.timeline = timeline
         self.connect = connect
         process = ModelProcess(timeline)
@@ -51,6 +53,10 @@ final class SteadyWriter {
     var waitMilliseconds: Int { max(longestWait, timeline.now - acknowledgedAt) }
 
     func lostCount(at master: ModelRedis?) -> Int { Set(acknowledged).subtracting(master?.data.lists[name] ?? []).count }
+
+    func outcome(at master: ModelRedis?) -> IncidentRun.Outcome.Client {
+        .init(name: name, hasConfirmedWrites: hasConfirmedWrites, lostCount: lostCount(at: master), waitMilliseconds: waitMilliseconds)
+    }
 
     func disconnect() { connection.take()?.end.close() }
 
