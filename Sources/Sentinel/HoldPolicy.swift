@@ -142,9 +142,6 @@ package struct HoldPolicy: ~Copyable, Sendable {
         return reasons
     }
 
-    /// When the present hold for a hello began; nil without one.
-    var successionSince: Int? { if case .claimed(let start, _) = succession { start } else { nil } }
-
     /// Why the route is closed now; nil if it is open.
     package var refusal: Refusal? {
         switch master {

@@ -42,8 +42,8 @@ final class ModelConnection {
         }
     }
 
-    func publish(_ message: String, on channel: String) {
-        if channels.contains(channel) { send(.bulks(["message", channel, message])) }
+    func publish(_ message: String, on channel: String, read: @escaping () -> Void = {}) {
+        if channels.contains(channel) { send(.bulks(["message", channel, message]), read: read) }
     }
 
     /// Goes on reading after `finish`, unless that blocks it again.

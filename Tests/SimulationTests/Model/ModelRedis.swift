@@ -59,6 +59,7 @@ final class ModelRedis: ModelListener {
     var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
     /// Called when a client reads an answer to ROLE, with the time at which it was given.
     var roleWasRead: (_ isMaster: Bool, _ answeredAt: Int, _ reader: ModelHost?) -> Void = { _, _, _ in }
+    var helloWasRead: (_ claim: MasterClaim, _ reader: ModelHost?) -> Void = { _, _ in }
     /// How often it has got each command, with its first argument for CLUSTER, CLIENT and INFO.
     var commandCounts: [String: Int] = [:]
     private(set) var acceptedCount = 0
@@ -170,7 +171,9 @@ final class ModelRedis: ModelListener {
         let sender = "\(sentinel.endpoint.host),\(sentinel.port),\(sentinel.runID),\(sentinel.currentEpoch)"
         let hello = "\(sender),\(ModelSentinel.masterName),\(claim.endpoint.host),\(claim.endpoint.port),\(claim.epoch)"
         hellos.insert(claim)
-        for connection in openConnections { connection.publish(hello, on: "__sentinel__:hello") }
+        for connection in openConnections {
+            connection.publish(hello, on: "__sentinel__:hello") { [helloWasRead, reader = connection.end.peer?.host] in helloWasRead(claim, reader) }
+        }
         propagate(hello.utf8.count)
     }
 

@@ -5,7 +5,7 @@ enum Exception: CaseIterable {
     // Replies and data
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster
     // The watch
-    case holdAfterAbort, holdAcrossReload
+    case holdAfterAbort, holdAfterHello, holdAcrossReload
     // The twins
     case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles
 
@@ -17,6 +17,7 @@ enum Exception: CaseIterable {
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
+        case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
         case .masterBackInElection: ("QuickFailover", "A master that is back during the election stays, and its clients wait for about a second.")
         case .formerMasterReturns: ("QuickFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")

@@ -47,8 +47,8 @@ final class WatchJudge {
     /// The end of the last stall of the whole process that it must notice.
     private var wokeAt: Int?
     private var stallEnd = 0
-    /// By the proxy's clock.
-    private var successionStart = 0
+    /// Whether the proxy has read a hello in this turn that names a newer master than the adopted one.
+    private var hasReadNewerHello = false
 
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
@@ -67,6 +67,10 @@ final class WatchJudge {
         server.roleWasRead = { [weak self, unowned server] isMaster, answeredAt, reader in
             guard let self, reader === proxy.host else { return }
             roles[server.endpoint] = (isMaster, answeredAt)
+        }
+        server.helloWasRead = { [weak self] claim, reader in
+            guard let self, let adopted, reader === proxy.host, claim.epoch > adopted.epoch else { return }
+            hasReadNewerHello = true
         }
     }
 
@@ -158,6 +162,7 @@ final class WatchJudge {
 
     private func judgeHolds(hasMasterMoved: Bool) {
         let limit = proxy.control.settings.failover.earlyHoldMilliseconds
+        let hasNewerHello = exchange(&hasReadNewerHello, with: false)
         for hold in proxy.holds { occurrences.insert("\(hold)") }
         for hold in [Hold.promotion, .succession] {
             guard proxy.holds.contains(hold), !hasMasterMoved else {
@@ -167,9 +172,8 @@ final class WatchJudge {
                 continue
             }
             // One hold can end, and the next begin, within a turn.
-            if hold == .succession, let start = watch?.policy.successionSince, exchange(&successionStart, with: start) != start,
-                let since = heldSince.removeValue(forKey: hold)
-            {
+            if hold == .succession, let since = heldSince[hold], exceptions.grant(.holdAfterHello, if: hasNewerHello && now - since >= limit) {
+                heldSince[hold] = nil
                 groundless[hold, default: 0] += max(0, now - max(since, stallEnd))
             }
             // Each sentinel may hold in vain for two limits and a tenth of the time, and so may all hellos together.
