@@ -6,6 +6,8 @@ enum Exception: CaseIterable {
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
+    // Groups that an operator must repair
+    case forcedFailover, resetSentinel, unlistedServer
     // The twins
     case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles
 
@@ -19,6 +21,9 @@ enum Exception: CaseIterable {
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
+        case .forcedFailover: ("FollowingTheMaster", "`SENTINEL FAILOVER` skips the vote, so that two servers may have the same epoch.")
+        case .resetSentinel: ("Troubleshooting", "a sentinel names another master than the majority, or has forgotten the last failover")
+        case .unlistedServer: ("Failover", "an instance reconfigures each server that the sentinels list")
         case .masterBackInElection: ("QuickFailover", "A master that is back during the election stays, and its clients wait for about a second.")
         case .formerMasterReturns: ("QuickFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")
         case .unattendedChange: ("QuickFailover", "If no instance with the setting has seen the change and still runs, the sentinels finish it.")

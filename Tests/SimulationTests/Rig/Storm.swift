@@ -102,7 +102,7 @@ final class Storm {
 
     /// Returns what is still wrong when the world has been healthy for long enough.
     private func awaitRecovery() -> String? {
-        guard awaitSentinels() else { return "the sentinels of the model never agreed" }
+        guard awaitSentinels() else { return "the group never settled on one master after \(faults.map { "\($0)" })" }
         let hasRecovered = { [self] in
             proxy.isServing && proxy.pool.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
                 && proxy.master == settledMaster?.endpoint
@@ -121,11 +121,24 @@ final class Storm {
         return isStored ? nil : "all is healthy, but a write has not reached the right master"
     }
 
-    /// Sentinels that name two masters in one epoch never agree by themselves, so an operator sets them right.
+    /// Returns whether the storm's own faults explain a group that needs an operator. Mastergate must never leave one behind.
+    private func grantsRepair() -> Bool {
+        let exceptions = world.judge.exceptions
+        let areDivided = Set(world.sentinels.map(\.master)).count > 1
+        let wasForced = !Set(faults).isDisjoint(with: [.forcedFailover, .twoForcedFailovers])
+        let wasReset = !Set(faults).isDisjoint(with: [.sentinelForgets, .masterIsMonitoredAnew, .sentinelsNameTheProxy, .sentinelIsReplaced])
+        let listed = world.sentinels.flatMap { [$0.master] + $0.replicas }
+        let hasUnlistedServer = !world.servers.map(\.endpoint).allSatisfy(listed.contains)
+        return exceptions.grant(.forcedFailover, if: areDivided && wasForced) || exceptions.grant(.resetSentinel, if: areDivided && wasReset)
+            || exceptions.grant(.unlistedServer, if: !areDivided && hasUnlistedServer)
+    }
+
+    /// Returns whether the group settles on one master, if need be with an operator's help.
     private func awaitSentinels() -> Bool {
         // If the sentinel that was asked dies, only the limit of 30 s ends an operator's failover.
         _ = timeline.run(atMost: 30_000) { proxy.control.plannedFailovers.isEmpty }
         if timeline.run(atMost: Self.settlingMilliseconds, until: { settledMaster != nil }) { return true }
+        guard grantsRepair() else { return false }
         let master = world.servers[0]
         for server in world.servers { server.follow(server === master ? nil : master.endpoint) }
         for sentinel in world.sentinels { sentinel.monitorAnew(master.endpoint) }
