@@ -21,7 +21,7 @@ public struct LinkJournal: ~Copyable {
         public var holdMilliseconds = 0
         /// The hold counts from here for all writes, if that is earlier than their own wait.
         public var lacksReplicasSince: Int?
-        /// Returns whether the client has left whose request begins that many bytes before the end. Nil unless writes have waited for a replica.
+        /// Returns whether the client has left whose request begins that many bytes before the end. Nil unless writes have waited for long.
         public var hasClientLeft: ((_ bytesLeft: Int) -> Bool)?
         /// Returns the marker to make now; nil if there can be none.
         public var marker: (_ database: Int) -> Marker? = { _ in nil }

@@ -1,4 +1,5 @@
 import CLibevent
+import Glibc
 
 /// What the kernel knows of the peer before anything is read.
 extension StreamSocket {
@@ -8,4 +9,14 @@ extension StreamSocket {
     public var hasUnreadInput: Bool { phase == .open && mg_is_readable(fd) != 0 }
     /// Whether the peer has left unnoticed while reading is paused.
     public var hasPeerLeftUnread: Bool { !isReadingWanted && hasPeerLeft }
+
+    /// Keeps the peer's address for the log. After a reset, the kernel tells it only by SO_PEERNAME, and only for its exact length.
+    func rememberPeer() {
+        for size in [MemoryLayout<sockaddr_in6>.size, MemoryLayout<sockaddr_in>.size] where fd >= 0 && statedPeer == nil {
+            var storage = sockaddr_storage()
+            var length = socklen_t(size)
+            guard getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &storage, &length) == 0, let address = SocketAddress(storage) else { continue }
+            statedPeer = StatedPeer(address)
+        }
+    }
 }

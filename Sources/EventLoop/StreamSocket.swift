@@ -374,6 +374,13 @@ public final class StreamSocket: SocketEventHandler {
         }
     }
 
+    /// Closes the sending side, and goes on reading. Nothing may be unsent. A carrier has no sides, and is closed.
+    public func halfClose() {
+        guard phase == .open, fd >= 0 else { return close() }
+        tls?.endWriting()
+        shutdown(fd, Int32(SHUT_WR))
+    }
+
     /// Closes at once; buffered output is dropped.
     public func close() { closeDescriptor(reason: .local) }
 
@@ -390,7 +397,11 @@ public final class StreamSocket: SocketEventHandler {
         closeDescriptor(reason: .local)
     }
 
-    func fail(_ reason: StreamCloseReason) { closeDescriptor(reason: reason) }
+    func fail(_ reason: StreamCloseReason) {
+        rememberPeer()
+        closeDescriptor(reason: reason)
+    }
+
     func failLater(_ reason: StreamCloseReason) {
         loop.atTurnEnd { [self] in fail(reason) }
     }

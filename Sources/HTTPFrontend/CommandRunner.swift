@@ -144,8 +144,7 @@ struct CommandRunner {
             answer = client.dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: seen)
         } else {
             let use = DedicatedUse(isRerun: command.isRerun, translation: translation, isNew: client.unfinished?.returned?.wasCutShort == true)
-            guard let alone = dedicatedLink(use, mayBlock: !isShared && translation == nil, seen) else { return true }
-            answer = alone
+            answer = dedicatedLink(use, mayBlock: !isShared && translation == nil, seen)
         }
         guard send(command, kind, by: answer, seen, translation) else { return false }
         guard client.inFlight.count > before else { return true }
@@ -171,13 +170,8 @@ struct CommandRunner {
         return true
     }
 
-    /// Returns nil if the client has left, for which nothing should block.
-    private func dedicatedLink(_ use: DedicatedUse, mayBlock: Bool, _ seen: Dispatcher.Client) -> Dispatcher.Answer? {
+    private func dedicatedLink(_ use: DedicatedUse, mayBlock: Bool, _ seen: Dispatcher.Client) -> Dispatcher.Answer {
         guard client.inFlight.isEmpty else { return .awaitsReplies }
-        if client.hasEnded, mayBlock || use.isRerun {
-            client.leave()
-            return nil
-        }
         client.sending.mayBlock = mayBlock
         return client.dispatcher.dedicatedLink(use, at: pool, for: seen)
     }
@@ -275,9 +269,7 @@ struct CommandRunner {
         }
         switch answer {
         // Its replies come one by one, so that nothing may be sent after it.
-        case .needsDedicatedLink, .routed:
-            guard let alone = dedicatedLink(DedicatedUse(), mayBlock: true, seen) else { return true }
-            answer = alone
+        case .needsDedicatedLink, .routed: answer = dedicatedLink(DedicatedUse(), mayBlock: true, seen)
         default: break
         }
         shown.belong(to: batch.answer)

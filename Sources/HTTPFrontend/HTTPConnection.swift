@@ -92,12 +92,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Whether a command is in flight that may block.
     var isBlocked: Bool { dispatcher.isDedicated && sending.mayBlock && !inFlight.isEmpty }
-    /// Whether the client waits for a master.
-    private var isHeld: Bool { dispatcher.wait == .link }
-    private var awaitsAbsentMaster: Bool { isHeld && !pool.isAnswering || context.routers[owner]?.awaitsAbsentMaster == true }
+    private var awaitsLink: Bool { dispatcher.wait == .link }
     private var isBacklogEmpty: Bool { unfinished?.hasBacklog != true }
-    /// Whether everything is answered.
-    private var isQuiet: Bool { inFlight.isEmpty && isBacklogEmpty }
+    private var isAllAnswered: Bool { inFlight.isEmpty && isBacklogEmpty }
     /// Whether another request may be read.
     @inline(always) var hasRoom: Bool { isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies }
     /// Whether the client has read enough to be sent more.
@@ -178,7 +175,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Hands the socket over to an ``HTTP2Connection``. Returns nil if there is no memory for one.
     @discardableResult private func speakHTTP2(_ socket: StreamSocket) -> HTTP2Connection? {
         guard let successor = HTTP2Connection(http, service, socket, owner, isDraining: flags[.isDraining]) else {
-            leave()
+            close(.memoryLimit)
             return nil
         }
         socket.handOver(to: successor)
@@ -191,8 +188,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamReachedEnd(_ socket: StreamSocket) {
         flags[.hasEnded] = true
-        // A blocking command would take an element for nobody, and requests are not kept for a later master.
-        if stream != nil || isBlocked || (isHeld && !pool.isServing) { leave() } else { pump() }
+        pump()
     }
 
     func streamDrained(_ socket: StreamSocket) {
@@ -205,7 +201,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.http, error) }
-        leave()
+        close(CloseReason(reason))
         connection = nil
         context.remove(self, owner)
     }
@@ -257,19 +253,28 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         defer { flags[.isPumping] = false }
         let before = context.unaccountedHTTPCommands
         startRequests()
-        if isHeld { refuseWhileMasterIsGivenUp() }
+        if awaitsLink { refuseWhileMasterIsGivenUp() }
         context.accountHTTPCommands(since: before, to: owner)
-        guard socket != nil else { return }
-        if let stream, flags[.isDraining] { return stream.finish() }
-        if let webSocket, flags[.isDraining], inFlight.isEmpty { return webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.") }
-        // Requests that were sent before the client closed its side wait for room like all others.
-        if isQuiet, stream == nil, hasEnded && (hasRoom || inputCount == 0) || (flags[.isDraining] && !intake.isMidRequest && inputCount == 0) {
-            return leave()
+        if hasEnded {
+            reviewWait()
         }
+        guard socket != nil, !flags[.isDraining] || !endsForShutdown() else { return }
         // While something is waiting, some more input is read, so that the client's end is noticed.
         let readsOn =
-            (stream != nil || isBlocked || isHeld ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
+            (stream != nil || isBlocked || awaitsLink ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
         if !readsOn { socket?.pauseReading() } else if flags[.isCarried] || socket?.isReadingWanted == false { socket?.resumeReading() }
+    }
+
+    /// Ends a draining connection that awaits nothing. Returns whether it has.
+    private func endsForShutdown() -> Bool {
+        if let stream {
+            stream.finish(.shutdown)
+        } else if let webSocket, inFlight.isEmpty {
+            webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.", .shutdown)
+        } else if isAllAnswered, !intake.isMidRequest, inputCount == 0 {
+            close(.shutdown)
+        }
+        return socket == nil
     }
 
     @inline(__always) private func startRequests() {
@@ -393,7 +398,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Serves the next request by the service that it names. Returns false while earlier ones are unanswered.
     @inline(never) private func moveToService(_ number: Int?) -> Bool {
-        guard isQuiet else { return false }
+        guard isAllAnswered else { return false }
         guard let index = context.service(chosen: number) else {
             intake.end()
             begunWork.backlog.append(.respond(.closedService, ResponseFraming().closing))
@@ -475,12 +480,15 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link else { return }
         // Nothing runs again for a client that has left.
-        if hasEnded { return leave() }
-        dispatcher.linkWasLost(at: pool, for: owner)
-        ReturnedCommands.takeBack(requests, of: self, database: link.state.database, isRedirection: false)
+        guard !hasEnded, !link.endedHalfClosed else { return close(link.endedHalfClosed ? .clientClosed : .leftInHold) }
+        readsHandedOver(requests, from: link)
     }
 
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
+    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
+        guard link === dispatcher.link else { return }
+        dispatcher.linkWasLost(at: pool, for: owner)
+        ReturnedCommands.takeBack(reads, of: self, database: link.state.database, isRedirection: false)
+    }
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {
         guard link === dispatcher.link else { return }
@@ -513,15 +521,47 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             context.countBytes(bytes.count, to: owner)
             bytes.withUnsafeBytes(socket.sendSoon)
         }
-        if socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { cutForOutput() }
+        if socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { close(.outputLimit) }
     }
 
     // MARK: Waiting, and time
 
     func masterMayBeReachable() { pump() }
+    func masterWasLost() { reviewWait() }
+
+    private func wait(silentMilliseconds: Int) -> ClientWait {
+        guard stream == nil else { return .listening }
+        // Requests that were sent before the client closed its side wait for room like all others.
+        let hasBacklog = !isBacklogEmpty || hasEnded && inputCount > 0 && !hasRoom
+        var facts = dispatcher.facts(of: owner, at: pool, inFlight: inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: silentMilliseconds)
+        facts.isBlocked = isBlocked
+        facts.hasUnanswered = hasBacklog || !inFlight.isEmpty
+        facts.isListening = webSocket != nil
+        return ClientWait(facts)
+    }
+
+    /// Carries out what the client's wait means now.
+    private func reviewWait() {
+        guard let socket else { return }
+        let silence = lastActivity.milliseconds(until: context.loop.nowMilliseconds)
+        let idleLimit = context.settings.http.idleTimeoutMilliseconds
+        // A stream never reads its input, so an end behind that input counts at once.
+        let isInputOver = hasEnded || stream != nil && socket.hasPeerLeftUnread
+        var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[owner])
+        peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
+        switch ClientWait.verdict(on: peer, wait(silentMilliseconds: silence)) {
+        case .goOn: break
+        case .halfCloseLink: dispatcher.halfCloseBlockedLink(of: owner, at: pool)
+        case .close(.idleTimeout) where intake.isInBody: responder.respond(.requestTimeout, intake.awaitedFraming(rules).closing, .idleTimeout)
+        case .close(let reason): close(reason)
+        }
+    }
 
     /// Refuses everything that is waiting if the hold time is over.
     func giveUpWaiting(now: Int) {
+        if hasEnded {
+            reviewWait()
+        }
         guard dispatcher.isOverdue(at: pool, now: now), !flags[.isPumping] else { return }
         flags[.isPumping] = true
         refuseBacklog()
@@ -531,7 +571,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     @inline(never) private func refuseWhileMasterIsGivenUp() {
         var refusedBefore = -1
-        while isHeld, pool.isGivenUp, pool.counters.refusedNoMaster > refusedBefore {
+        while awaitsLink, pool.isGivenUp, pool.counters.refusedNoMaster > refusedBefore {
             refusedBefore = pool.counters.refusedNoMaster
             refuseBacklog()
             startRequests()
@@ -547,34 +587,31 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Ends heads, bodies and connections that take too long.
     func sweep(now: Int) {
-        guard let socket else { return }
-        let silence = lastActivity.milliseconds(until: now)
-        if Departure.isGone(socket, hasEnded: hasEnded, silentMilliseconds: silence, router: context.routers[owner]) { return leave() }
+        guard socket != nil else { return }
+        defer { reviewWait() }
         if let since = unfinished?.memorySince {
             pump()
-            if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isQuiet { return refuseForMemory() }
+            if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isAllAnswered {
+                return refuseForMemory()
+            }
         }
         if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) }
         if let webSocket { return webSocket.sweep(now: now) }
-        // A blocking command would take an element for nobody, and requests are not kept for a later master.
-        if stream != nil || isBlocked || awaitsAbsentMaster, socket.hasPeerLeftUnread { return leave() }
         if let stream { return stream.sweep(now: now) }
         let (commandTimeout, settings) = (pool.settings.redis.commandTimeoutMilliseconds, context.settings.http)
         if dispatcher.isDedicated, !sending.mayBlock, commandTimeout > 0 { dispatcher.link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
         if unfinished?.isEmpty == true, !dispatcher.isDedicated, inFlight.isEmpty || !sending.isSharedTransaction { unfinished = nil }
         // Responses are sent in order, so the timeout is reported once all earlier requests are answered.
-        guard isQuiet else { return }
+        guard isAllAnswered else { return }
         if let headStartedAt = unfinished?.headStartedAt, now - headStartedAt > settings.headerTimeoutMilliseconds {
-            return responder.respond(.requestTimeout, ResponseFraming())
+            responder.respond(.requestTimeout, ResponseFraming(), .headerTimeout)
         }
-        guard settings.idleTimeoutMilliseconds > 0, lastActivity.milliseconds(until: now) > settings.idleTimeoutMilliseconds else { return }
-        if intake.isInBody { responder.respond(.requestTimeout, intake.awaitedFraming(rules).closing) } else { leave() }
     }
 
     private func refuseForMemory() {
         context.counters.memoryRefusals += 1
-        if let webSocket { return webSocket.close(1013, "The proxy is short of memory.") }
-        responder.respond(.outOfMemory, intake.awaitedFraming(rules).closing)
+        if let webSocket { return webSocket.close(1013, "The proxy is short of memory.", .memoryLimit) }
+        responder.respond(.outOfMemory, intake.awaitedFraming(rules).closing, .memoryLimit)
     }
 
     // MARK: Facts for the loop
@@ -599,42 +636,38 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pump()
     }
 
-    /// Ends the service. Pending output is still sent. The loop counts the connection until its socket has closed.
-    func leave(lingering: Bool = false) { end()?.finish(lingering: lingering) }
+    /// The one way to end the connection.
+    func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
+        guard let socket else { return }
+        ClientClosing(reason, manner).close(self, socket, release: releaseAll)
+    }
 
-    /// Does the same after the last response, which is complete.
-    func leaveAfterResponse(lingering: Bool) {
+    /// Closes after the last response, which is complete.
+    func closeAfterResponse(_ reason: CloseReason, _ manner: ClientClosing.Manner) {
         http2?.responseIsComplete()
-        leave(lingering: lingering)
+        close(reason, manner)
     }
 
     func evict() {
-        if isQuiet, intake.bodyBytes > MemoryBounds.smallBytes, bufferedBytes == 0 { return refuseForMemory() }
-        end()?.abort()
+        if isAllAnswered, intake.bodyBytes > MemoryBounds.smallBytes, bufferedBytes == 0 { return refuseForMemory() }
+        close(.memoryLimit)
     }
 
-    func routerDisconnects() { end()?.abort() }
-    func linkGaveUpWaiting(_ link: SharedLink) { cutForOutput() }
+    func routerDisconnects(_ reason: CloseReason) { close(reason, reason == .clientClosed ? .finishing : .aborting) }
+    func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
 
-    private func cutForOutput() {
-        guard let socket = end() else { return }
-        context.cutsForOutput(socket)
-        socket.abort()
-    }
-
-    private func end() -> StreamSocket? {
+    private func releaseAll() {
         http.meter.forget(owner)
         if let http2 {
             context.accounts.move(owner, to: http2.connectionOwner)
-        } else if socket != nil {
+        } else {
             context.accounts.close(self, owner)
         }
+        flags[.hasLeft] = true
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()
         unfinished?.end()
         inFlight.removeAll()
         inFlight.returnMemory(to: &http.presentationReserve)
-        defer { flags[.hasLeft] = true }
-        return socket
     }
 }

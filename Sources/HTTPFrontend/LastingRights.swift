@@ -13,7 +13,7 @@ struct LastingRights {
             let mayStay =
                 webSocket.client.isAccepted(by: client.rules) && webSocket.subscriptions?.areAllowed(by: client.rules) != false
                 && refusalOfBlocked(webSocket.client) == nil
-            if !mayStay { webSocket.close(WebSocketCloseCode.policyViolation, "The rules have changed.") }
+            if !mayStay { webSocket.close(WebSocketCloseCode.policyViolation, "The rules have changed.", .refused) }
         } else if let stream = client.stream, let sender = stream.command.sender {
             if refusal(of: stream.command, sender.client) != nil { stream.end(with: .forbidden) }
         } else if let sender = client.unfinished?.blocked?.sender, let answer = refusalOfBlocked(sender.client), let shown = client.inFlight.first {

@@ -1,5 +1,6 @@
 import Bytes
 import EventLoop
+import Forwarding
 import Gateway
 import Observability
 import RESP
@@ -89,7 +90,8 @@ struct Responder {
     func goOn(keepAlive: Bool) {
         if client.dispatcher.isDedicated, client.inFlight.isEmpty { client.sender.dropLink() }
         // The client may already be sending the next request, if it did not know that this was the last response.
-        if keepAlive { client.pumpAfterReply() } else { client.leaveAfterResponse(lingering: context.isEnding) }
+        guard !keepAlive else { return client.pumpAfterReply() }
+        client.closeAfterResponse(context.isEnding ? .shutdown : .requested, context.isEnding ? .lingering : .finishing)
     }
 
     // MARK: The gateway's own answers
@@ -103,7 +105,8 @@ struct Responder {
         goOn(with: batch, isComplete: batch.add(answer))
     }
 
-    func respond(_ answer: GatewayAnswer, _ framing: ResponseFraming) {
+    /// - Parameter reason: why the connection ends, if `framing` ends it and the answer's status does not tell.
+    func respond(_ answer: GatewayAnswer, _ framing: ResponseFraming, _ reason: CloseReason? = nil) {
         noteRefusal(answer)
         var (framing, rules) = (framing, client.rules)
         if let webSocket = client.webSocket { return webSocket.send { WebSocketAnswer.append(answer, isRaw: webSocket.isRaw, rules, to: &$0) } }
@@ -115,7 +118,18 @@ struct Responder {
         // The client may still be sending its body.
         guard !framing.keepAlive else { return }
         client.socket?.lingerWhileInputArrives()
-        client.leaveAfterResponse(lingering: true)
+        client.closeAfterResponse(reason ?? closeReason(after: answer), .lingering)
+    }
+
+    private func closeReason(after answer: GatewayAnswer) -> CloseReason {
+        switch answer.status {
+        case 400, 505: .protocolError
+        case 413: .valueLength
+        case 414: .lineLength
+        case 431: .headSize
+        case 401..<500: .refused
+        default: context.isEnding ? .shutdown : .requested
+        }
     }
 
     private func noteRefusal(_ answer: GatewayAnswer) {

@@ -23,6 +23,9 @@ package struct LoopCounters: Sendable, Equatable {
     package var outputLimitDisconnects = 0
     /// Clients disconnected because their TLS handshake failed or timed out.
     package var handshakesFailed = FrontCounts()
+    /// Connections that have ended, by the name of the reason.
+    private var respCloses: [String: Int] = [:]
+    private var httpCloses: [String: Int] = [:]
     /// Unsent bytes to clients.
     package var clientBufferBytes = 0
     /// HTTP requests refused before they reached Redis, with status 403 and 421.
@@ -70,6 +73,8 @@ package struct LoopCounters: Sendable, Equatable {
         surplusReplies += other.surplusReplies
         outputLimitDisconnects += other.outputLimitDisconnects
         handshakesFailed.add(other.handshakesFailed)
+        respCloses.merge(other.respCloses, uniquingKeysWith: +)
+        httpCloses.merge(other.httpCloses, uniquingKeysWith: +)
         clientBufferBytes += other.clientBufferBytes
         httpForbidden += other.httpForbidden
         httpMisdirected += other.httpMisdirected
@@ -97,6 +102,15 @@ package struct LoopCounters: Sendable, Equatable {
         }
         for (cluster, sum) in sums {
             if servers.contains(cluster) { pools[cluster].add(sum) } else { pools[cluster] = pools[cluster].withLinks(of: sum) }
+        }
+    }
+
+    package func closes(_ front: Front, reason: String) -> Int { (front == .resp ? respCloses : httpCloses)[reason] ?? 0 }
+
+    package mutating func countClose(_ front: Front, reason: String) {
+        switch front {
+        case .resp: respCloses[reason, default: 0] += 1
+        case .http: httpCloses[reason, default: 0] += 1
         }
     }
 

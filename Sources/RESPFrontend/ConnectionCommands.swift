@@ -48,7 +48,11 @@ struct ConnectionCommands {
         wanted.database = database
         // Every server has the first database, so a client need not wait for a pool that it may never use.
         let isCertain = client.group != nil && database == 0 && !client.isAccessOverdue
-        return (isCertain ? nil : awaitLink(carrying: wanted)) ?? finish(with: client.session.selected(database))
+        if !isCertain, let result = awaitLink(carrying: wanted) {
+            return result
+        }
+        client.session.state.database = database
+        return finish(with: LocalReply.ok)
     }
 
     private func selectInPipeline(_ database: Int) -> StepResult {
@@ -75,12 +79,12 @@ struct ConnectionCommands {
             guard pool.greetings.areFresh(for: wanted) else { return sender.refuseIfOverdue(1) }
             facts = pool.greetings.told(protocolVersion: version)
             // A server that does not know HELLO answers it itself.
-            if facts == nil, !client.isRefusing, OwnLink.take(for: client) { return .again }
+            if facts == nil, !client.isRefusing, OwnLinkChoice(client: client).pin() { return .again }
         }
         guard let facts else { return sender.refuseIfOverdue(1) }
-        client.session.greeted(version, name: name)
+        StateChange(protocolVersion: version, name: name).apply(to: &client.session.state)
         pool.idle.expect(client.session.state)
-        guard name == nil || OwnLink.showName(of: client) else { return .waits }
+        guard name == nil || OwnLinkChoice(client: client).showName() else { return .waits }
         client.knowsNumber = true
         let presentsCluster = client.context.settings.listen.presentsCluster
         return finish(
@@ -104,7 +108,7 @@ struct ConnectionCommands {
         }
     }
 
-    func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLink.showName(of: client) ? give(reply) : .waits }
+    func showName(thenAnswer reply: [UInt8]) -> StepResult { OwnLinkChoice(client: client).showName() ? give(reply) : .waits }
 
     /// Answers CLIENT ID without a link to the master: libraries ask for it before their first read.
     func tellNumber() -> StepResult {

@@ -26,6 +26,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private enum Flag: UInt8 {
         case knowsNumber, hasAskedInformation, hasEnded, hasLeft, awaitsOwnLink
+        /// The socket has failed, and the connection stays only until the client's last writes have run.
+        case isOrphan
         /// Requests are being read further up in the stack, and a callee has asked that reader to begin again.
         case isProcessing, isDueAgain
     }
@@ -35,7 +37,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// The socket, until it is closed.
     private var connection: StreamSocket?
     var dispatcher = Dispatcher()
-    private var slowPath: SlowPathState?
+    private(set) var slowPath: SlowPathState?
     // From here on the order is such that an idle client takes no memory for gaps.
     var session: ClientSession
     private var serviceNumber: UInt16
@@ -105,13 +107,16 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private var sender: RequestSender { RequestSender(client: self) }
     private var commands: ConnectionCommands { ConnectionCommands(client: self) }
+    private var waiting: WaitReview { WaitReview(client: self) }
+    /// Whether the client's next request can go over its own link now.
+    var usesOwnLink: Bool { session.isPinned && !session.needsRestoration && own?.takesRequests ?? false }
+    var silentMilliseconds: Int { lastActivity.milliseconds(until: context.loop.nowMilliseconds) }
+    var loggedOutMilliseconds: Int { (slowPath?.loggedOutAt.map(ShortStamp.init) ?? connectedAt).milliseconds(until: context.loop.nowMilliseconds) }
     /// Bytes of input that have not been handled yet.
     private var pendingBytes: Int { slowPath?.input.count ?? 0 }
     var hasReturnedRequests: Bool { slowPath?.retries?.isEmpty == false }
     var hasPendingRequests: Bool { pendingBytes > 0 || hasReturnedRequests }
     private var isBlocking: Bool { session.isBlocking || router?.isBlocking == true }
-    /// Whether every reply answers a request, and every request gets a reply.
-    private var isMatched: Bool { session.isMatched && router?.isListening != true }
     /// The identity that the client has logged in with, as the pool counts it; 0 for none.
     private var heldIdentity: Int { flags[.hasLeft] ? 0 : max(0, session.state.identity) }
 
@@ -122,7 +127,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard service == 0, let name = socket.serverName, let number = context.choosable.number(name) else { return }
         guard let index = context.service(chosen: number) else {
             socket.send(Array("-ERR the service \(name) is gone, or has no password and so needs a port of its own; see listen.address\r\n".utf8))
-            return leave()
+            return close(.refused)
         }
         let former = pool
         (serviceNumber, pool) = (UInt16(clamping: index), context.services[index].pool)
@@ -174,7 +179,18 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.resp, error) }
-        leave()
+        flags[.hasEnded] = true
+        guard !flags[.hasLeft], waiting.hasUnfinishedWrites else {
+            close(CloseReason(reason))
+            return leaveLoop()
+        }
+        flags[.isOrphan] = true
+        closeWhenSettled()
+        // The socket has dropped its output by then.
+        context.loop.atTurnEnd { [self] in resumeReplies() }
+    }
+
+    private func leaveLoop() {
         connection = nil
         context.remove(self, owner)
     }
@@ -191,14 +207,22 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Gives the proxy's error about a lost or missing master to the next request, or ends the connection in its place.
     func fail(with error: [UInt8], awaitsData: Bool) {
-        guard disconnectsInPlaceOfError(awaitsData: awaitsData) else { return answer(error) }
-        context.traffic.sawError(error.span, for: owner)
-        leave(lingering: true)
+        if let reason = disconnectionInPlaceOfError(awaitsData: awaitsData) {
+            context.traffic.sawError(error.span, for: owner)
+            return close(reason)
+        }
+        answer(error)
+        // Redis knows nothing of the failed request, and would run the transaction without it.
+        if let pin = session.pin, pin.isInTransaction {
+            pin.spoilTransaction()
+            own?.giveUp()
+        }
     }
 
-    func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { pool.recovery.disconnectsInPlaceOfError(awaitsData: awaitsData) }
+    func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason? { pool.recovery.disconnectionInPlaceOfError(awaitsData: awaitsData) }
 
     func send(_ bytes: UnsafeRawBufferPointer) {
+        noteActivity()
         context.countBytes(bytes.count, to: owner)
         socket?.send(bytes)
     }
@@ -209,14 +233,17 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Checked separately, because the link reports that it has drained only if it was above the limit itself.
         let waiting = pendingBytes
         let isFull =
-            waiting > pool.settings.redis.linkBufferBytes && waiting > max(session.inputBytesMin, slowPath?.departureCheck?.inputBytesMax ?? 0)
+            waiting > pool.settings.redis.linkBufferBytes
+            && waiting > max(IncompleteRequests.inputBytesMin(for: session), slowPath?.departureCheck?.inputBytesMax ?? 0)
             || (own?.unsentBytes ?? 0) > pool.settings.redis.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
-        if isFull || waitsForMemory, isHeld { begunSlowPath.departureCheck = DepartureCheck() }
         // Many clients write a whole pipeline before they read, so requests are accepted while replies are waiting.
         guard isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes else { return socket.resumeReading() }
         socket.pauseReading()
+        if self.waiting.wait.lacksMaster {
+            begunSlowPath.departureCheck = DepartureCheck()
+        }
         if takesReplies {
             resumeReplies()
         }
@@ -245,9 +272,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     private func processPendingOnce() {
-        if session.needsRestoration || slowPath?.subscriberTicket != nil { OwnLink.noteRestoration(of: self) }
+        if session.needsRestoration || slowPath?.subscriberTicket != nil { StateRestorer(client: self).holdBackPublishers() }
         if mayHaveLeftUnseen() { return }
-        if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !OwnLink.restore(for: self) { return }
+        if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !StateRestorer(client: self).restore() { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
         var input = slowPath.input.takeAll()
@@ -264,13 +291,42 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Stops waiting for a link if the next request discards the state that it would restore. Returns whether it does.
     private func givesUpRestoration() -> Bool {
-        guard !hasReturnedRequests, own?.isReady != true, pendingBytes > 0,
-            let next = slowPath?.input.withSpan({ Request(in: $0, context.kinds) }), next.frame.argumentCount == 1,
-            next.kind == .quit || next.kind == .reset
-        else { return false }
+        guard !hasReturnedRequests, own?.replies.restoration == nil, let slowPath, slowPath.input.withSpan(discardsState) else { return false }
         own?.drop()
-        session.unpinned()
         return true
+    }
+
+    /// Returns whether `input` begins with QUIT or RESET, which need no master.
+    private func discardsState(_ input: Span<UInt8>) -> Bool {
+        guard session.isAtRequest, input.count > 0, let next = Request(in: input, context.kinds) else { return false }
+        return next.frame.argumentCount == 1 && (next.kind == .quit || next.kind == .reset)
+    }
+
+    /// Returns whether the next request of a pinned client must stay in its `input`.
+    private func awaitsOwnLink(before input: Span<UInt8>) -> Bool {
+        guard let own, let pin = session.pin else { return true }
+        pin.update(now: context.loop.nowMilliseconds, isMessageBegun: !own.replies.isClean)
+        guard !usesOwnLink else {
+            if flags[.awaitsOwnLink] {
+                stopWaiting()
+            }
+            return false
+        }
+        guard own.isHeld, session.awaitedCount == 0 || pin.isEndless else { return true }
+        if pin.areRepliesCounted, !session.needsRestoration, discardsState(input) {
+            return false
+        }
+        waitForOwnLink()
+        return true
+    }
+
+    /// Puts the beginning of the request that is arriving back, after its link was lost.
+    func putBeforeInput(_ beginning: [UInt8]) {
+        guard !beginning.isEmpty else { return }
+        guard !flags[.isProcessing] else { return close(.stateLost) }
+        let rest = begunSlowPath.input.takeAll()
+        begunSlowPath.input.append(beginning)
+        rest.withUnsafeBytes { begunSlowPath.input.append($0) }
     }
 
     /// Carries out what the session decides about `bytes`. Returns how many of them were handled.
@@ -279,8 +335,6 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let context = pool.context
         var offset = 0
         (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, slowPath?.refusal != nil)
-        session.isMessageBegun = own?.isBetweenReplies == false
-        session.timePassed(now: context.loop.nowMilliseconds)
         let (ownBefore, isWhole) = (session.ownAwaitedCount, !session.isMidRequest)
         defer {
             context.rates?.chargeSent(to: owner, upTo: context.counters.commands &+ session.ownAwaitedCount, now: context.loop.nowMilliseconds)
@@ -291,9 +345,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             // Requests may have returned from a link meanwhile, and those come first.
             if flags[.isDueAgain] { return offset }
             if !access.isKnown, !checkAccess() { return offset }
-            // The session may already rely on a link that is not settled, but nothing can be sent there yet.
-            if session.isPinned ? own?.takesRequests != true : session.isMidRequest && router?.takesPiece == false {
-                if own?.isHeldBack == true, session.awaitedCount == 0 { waitForLink() }
+            if session.isPinned ? awaitsOwnLink(before: span.extracting(droppingFirst: offset)) : session.isMidRequest && router?.takesPiece == false
+            {
                 return offset
             }
             let binding = pool.binding(of: owner)
@@ -322,10 +375,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Returns where the next request begins if the step is done.
-    @inline(never) private func carryOut(_ step: ClientSession.Step, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
+    @inline(never) private func carryOut(_ step: SessionStep, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
         func upTo(_ end: Int) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[start..<end]) }
         func answerGreeting(_ end: Int) -> StepResult? {
-            session.needsLinkForUnknownCommand && !session.isPinned ? commands.answerGreeting(upTo(end).bindMemory(to: UInt8.self).span) : nil
+            session.unsharedKind == .unknown && !session.isPinned ? commands.answerGreeting(upTo(end).bindMemory(to: UInt8.self).span) : nil
         }
         switch step {
         case .needInput, .wait: return (start, .waits)
@@ -347,13 +400,22 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             return (end, .done)
         case .checkRights(let question, let end):
             if let result = commands.checkRights(question) { return (end, result) }
-            return carryOut(session.nextPermitted(bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: owner)), bytes, from: start)
-        case .needLink(let end?) where session.needsLinkForID && group?.isServedByReplicas == true: return (end, commands.tellNumber())
+            let next = session.nextSingle(bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: owner), isPermitted: true)
+            return carryOut(next, bytes, from: start)
+        case .needLink(let end?) where asksForIDAtReplicas: return (end, commands.tellNumber())
         case .needLink(let end): return (end ?? start, end.flatMap(answerGreeting) ?? sender.useOwnLink(endsHere: end != nil))
-        case .forward(let end): return (end, own?.forward(upTo(end), atOnce: true) ?? .done)
-        case .forwardRewritten(let request, let end): return (end, request.withUnsafeBytes { own?.forward($0, atOnce: false) } ?? .done)
-        case .waitForReplicas(let request, let isQueued, let end): return (end, own?.waitForReplicas(request, isQueued: isQueued) ?? .done)
-        case .readNewEntries(let request, let end): return (end, own?.readNewEntries(request) ?? .done)
+        case .forward(let end):
+            own?.forward(upTo(end), atOnce: true)
+            return (end, .done)
+        case .forwardRewritten(let request, let end):
+            request.withUnsafeBytes { own?.forward($0, atOnce: false) }
+            return (end, .done)
+        case .waitForReplicas(let request, let isQueued, let end):
+            own?.waitForReplicas(request, isQueued: isQueued)
+            return (end, .done)
+        case .readNewEntries(let request, let end):
+            own?.readNewEntries(request)
+            return (end, .done)
         case .select(let database, let end): return (end, commands.select(database))
         case .greet(let version, let name, let end): return (end, commands.greet(version, name))
         case .logIn(let user, let password, let version, let name, let end):
@@ -366,17 +428,23 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             forgetAll()
             if !isSilent { answer(reply) }
             return (end, .done)
-        case .close(let reply): close(with: reply)
-        case .closeCrossProtocol:
-            context.counters.protocolErrors += 1
-            context.spokeHTTP(socket)
-            evict()
+        case .fail(let failure, let end):
+            fail(with: failure.reply, awaitsData: false)
+            return (end, .done)
+        case .close(let reply, let reason):
+            close(reason, with: reply)
+            return (bytes.count, .done)
         }
-        return (bytes.count, .done)
+    }
+
+    /// Whether the request that needs a link is CLIENT ID, while only replicas serve.
+    private var asksForIDAtReplicas: Bool {
+        guard session.unsharedKind == .clientID, let group else { return false }
+        return group.isServedByReplicas && context.run.requests.first?.frame.argumentCount == 2
     }
 
     /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
-    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> ClientSession.Step {
+    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> SessionStep {
         // Requests that are sent again were charged the first time.
         guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start, binding) }
         let (now, identity, sentCount) = (context.loop.nowMilliseconds, heldIdentity, context.counters.commands &+ session.ownAwaitedCount)
@@ -384,13 +452,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         rates.sentBefore = sentCount
         let allowance = rates.allowance(
             of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.users.hash(of: identity) }, now: now)
-        if allowance == 0, let refusal = session.refuseNext(bytes, from: start, with: LocalReply.tooManyCommands, binding) {
-            if case .answer = refusal { context.refusedForRate() }
-            return refusal
+        guard let refusal = RateAllowance(allowance).refusal(bytes, from: start, binding, &session) else {
+            return RateAllowance(allowance).next(bytes, from: start, binding, &session)
         }
-        session.allow(max(1, allowance))
-        defer { session.allow(.max) }
-        return session.next(bytes, from: start, binding)
+        if case .answer = refusal { context.refusedForRate() }
+        return refusal
     }
 
     // MARK: The client's user
@@ -416,6 +482,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func forgetAll() {
         dropLinks()
         pool.users.clientChanged(from: heldIdentity, to: 0)
+        // A stranger's RESET must not prolong its time to log in.
+        if session.isAuthenticated, !session.asksRedis {
+            begunSlowPath.loggedOutAt = context.loop.nowMilliseconds
+        }
         session.forgotAll()
         access = ClientAccess()
     }
@@ -427,13 +497,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
-        if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return leave(lingering: true) }
+        if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return close(.linkLost) }
         dispatcher.repliesArrived(in: link.context, for: owner)
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
     }
 
     func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {
-        session.routedRepliesArrived(count)
+        session.window.repliesArrivedApart(count)
         pass(bytes, completing: count, atOnce: false, context)
     }
 
@@ -447,7 +517,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pool.timeScripts(bytes, completing: count, for: owner)
         if atOnce { socket.sendNow(bytes) } else { socket.sendSoon(bytes) }
         if socket.unsentBytes > context.comfortableOutputBytes {
-            session.sawLargeReply()
+            session.window.sawLargeReply()
             balanceReading()
             if !takesReplies {
                 dispatcher.clientIsSlow(owner, at: pool, isOverLimit: socket.unsentBytes > context.outputLimitBytes)
@@ -456,24 +526,23 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if let slowPath, count > 0 {
             slowPath.retries?.replyArrived()
             slowPath.own?.balanceMessages()
-            if hasPendingRequests { processPending() }
+            if hasPendingRequests || session.needsRestoration { processPending() }
         }
         if hasEnded || slowPath != nil { closeWhenSettled() }
     }
 
     /// No server can be made to wait with messages, so a client that does not read them is disconnected, as by Redis.
     func receivedMessages(_ bytes: UnsafeRawBufferPointer) {
-        noteActivity()
         send(bytes)
-        if bufferedBytes > context.outputLimitBytes { cutForOutput() }
+        if bufferedBytes > context.outputLimitBytes { close(.outputLimit) }
     }
 
-    func receivesLargeReply(from link: SharedLink) { if link === dispatcher.link { session.sawLargeReply() } }
-    func receivesLargeReply() { session.sawLargeReply() }
+    func receivesLargeReply(from link: SharedLink) { if link === dispatcher.link { session.window.sawLargeReply() } }
+    func receivesLargeReply() { session.window.sawLargeReply() }
     func socketForSplicing(from link: SharedLink) -> StreamSocket? { link === dispatcher.link ? socket : nil }
 
     func noteSpliced(_ count: Int) {
-        session.replyBytesPassed(count)
+        session.window.replyBytesPassed(count)
         context.countBytes(count, to: owner)
         noteActivity()
     }
@@ -487,17 +556,24 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
-        guard replyHasBegun || pool.recovery.disconnects(after: requests, wasBlocked: false) else { return readsHandedOver(requests, from: link) }
-        session.sharedLinkLost(requests.count)
-        pool.counters.unknownOutcomes += requests.count
-        leave()
+        if let reason = replyHasBegun ? .replyCutShort : pool.recovery.disconnection(after: requests, wasBlocked: false) {
+            session.sharedLinkLost(requests.count)
+            pool.counters.unknownOutcomes += requests.count
+            return close(reason)
+        }
+        leaveSharedLink(returning: requests.count)
+        requeue(requests, lostAt: pool.cluster == nil ? link.pool : nil)
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
-        session.sharedLinkLost(reads.count)
+        leaveSharedLink(returning: reads.count)
+        runAgain(reads, after: pool.cluster == nil ? link.pool : nil)
+    }
+
+    private func leaveSharedLink(returning count: Int) {
+        session.sharedLinkLost(count)
         dispatcher.linkWasLost(at: pool, for: owner)
-        requeue(reads, lostAt: pool.cluster == nil ? link.pool : nil)
     }
 
     /// Sends all requests in flight to where a server has redirected them, even for a client that has closed its side.
@@ -514,20 +590,24 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// - Parameter server: the pool that has lost the link; nil if a router gets the requests, which paces itself.
     func requeue(_ requests: [ReturnedRequest], lostAt server: UpstreamPool?) {
         // Nothing runs again for a client that has left.
-        if hasEnded { return leave() }
+        guard !hasEnded || requests.isEmpty else { return close(.leftInHold) }
+        runAgain(requests, after: server)
+    }
+
+    private func runAgain(_ requests: [ReturnedRequest], after server: UpstreamPool?) {
         begunSlowPath.begunRetries.add(requests, countingAt: pool)
         // A lost master is not tried again at once: the pool notifies the client.
-        if server === pool.server, pool.server.hasRoute, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { processPending() }
+        if server === pool.server, pool.server.hasRoute, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { proceed() }
     }
 
     /// Returns false while some of the returned requests must wait.
     private func processReturned() -> Bool {
-        let beginning = session.setBeginningAside()
-        defer { session.restoreBeginning(beginning) }
+        let partial = session.replacePartial(with: nil)
+        defer { session.replacePartial(with: partial) }
         return slowPath?.retries?.run(for: self, owner, at: pool, isOverdue: isRefusing) ?? true
     }
 
-    var awaitsReplies: Bool { session.awaitedCount > 0 }
+    var awaitsReplies: Bool { session.awaitedCount > 0 || own?.replies.partialBytes ?? 0 > 0 }
     func answerReturned(with reply: [UInt8]) { answer(reply) }
     func answerReturned(with failure: RequestFailure, awaitsData: Bool) { fail(with: failure.reply, awaitsData: awaitsData) }
 
@@ -539,7 +619,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func forgetsBegunReply() -> Bool { false }
     func routerTakesPiece() { proceed() }
-    func routerDisconnects() { leave(lingering: true) }
+    func routerDisconnects(_ reason: CloseReason) { close(reason, .lingering) }
 
     // MARK: Waiting
 
@@ -553,6 +633,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func waitForLink() { dispatcher.wait(for: .link, at: pool, self) }
     func awaitOwnLink() { flags[.awaitsOwnLink] = true }
 
+    func waitForOwnLink() {
+        awaitOwnLink()
+        waitForLink()
+    }
+
     func stopWaiting() {
         flags[.awaitsOwnLink] = false
         if isWaiting { dispatcher.stopWaiting(at: pool, self) }
@@ -560,24 +645,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     var goesFirst: Bool { session.needsRestoration }
     func masterMayBeReachable() { proceed() }
+    func masterWasLost() { closeWhenSettled() }
     func searchEnded() { proceed() }
 
-    /// Whether requests wait for a master that is not there.
-    private var isHeld: Bool {
-        dispatcher.wait == .link && !pool.awaited.isAnswering || session.isPinned && !pool.awaited.hasRoute || router?.awaitsAbsentMaster == true
-    }
-
-    @inline(__always) func mayHaveLeftUnseen() -> Bool { slowPath?.departureCheck != nil && checkDeparture() }
-
-    /// Returns whether the check goes on. Without a master nothing can run anyway.
-    @inline(never) private func checkDeparture() -> Bool {
-        guard let slowPath, !isHeld, !isRefusing else { return false }
-        let (inputBytes, now) = (pendingBytes, context.loop.nowMilliseconds)
-        // If memory or unread replies keep reading paused, nothing more can be learned.
-        let hasUnread = { [socket] in socket?.isReadingWanted == true && socket?.hasUnreadInput == true }
-        if slowPath.departureCheck?.hasPassed(inputBytes: inputBytes, hasUnread: hasUnread(), now: now) == true { slowPath.departureCheck = nil }
-        balanceReading()
-        return slowPath.departureCheck != nil
+    func mayHaveLeftUnseen() -> Bool {
+        guard let slowPath, slowPath.departureCheck != nil else { return false }
+        return waiting.checksDeparture(slowPath)
     }
 
     private var needsMaster: Bool { flags[.awaitsOwnLink] || session.isPinned || session.needsRestoration }
@@ -587,12 +660,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func giveUpWaiting(now: Int) {
+        closeWhenSettled()
         // Restoring state has no time limit, because nobody is waiting for it.
         guard hasPendingRequests || !session.needsRestoration, dispatcher.isOverdue(at: pool, needsMaster: needsMaster, now: now) else { return }
-        if own?.isHeldBack == true { own?.giveUp() }
-        own?.drop()
+        if !usesOwnLink {
+            own?.giveUp()
+        }
         // The rest of an incomplete request cannot be told from a new one.
-        if session.isMidRequest { return leave() }
+        if session.isMidRequest { return close(.noMaster) }
         refusePending(.overdue)
         if session.needsRestoration, socket != nil { waitForLink() }
     }
@@ -600,7 +675,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Goes on without the link that the client has waited for.
     func refusePending(_ refusal: SlowPathState.Refusal) {
         stopWaiting()
-        session.unpinned()
+        if !usesOwnLink {
+            own?.drop()
+        }
         let state = begunSlowPath
         let former = exchange(&state.refusal, with: refusal)
         processPending()
@@ -621,43 +698,17 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     // MARK: Time
 
-    /// Disconnects silent clients, and drained ones.
     func sweep(now: Int) {
-        if !session.isAuthenticated, connectedAt.milliseconds(until: now) > context.settings.client.loginTimeoutMilliseconds { return leave() }
-        let (idle, idleLimit) = (lastActivity.milliseconds(until: now), context.settings.listen.idleTimeoutMilliseconds)
-        let isQuiet = session.awaitedCount == 0 && !hasReturnedRequests
-        if idleLimit > 0, idle > idleLimit, isQuiet, isMatched { leave() }
-        if !isQuiet, isBlocking, socket?.hasPeerLeftUnread == true { leave() }
-        if let socket, Departure.isGone(socket, hasEnded: hasEnded, silentMilliseconds: idle, router: router) { return leave() }
-        if socket?.isReadingWanted == false, isHeld { noteUnreadWhileHeld() }
-        reviewUnreadReplies(now: now)
+        waiting.review()
+        guard let socket else { return }
+        waiting.reviewPausedInput(socket, now: now)
         guard let slowPath else { return }
-        if slowPath.departureCheck != nil, !isHeld { proceed() }
-        slowPath.own?.balanceMessages()
+        if slowPath.departureCheck != nil, !waiting.wait.lacksMaster { proceed() }
         slowPath.own?.sweep(now: now)
-        if slowPath.isDraining { closeWhenSettled() }
-        // The beginning of a request has waited too long for memory.
-        if slowPath.waitsForMemory, socket != nil, isQuiet, !isWaiting, idle > context.memory.waitMilliseconds {
-            context.counters.memoryRefusals += 1
-            answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
-            leave(lingering: true)
+        if session.isAuthenticated {
+            slowPath.loggedOutAt = nil
         }
-        if slowPath.isOver { self.slowPath = nil }
-    }
-
-    /// Makes sure that the client and the proxy do not wait for each other for ever.
-    private func reviewUnreadReplies(now: Int) {
-        let formerStall = slowPath?.outputStall.take()
-        guard let socket, !socket.isReadingWanted else { return }
-        balanceReading()
-        guard !socket.isReadingWanted, !takesReplies, socket.hasUnreadInput else { return }
-        var stall = formerStall ?? OutputStall()
-        guard !stall.isOverdue(unsentBytes: socket.unsentBytes, now: now) else { return cutForOutput() }
-        begunSlowPath.outputStall = stall
-    }
-
-    private func noteUnreadWhileHeld() {
-        if socket?.hasPeerLeft == true { leave() } else { begunSlowPath.departureCheck = DepartureCheck() }
+        if slowPath.isOver, !session.needsRestoration { self.slowPath = nil }
     }
 
     // MARK: Facts for the loop
@@ -675,7 +726,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         return server === pool || server.hasRoute ? [] : [(server.index, inFlightWhileHeld)]
     }
 
-    var blockedLink: UpstreamLink? { own?.blockedLink }
+    var blockedLink: UpstreamLink? { session.isBlocking ? own?.link : nil }
     func disclosedLinkID() -> Int? { session.isPinned ? own?.discloseID() : nil }
 
     var origin: ClientOrigin? {
@@ -700,7 +751,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             String(decoding: session.library?.name ?? [], as: UTF8.self), String(decoding: session.library?.version ?? [], as: UTF8.self)
         )
         client.command = session.isPinned ? own?.lastRow.flatMap(CommandTable.standard.name) : nil
-        session.describe(&client)
+        session.pin?.describe(&client)
         return client
     }
 
@@ -719,55 +770,45 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             flags[.isDueAgain] = true
             return
         }
-        if hasEnded {
-            // A blocking command would take an element for nobody, and requests are not kept for a later master.
-            if isBlocking || !isMatched || (isWaiting && !pool.awaited.isServing) || slowPath?.departureCheck != nil { return leave() }
-            if isWaiting || context.searches[owner] != nil { return }
-            // An incomplete request is never answered.
-            let isCut = session.isMidRequest && router?.takesPiece != false
-            if session.awaitedCount <= (isCut ? 1 : 0), !hasReturnedRequests { leave() }
-        } else if session.awaitedCount == 0 || !isMatched, !hasPendingRequests {
-            leave()
+        waiting.review()
+    }
+
+    func kill(_ reason: CloseReason) {
+        begunSlowPath.isKilled = true
+        context.loop.atTurnEnd { [self] in close(reason) }
+    }
+
+    func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
+    func evict() { close(.memoryLimit) }
+
+    /// Closes after the reply to QUIT or to a malformed request.
+    func close(_ reason: CloseReason, with reply: [UInt8]) {
+        if reason != .requested, reason != .stateLost {
+            context.counters.protocolErrors += 1
+        }
+        answer(reply)
+        close(reason)
+    }
+
+    /// The one way to end the connection. Requests that a link has accepted still reach the master.
+    func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
+        guard let socket else { return }
+        ClientClosing(reason, manner).close(self, socket, name: session.state.name, release: releaseAll)
+        if flags[.isOrphan] {
+            context.loop.atTurnEnd { [self] in leaveLoop() }
         }
     }
 
-    func close(with reply: [UInt8]) {
-        if reply.first == UInt8(ascii: "-") { context.counters.protocolErrors += 1 }
-        answer(reply)
-        leave(lingering: true)
-    }
-
-    /// Disconnects the client after sending its pending output.
-    func kill() {
-        begunSlowPath.isKilled = true
-        context.loop.atTurnEnd { [self] in leave(lingering: true) }
-    }
-
-    func linkGaveUpWaiting(_ link: SharedLink) { cutForOutput() }
-
-    private func cutForOutput() {
-        if let socket { context.cutsForOutput(socket) }
-        evict()
-    }
-
-    /// Ends the service. Pending output is still sent, and accepted requests still reach the master. The loop counts the
-    /// connection until its socket has closed.
-    func leave(lingering: Bool = false) { end()?.finish(lingering: lingering) }
-
-    /// Ends the service at once, without sending pending output.
-    func evict() { end()?.abort() }
-
-    private func end() -> StreamSocket? {
-        if socket != nil { context.accounts.close(self, owner) }
+    private func releaseAll() {
+        context.accounts.close(self, owner)
+        pool.users.clientChanged(from: heldIdentity, to: 0)
+        flags[.hasLeft] = true
         dropLinks()
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()
         slowPath?.login = nil
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
-        pool.users.clientChanged(from: heldIdentity, to: 0)
-        defer { flags[.hasLeft] = true }
-        return socket
     }
 
     func dropSharedLink() { dispatcher.detach()?.clientLeft(owner, awaiting: session.inFlight) }

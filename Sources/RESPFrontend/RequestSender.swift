@@ -44,7 +44,7 @@ struct RequestSender {
     ) -> StepResult {
         let count = unit.count
         if client.isAccessOverdue { return refuseIfOverdue(count) }
-        if binding.isPlanned, client.session.expectsLargeReplies || pool.cluster == nil {
+        if binding.isPlanned, client.session.window.expectsLargeReplies || pool.cluster == nil {
             return route(requests, by: router(), count: count, hasMore: hasMore)
         }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
@@ -158,7 +158,7 @@ struct RequestSender {
         guard case .routed(let router) = answer else { return withoutLink(answer, count: count) }
         var manner = Router.Manner()
         (manner.isRepeat, manner.isRerun) = (client.hasReturnedRequests, client.session.isRerunning)
-        (manner.hasMore, manner.needsOwnLinks) = (hasMore, client.session.expectsLargeReplies)
+        (manner.hasMore, manner.needsOwnLinks) = (hasMore, client.session.window.expectsLargeReplies)
         if count == 1, let translation = context.run.requests.first?.kind.translation {
             manner.translation = client.fitting(translation)
             client.sent(translation)
@@ -210,8 +210,8 @@ struct RequestSender {
             client.session.state.identity = client.session.state.identity == 0 ? SessionState.unauthenticated : 0
             return .again
         case .exhausted:
-            guard !client.isRefusing, OwnLink.take(for: client) else { return refuseIfOverdue(count) }
-            client.session.pinForGood()
+            guard !client.isRefusing, OwnLinkChoice(client: client).pin() else { return refuseIfOverdue(count) }
+            client.session.pin?.keepForGood()
             return .again
         }
     }
@@ -230,8 +230,8 @@ struct RequestSender {
     /// Refuses a request that cannot share a link, and has waited too long.
     private func refuseOverdue(endsHere: Bool) -> StepResult {
         let reply = overdueReply(count: 1)
-        let awaitsData = client.session.needsLinkToAwaitData
-        guard client.disconnectsInPlaceOfError(awaitsData: awaitsData) else { return refuse(reply, endsHere: endsHere) }
+        let awaitsData = client.session.unsharedKind.mayAwaitData
+        guard client.disconnectionInPlaceOfError(awaitsData: awaitsData) != nil else { return refuse(reply, endsHere: endsHere) }
         client.fail(with: reply, awaitsData: awaitsData)
         return .done
     }
@@ -248,12 +248,11 @@ struct RequestSender {
         if case .link(let reply)? = client.refusal, !client.session.needsLinkForLogin { return refuse(reply, endsHere: endsHere) }
         if client.isRefusing { return refuseOverdue(endsHere: endsHere) }
         client.awaitOwnLink()
-        return OwnLink.take(for: client) ? .again : refuseIfOverdue(1)
+        return OwnLinkChoice(client: client).pin() ? .again : refuseIfOverdue(1)
     }
 
     private func refuse(_ reply: [UInt8], endsHere: Bool) -> StepResult {
-        client.answer(endsHere ? client.session.refused(reply) : reply)
-        if !endsHere { client.session.beginningRefused() }
+        client.answer(client.session.refused(reply, isWhole: endsHere))
         return .done
     }
 }

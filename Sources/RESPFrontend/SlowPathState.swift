@@ -23,6 +23,8 @@ final class SlowPathState {
     var departureCheck: DepartureCheck?
     /// Nil unless the client writes on while its unread replies are at their limit.
     var outputStall: OutputStall?
+    /// When a RESET ended the client's login, in monotonic milliseconds; nil while it is logged in.
+    var loggedOutAt: Int?
     /// Why the client's requests are refused during the current call.
     var refusal: Refusal?
     /// Whether reading is paused because there is no memory for the client's large input.
@@ -41,6 +43,6 @@ final class SlowPathState {
 
     var isOver: Bool {
         input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
-            && outputStall == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+            && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

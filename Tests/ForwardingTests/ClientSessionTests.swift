@@ -143,7 +143,7 @@ import Testing
         let input = (0..<100).flatMap { _ in one }
         var session = session()
         session.repliesArrived(16, bytes: 32 << 20)
-        session.sawLargeReply()
+        session.window.sawLargeReply()
         #expect(session.next(input) == .needLink(end: one.count))
         session.pinned()
         #expect(session.next(input) == .forward(end: 4 * one.count))
@@ -169,7 +169,7 @@ import Testing
         session.repliesArrived(1)
         #expect(session.next(input, from: run) == .wait)
         session.repliesArrived(1)
-        #expect(session.next(input, from: run) == .close(bytes("+OK\r\n")))
+        #expect(session.next(input, from: run) == .close(bytes("+OK\r\n"), .requested))
     }
 
     @Test("a command that needs its own link waits for the replies on the shared one")
@@ -229,9 +229,9 @@ import Testing
         #expect(session.next(request("WAITAOF 1 0 0")) == .needLink(end: request("WAITAOF 1 0 0").count))
         session.pinned()
         let wait = request("WAIT 1 0")
-        session.isMessageBegun = true
+        session.pin?.update(now: 0, isMessageBegun: true)
         #expect(session.next(wait) == .wait)
-        session.isMessageBegun = false
+        session.pin?.update(now: 0, isMessageBegun: false)
         #expect(session.next(wait) == .waitForReplicas(wait, isQueued: false, end: wait.count))
     }
 
@@ -288,13 +288,13 @@ import Testing
     func endlessName() {
         var session = session()
         let endless = bytes("*2\r\n$500000\r\n") + [UInt8](repeating: 65, count: 200_000)
-        #expect(session.next(endless) == .close(bytes("-ERR Protocol error: invalid bulk length\r\n")))
+        #expect(session.next(endless) == .close(bytes("-ERR Protocol error: invalid bulk length\r\n"), .protocolError))
     }
 
     @Test("a client with large replies stays off the shared link until they have been small for a while")
     func largeReplies() {
         var session = session()
-        session.sawLargeReply()
+        session.window.sawLargeReply()
         session.sends("GET k")
         session.answered("$2\r\nok\r\n")
         expect(!session.isPinOver)

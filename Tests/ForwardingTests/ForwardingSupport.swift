@@ -30,7 +30,7 @@ func expect(_ condition: Bool, _ comment: @autoclosure () -> Comment? = nil, sou
 
 extension ClientSession {
     /// Returns the next step for the whole `input`.
-    mutating func next(_ input: [UInt8], from start: Int = 0) -> Step { next(input.span, from: start) }
+    mutating func next(_ input: [UInt8], from start: Int = 0) -> SessionStep { next(input.span, from: start) }
 
     /// Accepts a request that must be forwarded unchanged over the client's own link, and provides that link if there is none.
     mutating func sends(_ line: String, sourceLocation: SourceLocation = #_sourceLocation) {
@@ -43,8 +43,8 @@ extension ClientSession {
             pinned()
         }
         let readsNewEntries = line.hasPrefix("XREAD BLOCK") && line.hasSuffix("$")
-        let forward: Step = readsNewEntries ? .readNewEntries(input, end: input.count) : .forward(end: input.count)
-        let expected: Step = line.hasPrefix("WAIT") ? .waitForReplicas(input, isQueued: false, end: input.count) : forward
+        let forward: SessionStep = readsNewEntries ? .readNewEntries(input, end: input.count) : .forward(end: input.count)
+        let expected: SessionStep = line.hasPrefix("WAIT") ? .waitForReplicas(input, isQueued: false, end: input.count) : forward
         #expect(next(input) == expected, "\(line)", sourceLocation: sourceLocation)
     }
 
@@ -105,7 +105,8 @@ struct ClientRun: Equatable {
             steps: while true {
                 let rest = Array(input[start..<end])
                 switch session.next(rest.span, from: 0) {
-                case .route, .routeBeginning, .routePiece, .checkRights, .logIn: preconditionFailure("There is one master")
+                case .route, .routeBeginning, .routePiece, .checkRights, .logIn, .fail:
+                    preconditionFailure("There is one master, and no link is lost")
                 case .needInput: break steps
                 case .wait:
                     let before = session.awaitedCount
@@ -156,11 +157,8 @@ struct ClientRun: Equatable {
                     session.forgotAll()
                     output.append(text(reply))
                     start += stepEnd
-                case .close(let reply):
+                case .close(let reply, _):
                     output.append(text(reply))
-                    isClosed = true
-                    return
-                case .closeCrossProtocol:
                     isClosed = true
                     return
                 }

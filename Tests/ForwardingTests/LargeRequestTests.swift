@@ -54,9 +54,9 @@ import Testing
         #expect(session.next(Array(input[..<65_536])) == .needLink(end: nil))
         session.pinned()
         _ = session.next(Array(input[..<65_536]))
-        #expect(session.owedOnOwnLink(heldBytes: 0, blockedBefore: 0) == 0)
+        #expect(session.pin?.owedCount(heldBytes: 0, blockedBefore: 0) == 0)
         _ = session.next(Array(input[65_536...]))
-        #expect(session.owedOnOwnLink(heldBytes: 0, blockedBefore: 0) == 1)
+        #expect(session.pin?.owedCount(heldBytes: 0, blockedBefore: 0) == 1)
     }
 
     @Test("earlier commands on the shared link are answered before a large request uses the own link")
@@ -83,7 +83,7 @@ import Testing
         var session = session(password: "p", limits: RESPLimits(unauthenticatedBulkBytesMax: 1 << 20))
         let authentication = request("AUTH p")
         #expect(session.next(authentication) == .answer(bytes("+OK\r\n"), end: authentication.count))
-        #expect(session.next(input) == .close(bytes("-ERR Protocol error: invalid bulk length\r\n")))
+        #expect(session.next(input) == .close(bytes("-ERR Protocol error: invalid bulk length\r\n"), .protocolError))
     }
 
     @Test("the effect of a large request is recorded when it begins")

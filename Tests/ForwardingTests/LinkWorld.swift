@@ -45,7 +45,7 @@ struct LinkWorld: ~Copyable {
     /// Carries out one step. Returns the number of bytes handled, or nil if the client is gone.
     private mutating func step(_ bytes: [UInt8]) -> Int? {
         switch session.next(bytes.span, from: 0) {
-        case .route, .routeBeginning, .routePiece, .checkRights, .logIn: preconditionFailure("There is one master")
+        case .route, .routeBeginning, .routePiece, .checkRights, .logIn, .fail: preconditionFailure("There is one master, and no link is lost")
         case .needInput, .wait: return 0
         case .skip(let end), .describeCluster(_, let end): return end
         case .share(let end, let count, _):
@@ -96,7 +96,7 @@ struct LinkWorld: ~Copyable {
             session.forgotAll()
             shared = ModelLink()
             return end
-        case .close, .closeCrossProtocol: return nil
+        case .close: return nil
         }
     }
 
@@ -150,12 +150,12 @@ struct LinkWorld: ~Copyable {
             start = end
             switch session.ownReplyArrived(marker: marker, edges: edges) {
             // The client has its own identity, which the model's shared link does not have, so it stays on its own link.
-            case .authenticated: session.pinForGood(isIrreplaceable: true)
+            case .authenticated: session.pin?.keepForGood(isIrreplaceable: true)
             case .reset:
                 own = nil
                 session.forgotAll()
                 shared = ModelLink()
-            case .none, .linkID, .settled, .serverPaused, .serverReconfigured, .loginRefused, .surplus: break
+            case .none, .linkID, .settled, .serverPaused, .serverReconfigured, .loginRefused, .surplus, .redirected: break
             }
         }
         unread.removeFirst(start)

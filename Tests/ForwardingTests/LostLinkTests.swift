@@ -179,7 +179,7 @@ extension ClientSession {
     @Test("a lost watch or transaction also holds for a client that has its own link again")
     func pinnedAgain() {
         var watching = lost(before: [("WATCH k", ok)])
-        watching.session.sawLargeReply()
+        watching.session.window.sawLargeReply()
         watching.session.runs("GET k", ":1\r\n")
         #expect(watching.session.answers("MULTI", "SET k 1", "EXEC") == [ok, queued, "*-1\r\n"])
 
@@ -221,9 +221,51 @@ extension ClientSession {
 
     // MARK: Large requests
 
-    @Test("a request of which only a part had arrived is skipped, and reported as not run")
-    func streaming() {
+    private func sessionWithLittleMemory() -> ClientSession {
+        ClientSession(SessionRules(limits: RESPLimits(), authentication: nil, clientMemoryBytes: 150_000))
+    }
+
+    @Test("a request that is still arriving begins again on the next link, but only once")
+    func restarted() throws {
         var session = session()
+        let beginning = Array(request("SET k " + String(repeating: "x", count: 200_000))[..<100_000])
+        for expected in [beginning, []] {
+            #expect(session.next(beginning) == .needLink(end: nil))
+            session.pinned()
+            #expect(session.next(beginning) == .forward(end: beginning.count))
+            let recovery = try Forwarding.LostLink(unsentBytes: 0, replyHasBegun: false).recover(&session)
+            #expect(recovery.beginning == expected)
+        }
+    }
+
+    @Test("the names of a SUBSCRIBE that has passed in pieces are restored")
+    func streamedSubscription() {
+        var session = session()
+        let names = (100..<200).map { String(repeating: "c", count: 1000) + "\($0)" }
+        let whole = request("SUBSCRIBE " + names.joined(separator: " "))
+        session.pinned()
+        #expect(session.next(Array(whole[..<70_000])) == .forward(end: 70_000))
+        #expect(session.next(whole, from: 70_000) == .forward(end: whole.count))
+        for (index, name) in names.enumerated() {
+            session.answered("*3\r\n$9\r\nsubscribe\r\n$1003\r\n\(name)\r\n:\(index + 1)\r\n")
+        }
+        #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [])
+        #expect(session.beginRestoration()?.requests == whole)
+    }
+
+    @Test("a link that is given up without a loss takes no state with it")
+    func givenUp() {
+        var session = session()
+        session.runs("CLIENT NO-EVICT ON")
+        session.runs("WATCH k")
+        session.unpinned()
+        #expect(session.beginRestoration()?.requests == request("CLIENT NO-EVICT ON"))
+        #expect(session.answers("MULTI", "EXEC") == [ok, "*-1\r\n"])
+    }
+
+    @Test("a request that is still arriving and too large to keep is skipped, and reported as not run")
+    func streaming() {
+        var session = sessionWithLittleMemory()
         let whole = request("SET k " + String(repeating: "x", count: 200_000))
         let first = Array(whole[..<100_000])
         guard case .needLink(nil) = session.next(first) else {
@@ -237,18 +279,17 @@ extension ClientSession {
         }
         #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [])
         var rest = Array(whole[end...]) + request("GET k")
-        guard case .answer(let reply, let restEnd) = session.next(rest) else {
+        guard case .fail(.cutShort, let restEnd) = session.next(rest) else {
             Issue.record("the request is to be answered")
             return
         }
-        #expect(text(reply).hasPrefix("-NOMASTER "))
         rest = Array(rest[restEnd...])
         #expect(session.next(rest) == .share(end: rest.count, count: 1, reads: 1))
     }
 
     @Test("requests before a large one that was cut off run again and are answered first; the rest of the large one is not read as a request")
     func cutOffBehindOthers() {
-        var session = session()
+        var session = sessionWithLittleMemory()
         session.sends("EVAL x 0")
         session.sends("ECHO before")
         let whole = request("SET k " + String(repeating: "x", count: 200_000))
@@ -258,10 +299,10 @@ extension ClientSession {
         }
         session.answered(":1\r\n")
         #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [.rerun(request("ECHO before"))])
-        let beginning = session.setBeginningAside()
+        let beginning = session.replacePartial(with: nil)
         #expect(session.next(request("ECHO before")) == .share(end: request("ECHO before").count, count: 1, reads: 0))
         session.shared(1)
-        session.restoreBeginning(beginning)
+        session.replacePartial(with: beginning)
         var rest = Array(whole[end...])
         var answer: [UInt8]?
         // It is skipped piece by piece, and its end waits for the earlier reply.
@@ -269,8 +310,8 @@ extension ClientSession {
             switch session.next(rest) {
             case .skip(let end): rest = Array(rest[end...])
             case .wait: session.repliesArrived(1)
-            case .answer(let reply, let end):
-                answer = reply
+            case .fail(let failure, let end):
+                answer = failure.reply
                 #expect(session.inFlight == 0 && end == rest.count)
                 rest = []
             case let step: Issue.record("\(step)")
@@ -336,13 +377,13 @@ extension ClientSession {
             if index == input.count - 5 { #expect(outcome == .restored(rest: [])) }
         }
         #expect(text(messages) == message)
-        #expect(session.restored(by: replies) == [])
+        #expect(session.restored() == [])
         expect(!session.needsRestoration)
         // Everything is restored. If the link is lost again, the same is restored again.
         #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [])
         #expect(text(session.beginRestoration()?.requests ?? []) == text(requests("SUBSCRIBE a c d", "PSUBSCRIBE p*")))
         session.pinned()
-        #expect(session.restored(by: replies) == [])
+        #expect(session.restored() == [])
         session.sends("UNSUBSCRIBE")
         for (name, left) in [("a", 3), ("c", 2), ("d", 1)] { session.answered("*3\r\n$11\r\nunsubscribe\r\n$1\r\n\(name)\r\n:\(left)\r\n") }
         session.sends("PUNSUBSCRIBE p*")
@@ -371,7 +412,9 @@ extension ClientSession {
             restoration([("CLIENT NO-EVICT on", ok), ("CLIENT NO-TOUCH on", ok)]) == text(requests("CLIENT NO-EVICT ON", "CLIENT NO-TOUCH ON")))
         #expect(restoration([("CLIENT NO-EVICT on", ok), ("CLIENT NO-EVICT off", ok)]) == "")
         #expect(restoration([("CLIENT TRACKING on BCAST", ok)], protocolVersion: 3) == text(request("CLIENT TRACKING on BCAST")))
-        #expect(restoration([("CLIENT TRACKING on", ok)], protocolVersion: 2) == nil)
+        #expect(restoration([("CLIENT TRACKING on", ok)], protocolVersion: 2) == text(request("CLIENT TRACKING on")))
+        #expect(restoration([("MULTI", ok), ("SELECT 1", queued), ("DISCARD", ok)]) == "")
+        #expect(restoration([("MULTI", ok), ("SELECT 1", queued), ("EXEC", "*1\r\n+OK\r\n")]) == nil)
         #expect(restoration([("MONITOR", ok)]) == text(request("MONITOR")))
         // A new master does not need any state that these may have left.
         for line in ["NOSUCH.COMMAND x", "READONLY", "READWRITE", "ASKING"] { #expect(restoration([(line, ok)]) == "", "\(line)") }
@@ -386,8 +429,8 @@ extension ClientSession {
         var lost = lost(before: [("CLIENT TRACKING on", ok)], protocolVersion: 3)
         lost.session.pinned()
         let restoration = lost.session.beginRestoration()
-        let replies = try #require(restoration)
-        #expect(text(lost.session.restored(by: replies)) == ">2\r\n$10\r\ninvalidate\r\n_\r\n")
+        try #require(restoration != nil)
+        #expect(text(lost.session.restored()) == ">2\r\n$10\r\ninvalidate\r\n_\r\n")
         expect(!lost.session.isPinOver)
     }
 
@@ -404,8 +447,8 @@ extension ClientSession {
     @Test("a client above its rate is refused also after a refused WATCH, and its EXEC says why nothing ran")
     func rateAfterRefusedWatch() {
         var session = session()
-        let refusal = Array("-ERR rate limit\r\n".utf8)
-        func next(_ words: String) -> ClientSession.Step? { session.refuseNext(request(words).span, from: 0, with: refusal) }
+        let refusal = LocalReply.tooManyCommands
+        func next(_ words: String) -> SessionStep? { RateAllowance(0).refusal(request(words).span, from: 0, .oneServer, &session) }
         #expect(next("WATCH k") == .answer(refusal, end: request("WATCH k").count))
         #expect(next("INCR k") == .answer(refusal, end: request("INCR k").count))
         #expect(next("MULTI") == .answer(Array("+OK\r\n".utf8), end: request("MULTI").count))

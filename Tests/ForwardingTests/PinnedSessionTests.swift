@@ -274,7 +274,7 @@ import Testing
 
     @Test("the proxy does not reply to commands that Redis leaves unanswered")
     func silentAnswers() {
-        for (line, step) in [("QUIT", ClientSession.Step.close([])), ("RESET", .reset([], end: request("RESET").count))] {
+        for (line, step) in [("QUIT", SessionStep.close([], .requested)), ("RESET", .reset([], end: request("RESET").count))] {
             var session = session()
             session.sends("CLIENT REPLY SKIP")
             #expect(session.next(request(line)) == step)
@@ -353,7 +353,8 @@ import Testing
         session.sends("FCALL f 0")
         session.sends("BLPOP a 0")
         expect(session.isBlocking)
-        #expect(session.unpinned() == 2)
+        #expect(session.ownAwaitedCount == 2)
+        session.unpinned()
         expect(!session.isBlocking)
         #expect(session.awaitedCount == 0)
     }

@@ -42,9 +42,9 @@ struct RecoveryPolicyTests {
     @Test("The settings decide who is disconnected")
     func closing() {
         let closing = RecoveryPolicy(closesBlocked: true, holdMilliseconds: 1)
-        #expect(closing.disconnects(after: [.unknown], wasBlocked: true))
-        #expect(!closing.disconnects(after: [.unknown], wasBlocked: false))
-        #expect(!closing.disconnects(after: [.resend([])], wasBlocked: true))
-        #expect(RecoveryPolicy(keepsClients: false, holdMilliseconds: 1).disconnects(after: [], wasBlocked: false))
+        #expect(closing.disconnection(after: [.unknown], wasBlocked: true) == .blockedCommandLost)
+        #expect(closing.disconnection(after: [.unknown], wasBlocked: false) == nil)
+        #expect(closing.disconnection(after: [.resend([])], wasBlocked: true) == nil)
+        #expect(RecoveryPolicy(keepsClients: false, holdMilliseconds: 1).disconnection(after: [], wasBlocked: false) == .linkLost)
     }
 }

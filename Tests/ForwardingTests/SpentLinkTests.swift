@@ -164,11 +164,11 @@ import Testing
     @Test("a client that speaks HTTP is disconnected in every state")
     func crossProtocol() {
         var fresh = session()
-        #expect(fresh.next(bytes("POST / HTTP/1.1\r\n")) == .closeCrossProtocol)
+        #expect(fresh.next(bytes("POST / HTTP/1.1\r\n")) == .close([], .wrongProtocol))
         var asking = session(password: "pw")
-        #expect(asking.next(bytes("Host: localhost\r\n")) == .closeCrossProtocol)
+        #expect(asking.next(bytes("Host: localhost\r\n")) == .close([], .wrongProtocol))
         var pinned = session()
         pinned.runs("WATCH k")
-        #expect(pinned.next(bytes("Host: localhost\r\n")) == .closeCrossProtocol)
+        #expect(pinned.next(bytes("Host: localhost\r\n")) == .close([], .wrongProtocol))
     }
 }

@@ -40,6 +40,8 @@ import Testing
         counters.authenticationFailures = 14
         counters.protocolErrors = 15
         counters.surplusReplies = 151
+        counters.countClose(.resp, reason: "killed")
+        counters.countClose(.http, reason: "requested")
         counters.outputLimitDisconnects = 24
         for hundreds in 0...5 { for format in LoopCounters.HTTPFormat.allCases { counters.countResponse(status: 100 * hundreds, format) } }
         counters.httpLatencies.record(38)

@@ -1,8 +1,8 @@
 """What a client has set on its connection holds, whichever link its next command takes."""
 
-from clients import RESP2
-from matrix import expect_equal, promise
-from stages import CRASH, Moment
+from clients import RESP2, RESP3, is_error
+from matrix import expect, expect_equal, promise
+from stages import CALM, CRASH, Moment
 
 
 def add_user(cell):

@@ -121,7 +121,7 @@ final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
     func requestFailed(_ failure: RequestFailure) { (failures, inFlight) = (failures + [failure], inFlight - 1) }
     func receivedMessages(_ bytes: UnsafeRawBufferPointer) { receivedRouted(bytes, completing: 0) }
     func forgetsBegunReply() -> Bool { false }
-    func routerDisconnects() { replies += "(disconnected)" }
+    func routerDisconnects(_ reason: CloseReason) { replies += "(disconnected)" }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         dispatcher.linkWasLost(at: pool, for: owner)

@@ -46,22 +46,15 @@ final class ClientLibraries {
         if known.count < Self.countMax { known.insert(library) }
         return library
     }
-}
 
-/// The client's library. Redis shows it in CLIENT INFO and CLIENT LIST, and keeps it after RESET.
-extension ClientSession {
-    /// Whether to show the library on the client's own link: only if the command may read it, in which case no other client gets
-    /// the link. Nothing may go before a login in one write: Redis 8.8 does not answer a refused one while an earlier reply is unsent.
-    public var showsLibrary: Bool { library != nil && !unsharedKind.leavesLinkClean && unsharedKind != .auth && unsharedKind != .hello }
-
-    /// Handles a CLIENT SETINFO with these `arguments`, and returns the reply.
-    mutating func setInfo(_ arguments: [[UInt8]]) -> [UInt8] {
+    /// Applies a CLIENT SETINFO with these `arguments`, and returns the reply. Redis keeps the library after RESET.
+    func setInfo(_ arguments: [[UInt8]], of library: inout ClientLibrary?) -> [UInt8] {
         let (attribute, text) = (arguments[2], arguments[3])
         let reply = LocalReply.setInfo(attribute: attribute, text: text)
         if reply == LocalReply.ok {
             let isName = ASCII.equalsIgnoringCase(attribute, "LIB-NAME")
             let said = ClientLibrary(name: isName ? text : library?.name ?? [], version: isName ? library?.version ?? [] : text)
-            library = said.name.isEmpty && said.version.isEmpty ? nil : rules.libraries.shared(said)
+            library = said.name.isEmpty && said.version.isEmpty ? nil : shared(said)
         }
         return reply
     }

@@ -12,20 +12,21 @@ public enum LoginChance: Equatable {
     case onNewLink
     /// Not in its present state, such as an open transaction.
     case notNow
-}
 
-extension ClientSession {
-    /// Returns the chance for the client's own link.
-    public func loginChance(isBetweenReplies: Bool) -> LoginChance {
-        guard let box = pinBox else { return isBetweenReplies ? .now() : .notNow }
+    /// Returns the chance for the own link of `session`.
+    public static func onOwnLink(of session: borrowing ClientSession, isBetweenReplies: Bool) -> LoginChance {
+        guard let pin = session.pin else { return isBetweenReplies ? .now() : .notNow }
+        let record = pin.record
         // The client may have logged in unseen, and must not get the rights of the proxy's user back.
-        guard box.session.tie != .irreplaceable, !box.session.isEnding, box.failure == nil else { return .notNow }
-        if isEndless { return canLoseOwnLink && isBetweenReplies ? .onNewLink : .notNow }
-        guard !isMidRequest, !box.session.skipsNextReply, !box.session.asksForTransaction, !box.lacksTopics else { return .notNow }
-        if isBlocking { return canLoseOwnLink && !box.session.isWatching ? .afterUnblocking : .notNow }
-        guard ownAwaitedCount == 0 else { return .afterReplies }
-        guard isBetweenReplies, !box.session.isInTransaction else { return .notNow }
-        if box.session.isSilent { return .nowWithoutReply }
-        return .now(suspending: state.protocolVersion == 2 ? box.link.topics : [])
+        guard record.link.tie != .irreplaceable, !pin.isEnding, pin.failure == nil else { return .notNow }
+        guard !pin.isEndless else { return session.canLoseOwnLink && isBetweenReplies ? .onNewLink : .notNow }
+        guard !pin.isStreaming, record.link.silence != .nextCommand, !record.link.asksForTransaction, !record.standing.lacksNames else {
+            return .notNow
+        }
+        guard !pin.isBlocking else { return session.canLoseOwnLink && !record.transaction.isWatching ? .afterUnblocking : .notNow }
+        guard pin.awaitedCount == 0 else { return .afterReplies }
+        guard isBetweenReplies, !pin.isInTransaction else { return .notNow }
+        guard record.link.silence != .all else { return .nowWithoutReply }
+        return .now(suspending: session.state.protocolVersion == 2 ? record.standing.topics : [])
     }
 }

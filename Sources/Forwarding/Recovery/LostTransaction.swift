@@ -22,6 +22,8 @@ public enum LostTransaction: Equatable {
     case watchLost
     case open(Verdict)
 
+    var isOpen: Bool { self != .none && self != .watchLost }
+
     /// Returns the reply to a request; nil if the request is sent to Redis as usual.
     mutating func answer(_ kind: CommandKind, argumentCount: Int, protocolVersion: Int) -> [UInt8]? {
         switch self {

@@ -37,20 +37,24 @@ public struct RecoveryPolicy: Sendable {
     /// Returns whether a request that has had no link for so long is refused.
     public func isOverdue(afterMilliseconds waited: Int) -> Bool { waited >= waitMilliseconds }
 
-    /// Returns whether a Redis client is disconnected together with its link.
+    /// Returns why a Redis client is disconnected together with its link; nil if it stays.
     ///
     /// - Parameters:
     ///   - wasBlocked: whether the first of its requests in flight was a blocking command.
     ///   - losesUnfinished: whether an open transaction, or a request that was still arriving, can only end in an error now.
-    public func disconnects(after verdicts: [ReturnedRequest], wasBlocked: Bool, losesUnfinished: Bool = false) -> Bool {
-        !keepsClients || isDirect && losesUnfinished || closesBlocked && wasBlocked && verdicts.contains(.unknown)
+    public func disconnection(after verdicts: [ReturnedRequest], wasBlocked: Bool, losesUnfinished: Bool = false) -> CloseReason? {
+        guard keepsClients, !(isDirect && losesUnfinished) else { return .linkLost }
+        return closesBlocked && wasBlocked && verdicts.contains(.unknown) ? .blockedCommandLost : nil
     }
 
-    /// Returns whether a Redis client is disconnected in place of the proxy's own error. Libraries reconnect after a closed connection, but
-    /// many workers exit at an error that Redis never gives.
+    /// Returns why a Redis client is disconnected in place of the proxy's own error; nil if it gets the error. Libraries reconnect after a
+    /// closed connection, but many workers exit at an error that Redis never gives.
     ///
     /// - Parameter awaitsData: whether the command blocks until there are data.
-    public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { isDirect || closesBlocked && awaitsData }
+    public func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason? {
+        guard !isDirect else { return .linkLost }
+        return closesBlocked && awaitsData ? .blockedCommandLost : nil
+    }
 
     /// Judges a complete `request`, which is empty if it was not kept. A blocking command goes on with the rest of its timeout, at any age.
     ///

@@ -104,6 +104,16 @@ public enum KeptRequest {
         return all
     }
 
+    /// Returns whether any of the whole requests in `bytes` is more than a plain read. They may be inline.
+    public static func mayHaveEffect(_ bytes: Span<UInt8>, _ kinds: CommandKinds) -> Bool {
+        var start = 0
+        while start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) {
+            guard ClientRequest(frame, bytes.extracting(start..<bytes.count), kinds: kinds)?.kind == .read else { return true }
+            start += frame.byteCount
+        }
+        return false
+    }
+
     /// Returns the kind of `request`.
     public static func kind(of request: Span<UInt8>, _ kinds: CommandKinds) -> CommandKind {
         Request(in: request, kinds)?.kind ?? .unknown

@@ -16,8 +16,14 @@ struct SentRequests: ~Copyable {
         var isRerun = false
     }
 
-    private let bytesMax: Int
+    /// `request` is nil if it was not kept. `wasHandedOver` tells whether all of it reached the kernel.
+    typealias Sent = (entry: Entry, request: [UInt8]?, wasHandedOver: Bool)
+
+    let bytesMax: Int
     private var bytes = ByteBuffer()
+    /// Whether the last request is still being sent, and its pieces as long as they fit.
+    private var isLastBegun = false
+    private var pieces = ByteBuffer()
     private var entries = FirstInFirstOut<Entry>()
     /// The length of all requests, kept or not.
     private(set) var totalBytes = 0
@@ -26,12 +32,14 @@ struct SentRequests: ~Copyable {
 
     var count: Int { entries.count }
     /// Memory held for the kept requests, in bytes.
-    var keptBytes: Int { bytes.capacity }
+    var keptBytes: Int { bytes.capacity + pieces.capacity }
 
     /// Removes all requests, but keeps the memory that usual requests need.
     mutating func removeAll() {
         bytes.consume(bytes.count)
         entries.removeAll()
+        pieces.removeAll()
+        isLastBegun = false
         totalBytes = 0
     }
 
@@ -43,16 +51,42 @@ struct SentRequests: ~Copyable {
         totalBytes += request.count
     }
 
-    /// Adds a request that is sent in pieces, and therefore not kept.
+    /// Adds a request that is sent in pieces.
     mutating func appendBegun(_ kind: CommandKind, at now: Int) {
         entries.append(Entry(kind: kind, byteCount: 0, isKept: false, sentAt: now))
+        isLastBegun = true
     }
 
-    /// Notes that a piece of the last request was sent.
-    mutating func pieceSent(_ byteCount: Int) {
-        guard count > 0 else { return }
-        entries.last?.byteCount += byteCount
-        totalBytes += byteCount
+    private var hasAllPieces: Bool { isLastBegun && pieces.count == entries.last?.byteCount }
+    /// All that was sent of that request; nil if it is not kept.
+    var beginning: [UInt8]? { hasAllPieces ? pieces.withSpan { [UInt8]($0) } : nil }
+
+    /// Notes a piece of that request, after which at least `restBytes` follow.
+    mutating func pieceSent(_ piece: Span<UInt8>, restBytes: Int) {
+        guard isLastBegun, count > 0 else { return }
+        if hasAllPieces, max(0, restBytes) <= bytesMax - bytes.count - pieces.count - piece.count {
+            piece.withUnsafeBytes { pieces.append($0) }
+        } else {
+            pieces.removeAll()
+        }
+        entries.last?.byteCount += piece.count
+        totalBytes += piece.count
+    }
+
+    /// Notes that all pieces are sent. If the request is kept, returns what `read` finds in it.
+    mutating func completeBegun<Finding>(_ read: (Span<UInt8>) -> Finding?) -> Finding? {
+        let isKept = hasAllPieces
+        var whole = pieces.takeAll()
+        isLastBegun = false
+        guard isKept else { return nil }
+        let finding = whole.withSpan(read)
+        entries.last?.isKept = true
+        if bytes.isEmpty {
+            swap(&bytes, &whole)
+        } else {
+            whole.withUnsafeBytes { bytes.append($0) }
+        }
+        return finding
     }
 
     /// The kind of the command that is answered next; nil if none is awaited.
@@ -84,9 +118,8 @@ struct SentRequests: ~Copyable {
         entries.dropFirst()
     }
 
-    /// Returns all requests, oldest first. `request` is nil if it was not kept. `wasHandedOver` tells whether all of it reached
-    /// the kernel, given that the last `unsentBytes` of the link did not.
-    func all(unsentBytes: Int) -> [(entry: Entry, request: [UInt8]?, wasHandedOver: Bool)] {
+    /// Returns all requests, oldest first, given that the last `unsentBytes` of the link did not reach the kernel.
+    func all(unsentBytes: Int) -> [Sent] {
         var position = 0
         var keptAt = 0
         let handedOver = totalBytes - unsentBytes

@@ -63,6 +63,13 @@ struct ClientRequest {
     /// The database that a SELECT chooses; nil if Redis would refuse it.
     var database: Int? { argumentCount == 2 ? Decimal.parseIndex(arguments[1]).flatMap { (0..<1 << 20).contains($0) ? $0 : nil } : nil }
 
+    /// Whether it is an AUTH, or a HELLO with a password, and has no word that Redis may read differently.
+    var isLogin: Bool {
+        guard kind == .hello else { return kind == .auth && (2...3).contains(argumentCount) }
+        let hello = HelloRequest(arguments)
+        return hello.password != nil && hello.options.allSatisfy { CommandWord.isPlain($0.span) }
+    }
+
     /// Whether it is a blank line.
     var isEmpty: Bool { argumentCount == 0 }
 }

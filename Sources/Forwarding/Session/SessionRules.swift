@@ -16,7 +16,7 @@ public final class SessionRules {
     let clientMemoryBytes: Int
     /// The longest time in flight of a read that may run again when its link is lost, in milliseconds.
     let rerunAgeMax: Int
-    let boxReserve = PinnedBoxReserve()
+    let records = ClientRecordReserve()
     let libraries = ClientLibraries()
     let transactions: TransactionTrust
     let scripts: ShortScripts
@@ -29,6 +29,8 @@ public final class SessionRules {
     public var allowance = Int.max
     /// Returns whether a client may take a link of its own that it could do without.
     public var hasRoomForLinks: (_ identity: Int) -> Bool = { _ in false }
+    /// Returns whether there is memory to keep a copy of a large request, for a failover.
+    public var hasRoomForCopies: () -> Bool = { true }
 
     /// - Parameter authentication: nil if the proxy has no password for clients; AUTH then goes to Redis.
     public init(

@@ -275,9 +275,12 @@ public struct RequestLedger: ~Copyable {
     }
 
     /// Returns whether only reads are in flight, and `isThere` is false for all their owners.
-    public func isAbandoned(_ kinds: CommandKinds, _ isThere: (Owner) -> Bool) -> Bool {
+    ///
+    /// - Parameter dropsWrites: whether other requests than reads may be given up too.
+    public func isAbandoned(_ kinds: CommandKinds, dropsWrites: Bool = false, _ isThere: (Owner) -> Bool) -> Bool {
         guard keepsRequests, used > 0 else { return false }
         for index in 0..<used where isThere(ring[(head + index) & mask].owner) { return false }
+        guard !dropsWrites else { return true }
         var offset = 0
         return requests.withSpan { span in
             for index in 0..<used {

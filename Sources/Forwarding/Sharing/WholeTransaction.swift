@@ -40,17 +40,3 @@ public struct WholeTransaction {
     /// Whether it changes nothing.
     var onlyReads: Bool { readCount == commandCount - 2 }
 }
-
-extension ClientSession {
-    /// Returns the step for the transaction at `start`; nil if it needs the client's own link.
-    mutating func wholeTransaction(_ bytes: Span<UInt8>, from start: Int, countMax: Int, _ binding: Binding) -> Step? {
-        guard !isOverdue, !isRerunning, !serverIsPaused, rules.transactions.includes(state.identity),
-            let whole = WholeTransaction(
-                bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax, run: binding.isPlanned ? rules.run : nil
-            )
-        else { return nil }
-        // It may get a link of its own after all.
-        unsharedKind = .multi
-        return .shareTransaction(end: start + whole.byteCount, count: whole.commandCount, reads: whole.readCount)
-    }
-}

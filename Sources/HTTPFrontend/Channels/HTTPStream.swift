@@ -123,7 +123,7 @@ final class HTTPStream: ChannelListener {
 
     func subscriptionsLost() {
         // Without its end, the response is visibly incomplete.
-        if hasBegun { return connection.leave() }
+        if hasBegun { return connection.close(.messagesMissed) }
         connection.pool.counters.refusedNoMaster += 1
         end(with: connection.pool.isOutOfFiles ? .outOfFiles : .masterUnavailable)
     }
@@ -183,7 +183,7 @@ final class HTTPStream: ChannelListener {
         link.received = { [weak self, unowned link] reply in
             guard let self, source != nil else { return }
             var entries: [UInt8] = []
-            guard follower.append(reply, to: &entries) else { return hasBegun ? finish() : refuse(with: [UInt8](reply)) }
+            guard follower.append(reply, to: &entries) else { return hasBegun ? finish(.refused) : refuse(with: [UInt8](reply)) }
             eventID = follower.eventID
             if !hasBegun, !follower.isLocating { beginFollowing(follower) }
             send(events: entries)
@@ -246,18 +246,18 @@ final class HTTPStream: ChannelListener {
     // MARK: The end
 
     /// Completes the response, and closes the connection.
-    func finish() {
+    func finish(_ reason: CloseReason) {
         if hasBegun {
             var output: [UInt8] = []
             events.appendEnd(to: &output)
             connection.socket?.send(output)
         }
-        if hasBegun { connection.leaveAfterResponse(lingering: false) } else { connection.leave() }
+        if hasBegun { connection.closeAfterResponse(reason, .finishing) } else { connection.close(reason) }
     }
 
     /// Completes the response, or gives `answer` in its place if it has not begun.
     func end(with answer: GatewayAnswer) {
-        if hasBegun { return finish() }
+        if hasBegun { return finish(answer.status < 500 ? .refused : .noMaster) }
         end()
         connection.responder.respond(answer, events.presentation)
         connection.pump()

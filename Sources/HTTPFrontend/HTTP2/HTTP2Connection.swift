@@ -141,8 +141,7 @@ final class HTTP2Connection: StreamSocketDelegate {
     }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
-        hasLeft = true
-        closeStreams()
+        close(CloseReason(reason))
         context.counters.http2Connections -= 1
         context.accounts.close(self, owner)
         context.remove(self, owner)
@@ -211,36 +210,35 @@ final class HTTP2Connection: StreamSocketDelegate {
         }
         // If the client does not read, it is not read from either, so that its requests do not pile up.
         if socket.unsentBytes < Self.outputBytesMax { socket.resumeReading() } else { socket.pauseReading() }
-        if hasEnded, streams.isEmpty { return leave() }
+        if hasEnded, streams.isEmpty { return close(.clientClosed) }
         guard session.isOver else { return }
         if session.isCondemned { noteCondemned() }
-        leave()
+        close(ownReason ?? (session.isCondemned ? .protocolError : ending == .none ? .requested : .shutdown), .lingering)
     }
 
     func streamDrained(_ socket: StreamSocket) { sendOutput() }
 
     private func noteCondemned() {
-        guard !isEndOurs else { return }
+        guard ownReason == nil else { return }
         context.counters.protocolErrors += 1
         context.notice(
             "client disconnected: what it sends is no HTTP/2, or makes work for nothing",
             ["front": "http", "peer": "\(peer.map { "\($0)" } ?? "unknown")"])
     }
 
-    private var isEndOurs = false
+    /// Nil unless the proxy has decided to end the connection.
+    private var ownReason: CloseReason?
 
     /// Notifies the client, and ends the connection with all its streams.
-    private func end() {
-        isEndOurs = true
+    private func end(_ reason: CloseReason) {
+        ownReason = reason
         session.end()
         scheduleOutput()
     }
 
-    private func leave() {
-        guard !hasLeft else { return }
-        hasLeft = true
-        closeStreams()
-        socket.finish(lingering: true)
+    private func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
+        guard !exchange(&hasLeft, with: true) else { return }
+        ClientClosing(reason, manner).close(self, socket, release: closeStreams)
     }
 }
 
@@ -253,8 +251,8 @@ extension HTTP2Connection: FrontConnection {
     var heldBytes: Int { socket.unsentBytes + session.waitingBytes + streams.values.reduce(0) { $0 + $1.heldBytes } }
 
     func evict() {
-        hasLeft = true
-        closeStreams()
+        close(.memoryLimit)
+        // A connection that was closed before may still hold its output.
         socket.abort()
     }
 
@@ -282,7 +280,7 @@ extension HTTP2Connection: FrontConnection {
             announceEnd()
         }
         let settings = context.settings.http
-        if let headUnderWay, now - headUnderWay.since > settings.headerTimeoutMilliseconds { return end() }
+        if let headUnderWay, now - headUnderWay.since > settings.headerTimeoutMilliseconds { return end(.headerTimeout) }
         // A client that has closed its side cannot open a window either.
         let opensNoWindow = hasEnded && socket.unsentBytes == 0 && !isOutputDue
         for stream in streams.values {
@@ -295,7 +293,7 @@ extension HTTP2Connection: FrontConnection {
             scheduleOutput()
         }
         if session.takeProgress() || !streams.isEmpty { lastActivity = now }
-        if settings.idleTimeoutMilliseconds > 0, now - lastActivity > settings.idleTimeoutMilliseconds { end() }
+        if settings.idleTimeoutMilliseconds > 0, now - lastActivity > settings.idleTimeoutMilliseconds { end(.idleTimeout) }
     }
 
     // The connection itself has no link to Redis.

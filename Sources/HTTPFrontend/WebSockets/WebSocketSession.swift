@@ -55,7 +55,7 @@ final class WebSocketSession {
         case .ping(let payload)?: send { WebSocketFrameWriter.append(.pong, payload.span, to: &$0) }
         case .pong?: break
         case .close(_, let payload)?: add(.endWebSocket(payload))
-        case .violation(let code, let reason)?: close(code, reason)
+        case .violation(let code, let reason)?: close(code, reason, code == WebSocketCloseCode.messageTooBig ? .messageSize : .protocolError)
         }
         return true
     }
@@ -63,7 +63,7 @@ final class WebSocketSession {
     private func add(_ step: UnfinishedWork.Step) { connection.begunWork.backlog.append(step) }
 
     private func take(_ message: [UInt8]) {
-        guard dialect != .none else { return connection.leave() }
+        guard dialect != .none else { return connection.close(.protocolError, .finishing) }
         if message.count > LargeRequest.bytesMin { return SidePlanning(client: connection).read(message, by: commands) }
         take(commands.read(message.span))
     }
@@ -73,7 +73,7 @@ final class WebSocketSession {
         case .commands(let commands): for command in commands { add(step(for: command)) }
         case .malformed(let reason):
             // Webdis disconnects without a reply.
-            if rules.isWebdis { return connection.leave() }
+            if rules.isWebdis { return connection.close(.protocolError, .finishing) }
             add(.respond(GatewayAnswer(status: 400, message: reason), ResponseFraming()))
         }
     }
@@ -126,14 +126,14 @@ final class WebSocketSession {
     func answerClose(_ payload: [UInt8]) -> Bool {
         guard connection.inFlight.isEmpty || connection.isBlocked else { return false }
         send { WebSocketFrameWriter.append(.close, payload.span, to: &$0) }
-        connection.leave(lingering: true)
+        connection.close(.requested)
         return true
     }
 
     /// Closes with a reason, except for invalid text in Webdis mode.
-    func close(_ code: UInt16, _ reason: StaticString) {
-        if code != WebSocketCloseCode.invalidPayload || !rules.isWebdis { send { WebSocketFrameWriter.appendClose(code, reason, to: &$0) } }
-        connection.leave(lingering: true)
+    func close(_ code: UInt16, _ text: StaticString, _ reason: CloseReason) {
+        if code != WebSocketCloseCode.invalidPayload || !rules.isWebdis { send { WebSocketFrameWriter.appendClose(code, text, to: &$0) } }
+        connection.close(reason, .lingering)
     }
 
     func end() { subscriptions.take()?.end() }

@@ -124,7 +124,7 @@ final class WebSocketSubscriptions: ChannelListener {
     /// Refuses the whole pending subscription.
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) {
         // The client would wait in vain for a topic that the next link was refused.
-        if topics[topic] != nil { return connection.leave() }
+        if topics[topic] != nil { return connection.close(.restorationRefused) }
         guard let pending, pending.isSubscribe, pending.missing.contains(topic) else { return }
         hub?.remove(self, pending.topics.filter { topics[$0] == nil })
         send(error, pending.shown)
@@ -137,6 +137,6 @@ final class WebSocketSubscriptions: ChannelListener {
 
     func subscriptionsLost() {
         (pending, topics, topicBytes, hub) = (nil, [:], 0, nil)
-        session.close(WebSocketCloseCode.tryAgainLater, "There is no master at the moment.")
+        session.close(WebSocketCloseCode.tryAgainLater, "There is no master at the moment.", .noMaster)
     }
 }

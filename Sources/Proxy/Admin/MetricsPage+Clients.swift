@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import Observability
 
 extension MetricsPage {
@@ -17,6 +18,11 @@ extension MetricsPage {
         func perFront(_ count: (Front) -> Int) -> PrometheusText.Samples { Front.allCases.map { ([("listener", $0.name)], count($0)) } }
         page.add("mastergate_client_connections", .gauge, "Connections open now, by front.", perFront { counters.connections[$0] })
         page.add("mastergate_client_connections_total", .counter, "Connections accepted, by front.", perFront { counters.connectionsTotal[$0] })
+        page.add(
+            "mastergate_client_disconnects_total", .counter, "Connections ended, by front and reason.",
+            Front.allCases.flatMap { front in
+                CloseReason.allCases.map { ([("listener", front.name), ("reason", $0.rawValue)], counters.closes(front, reason: $0.rawValue)) }
+            })
         page.add(
             "mastergate_acl_denied_total", .counter, "Connections and requests refused, by reason.",
             AdmissionCounts.Reason.allCases.flatMap { reason in

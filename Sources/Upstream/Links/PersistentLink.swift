@@ -178,7 +178,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         abandon("the server is no master")
     }
 
-    func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects() } }
+    func abandon(_ reason: String) { if let link { link.abandon(reason) } else { routerDisconnects(.linkLost) } }
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         guard link === self.link else { return }
@@ -203,7 +203,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
 
     public func forgetsBegunReply() -> Bool { false }
 
-    public func routerDisconnects() {
+    public func routerDisconnects(_ reason: CloseReason) {
         router.take()?.close()
         wait()
         lost()

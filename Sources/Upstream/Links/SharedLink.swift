@@ -96,6 +96,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var isIdentifying = false
     /// Whether it has ended while its next reply was that of a command that may block.
     private(set) var endedBlocked = false
+    /// Whether Redis has ended it because its only client had closed its sending side.
+    public private(set) var endedHalfClosed = false
     /// A large request until it is answered, and how much of it was given to the link.
     private var large: (bytes: [UInt8], sentBytes: Int)?
     /// When a request was last sent with no other in flight.
@@ -580,6 +582,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private func returnRequests(from link: UpstreamLink, unsentBytes: Int) {
         let mayBeBlocked = session.nextKind == .readBlocksWhenTold
         endedBlocked = session.mayBeBlocked
+        endedHalfClosed = link.isHalfClosed
+        // A command that Redis has cancelled for a departed client is no incident.
+        if endedHalfClosed {
+            session.observer = nil
+        }
         let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: isForRerun, blockedMilliseconds: endedBlocked ? loop.nowMilliseconds - busySince : 0)
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
@@ -678,6 +685,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         clientDrained(owner)
         if isDedicated { return release() }
         if count > NewcomerWindow.usualMax { retire() }
+        // What a hold has kept from being sent returns to the clients that are still there.
+        if count > 0, let link, link.heldBackBytes > 0, pool.settings.keepsClients {
+            pool.recall.add(link, endsBlocking: false)
+        }
     }
 
     public func hasClientLeft(ofLast byteCount: Int) -> Bool {
@@ -754,9 +765,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         handOverReads { $0 != next && (!isForNewcomers || context.clients[$0]?.hasRepliesOfUsualSize == true) }
     }
 
-    /// Closes a retired link on which only reads of clients that have left are in flight.
+    /// Closes a retired link on which only reads of clients that have left are in flight, or their writes that Redis has paused.
     func closeIfAbandoned() {
-        guard isRetired, !session.isDisowned, session.ledger.isAbandoned(context.kinds, { context.clients[$0] != nil }) else { return }
+        guard isRetired, !session.isDisowned,
+            session.ledger.isAbandoned(context.kinds, dropsWrites: pool.serverIsPaused, { context.clients[$0] != nil })
+        else { return }
         release()
     }
 }

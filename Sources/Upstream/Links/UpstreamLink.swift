@@ -52,8 +52,10 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Whether the server was too busy to tell, so that the next scan asks again.
     private var isMarkProvisional = false
     private var mustIdentifyServer = false
-    /// Whether its server is no longer the master, and the link is kept only until its blocking command ends.
+    /// Whether the link is kept only until its blocking command ends: its server is no longer the master, or it is half-closed.
     public private(set) var isUnblocking = false
+    public private(set) var isHalfClosed = false
+    private var isHalfCloseDue = false
     /// The link's id at the server, if a client was told it.
     private var knownID: (id: Int, number: ClientNumber)?
     /// Whether it only checks if Redis serves clients without a password, and is not for any client.
@@ -296,6 +298,9 @@ public final class UpstreamLink: StreamSocketDelegate {
     public static let blockedAfterMilliseconds = 100
     /// The unsent bytes that stay so until the route opens.
     public var heldBackBytes: Int { isHeld ? unsentBytes : 0 }
+    /// Whether requests or replies have waited for the replicas for unusually long.
+    var areReplicasLate: Bool { confirmed?.isLate ?? false }
+    var isReading: Bool { socket?.isReadingWanted ?? false }
     var owedReplyCount: Int { isReady ? owner?.owedReplyCount(on: self) ?? 0 : 0 }
 
     /// Keeps the link only until its blocking command ends.
@@ -303,6 +308,21 @@ public final class UpstreamLink: StreamSocketDelegate {
         isUnblocking = true
         isSpent = true
         endWriting()
+    }
+
+    /// Passes on that the link's only client has closed its sending side, once all is sent. Redis then answers or cancels a blocking
+    /// command, and closes the link. That end says nothing about the server.
+    public func halfClose() {
+        guard isReady, !isUnblocking, let socket else { return }
+        isSpent = true
+        isHalfCloseDue = unsentBytes > 0 || socketBytes > 0
+        guard !isHalfCloseDue else {
+            confirmed?.reportsWhenSent = true
+            return socket.reportWhenSent()
+        }
+        isHalfClosed = true
+        socket.halfClose()
+        beginUnblocking()
     }
 
     /// Allows the last commands to a former master.
@@ -547,7 +567,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         end(isReady ? .lost("closed by the server") : .unreachable("closed by the server"))
     }
 
-    public func streamDrained(_ socket: StreamSocket) { owner?.linkDrained(self) }
+    public func streamDrained(_ socket: StreamSocket) {
+        if isHalfCloseDue {
+            halfClose()
+        }
+        owner?.linkDrained(self)
+    }
 
     public func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         end(isReady ? .lost(reason.description) : .unreachable(reason.description))

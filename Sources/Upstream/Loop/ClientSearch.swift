@@ -36,8 +36,8 @@ extension LoopContext {
 
     /// Disconnects the client with `number`, on any loop.
     func kill(_ number: ClientNumber, pool: Int) {
-        if let client = client(number, pool: pool) { return client.kill() }
-        tell(number, pool: pool) { $0.kill() }
+        if let client = client(number, pool: pool) { return client.kill(.killed) }
+        tell(number, pool: pool) { $0.kill(.killed) }
     }
 
     func client(_ number: ClientNumber, pool: Int) -> (any FrontConnection)? {

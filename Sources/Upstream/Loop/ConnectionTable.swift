@@ -41,8 +41,8 @@ package protocol FrontConnection: SharedLinkUser {
     func disclosedLinkID() -> Int?
     /// The client's own link while a blocking command is in flight there.
     var blockedLink: UpstreamLink? { get }
-    /// Disconnects the client after sending its pending output.
-    func kill()
+    /// Disconnects the client after sending its pending output, at the end of the loop's turn.
+    func kill(_ reason: CloseReason)
     /// The search for a client that this one has named is over.
     func searchEnded()
     /// The client's unanswered requests may write to keys that are answered from memory from now on.
@@ -66,7 +66,7 @@ extension FrontConnection {
     public func listing(now: Int) -> ListedClient? { nil }
     public func disclosedLinkID() -> Int? { nil }
     public var blockedLink: UpstreamLink? { nil }
-    public func kill() {}
+    public func kill(_ reason: CloseReason) {}
     public func searchEnded() {}
     public func writesWereOverlooked() {}
 }

@@ -1,5 +1,4 @@
 import Bytes
-import Logging
 
 /// What a loop does about the memory that all clients hold together.
 extension LoopContext {
@@ -18,10 +17,9 @@ extension LoopContext {
             if let bytes = clients[slot: slot]?.heldBytes, bytes >= MemoryBounds.evictableBytesMin { holders.append((slot, bytes)) }
         }
         holders.sort { $0.bytes > $1.bytes }
-        for (slot, bytes) in holders {
+        for (slot, _) in holders {
             guard memory.isExceeded else { return }
             counters.memoryEvictions += 1
-            boundReached("memory.max", "the client that uses the most memory is disconnected", ["held_bytes": "\(bytes)"])
             clients[slot: slot]?.evict()
         }
     }

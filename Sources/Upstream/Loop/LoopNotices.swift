@@ -13,15 +13,18 @@ public struct LoopNotices {
     private var pace = LinePace(linesMax: linesPerSecond, milliseconds: 1000)
     /// By the name of the limit. There are only a few.
     private var bounds: [String: LinePace] = [:]
+    private var levels: [String: Logger.Level] = [:]
 
     init(_ log: Logger, loopIndex: Int) {
         self.log = log
         self.loopIndex = loopIndex
     }
 
-    mutating func notice(_ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int) {
-        guard log.logLevel <= .info, pace.takes(now: now, subject: { Self.subject(message, metadata()) }) else { return }
+    /// Returns whether the line is logged.
+    @discardableResult mutating func notice(_ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int) -> Bool {
+        guard log.logLevel <= .info, pace.takes(now: now, subject: { Self.subject(message, metadata()) }) else { return false }
         log.info(message, metadata: metadata())
+        return true
     }
 
     /// Returns what a line says, without the client's port: that is another one for each attempt.
@@ -33,9 +36,14 @@ public struct LoopNotices {
         return message.description + values.sorted().joined()
     }
 
-    mutating func boundReached(_ name: String, _ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int) {
-        guard bounds[name, default: LinePace(linesMax: 1, milliseconds: Self.boundMilliseconds)].takes(now: now) else { return }
-        log.warning(message, metadata: metadata().merging(["bound": "\(name)", "loop": "\(loopIndex)"]) { $1 })
+    /// Returns whether the line is logged.
+    @discardableResult mutating func boundReached(
+        _ name: String, level: Logger.Level = .warning, _ message: Logger.Message, _ metadata: () -> Logger.Metadata, now: Int
+    ) -> Bool {
+        guard bounds[name, default: LinePace(linesMax: 1, milliseconds: Self.boundMilliseconds)].takes(now: now) else { return false }
+        levels[name] = level
+        log.log(level: level, message, metadata: metadata().merging(["bound": "\(name)", "loop": "\(loopIndex)"]) { $1 })
+        return true
     }
 
     /// Logs how many lines were left out.
@@ -46,7 +54,9 @@ public struct LoopNotices {
         for name in bounds.keys {
             guard let times = bounds[name]?.suppressedToTell(now: now) else { continue }
             _ = bounds[name]?.takes(now: now)
-            log.warning("a limit is reached again and again", metadata: ["bound": "\(name)", "times": "\(times)", "loop": "\(loopIndex)"])
+            log.log(
+                level: levels[name] ?? .warning, "a limit is reached again and again",
+                metadata: ["bound": "\(name)", "times": "\(times)", "loop": "\(loopIndex)"])
         }
     }
 }
@@ -95,19 +105,6 @@ extension LoopContext {
         }
         if error.contains("did not return a certificate") { return "it has no client certificate, which tls_client_ca demands" }
         return error.contains("certificate verify failed") ? "its certificate is not signed by tls_client_ca, or has expired" : nil
-    }
-
-    /// Logs that a client spoke HTTP on the port for Redis clients: possibly a browser, because of a web page.
-    public func spokeHTTP(_ socket: StreamSocket?) {
-        notice("client disconnected: it speaks HTTP on the port for Redis clients", ["peer": "\(socket?.peer.map { "\($0)" } ?? "unknown")"])
-    }
-
-    /// Counts and logs that a client is disconnected because it does not read its replies while others wait.
-    public func cutsForOutput(_ socket: StreamSocket) {
-        counters.outputLimitDisconnects += 1
-        boundReached(
-            memory.isShort ? "memory.max" : "client.output_limit", "client disconnected: it does not read its replies",
-            ["peer": "\(socket.peer.map { "\($0)" } ?? "unknown")", "unsent_bytes": "\(socket.unsentBytes)"])
     }
 }
 

@@ -13,6 +13,7 @@ public struct LoopService {
         self.pool = pool
         self.sessionRules = sessionRules
         sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.allowOptionalLink(as: $0) }
+        sessionRules.hasRoomForCopies = { [unowned pool] in pool.context.memory.isPlentiful }
         hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName
     }

@@ -48,6 +48,9 @@ public struct MemoryBounds {
     /// Whether a client must be disconnected: slightly above the limit, so that large work waits first.
     public var isExceeded: Bool { maxBytes.map { HeldMemory.bytes > $0 + $0 / 16 } ?? false }
 
+    /// Whether memory may be used for what clients can do without: less than half of the limit is held.
+    var isPlentiful: Bool { mayHold(HeldMemory.bytes) }
+
     /// Returns whether `bytes` more may be held.
     public func mayHold(_ bytes: Int) -> Bool { !isProcessLarge && maxBytes.map { HeldMemory.bytes + bytes <= $0 } ?? true }
 

@@ -2,7 +2,7 @@ import EventLoop
 import Forwarding
 
 /// Takes requests back from the links of one pool when a reload has led them elsewhere: those that a pause has kept from being sent, and
-/// blocking commands. They return to their clients as in a failover.
+/// blocking commands. They return to their clients as in a failover. So do held requests if one of their clients has left.
 public final class LinkRecall {
     /// How long a blocking command waits for a link over which it can be ended. Its own link is cut then.
     private static let patienceMilliseconds = 2000

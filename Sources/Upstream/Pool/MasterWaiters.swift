@@ -6,12 +6,15 @@ public protocol MasterWaiter: AnyObject {
     var goesFirst: Bool { get }
     /// A master may be reachable (again): try.
     func masterMayBeReachable()
+    /// The master that it has waited for is replaced. The next one may follow at once.
+    func masterWasLost()
     /// Gives up if it has waited for too long.
     func giveUpWaiting(now: Int)
 }
 
 extension MasterWaiter {
     public var goesFirst: Bool { false }
+    public func masterWasLost() {}
 }
 
 /// Those who wait for the master of one pool, or for a link to it. Subscribers go on first, then all others in the order of their arrival.
@@ -59,6 +62,11 @@ public final class MasterWaiters {
             pool.idle.warmUp()
             wake()
         }
+    }
+
+    func masterWasLost() {
+        subscribers.visit { $0.masterWasLost() }
+        others.visit { $0.masterWasLost() }
     }
 
     func sweep(now: Int) {

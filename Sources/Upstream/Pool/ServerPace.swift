@@ -1,3 +1,5 @@
+import Forwarding
+
 /// How promptly the server of a pool answers on this loop's links, and so how long clients wait for it. Of a pool that stands for several
 /// servers, the slowest one counts.
 final class ServerPace {
@@ -21,6 +23,8 @@ final class ServerPace {
     init(_ pool: UpstreamPool) { self.pool = pool }
 
     var usualReplyMilliseconds: Int { usualReplyMicroseconds / 1000 }
+    /// How long a request may wait for a shard or a replica before it counts as held.
+    var graceMilliseconds: Int { ClientWait.graceMilliseconds + usualReplyMilliseconds }
 
     /// How long a command waits at least for a link. A slow handshake is a slow reply, unless the operator has chosen `failover.hold`.
     var slowServerMilliseconds: Int {

@@ -291,6 +291,7 @@ public final class UpstreamPool {
         roundTrip = RoundTripTime()
         idle.removeAll()
         links.fence()
+        waiters.masterWasLost()
     }
 
     /// Keeps links with blocking commands for a moment; returns nil if there are none, or no link to end the commands.

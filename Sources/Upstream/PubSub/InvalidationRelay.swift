@@ -71,7 +71,7 @@ final class InvalidationRelay {
         _ = router.context.tell(number.loop) { [isRestored] other in
             if let receiver = other.routers.router(numbered: number, pool: pool) { return receiver.invalidate(keys) }
             // A listener that has come from an own link without a subscription has no router. The end of its connection tells it to forget.
-            if isRestored { other.client(number, pool: pool)?.kill() }
+            if isRestored { other.client(number, pool: pool)?.kill(.messagesMissed) }
             _ = other.tell(here) { $0.router(owner)?.connection?.activeTracking?.redirectionEnded(target) }
         }
     }

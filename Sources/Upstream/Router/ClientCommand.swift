@@ -74,7 +74,7 @@ final class ClientCommand {
 
     /// Answers CLIENT KILL. A client that kills itself gets the reply first.
     private func killed(_ clients: [ListedClient], asker: Int?) {
-        if clients.contains(where: { $0.id == asker }) { router.endAfterReplies() }
+        if clients.contains(where: { $0.id == asker }) { router.endAfterReplies(.killed) }
         answered(words.count > 1 ? .integer(Int64(clients.count)) : clients.isEmpty ? .error("ERR No such client") : .simpleString("OK"))
     }
 
@@ -93,7 +93,7 @@ final class ClientCommand {
                     guard let client = other.clients[slot: slot], client.pool.index == pool, let listed = client.pool.cluster?.listing(of: client),
                         selection.includes(listed)
                     else { continue }
-                    if kills(listed) { client.kill() }
+                    if kills(listed) { client.kill(.killed) }
                     found.append(listed)
                 }
                 search(loop + 1, from: other, after: found)

@@ -34,8 +34,6 @@ public final class Router: MasterWaiter {
     private static let retryMilliseconds = 10
     /// The same while own links are being opened, each of which reports when it is ready.
     private static let openingRetryMilliseconds = 100
-    /// How long a redirection may take for a client that has closed its side.
-    private static let usualWaitMilliseconds = 200
     /// The number of waiting requests from which on no more are taken: each new one is compared with all of them.
     private static let waitingMax = 1024
     /// How long a router without state is kept for the next request of a frontend.
@@ -59,13 +57,16 @@ public final class Router: MasterWaiter {
     /// Requests that wait for an earlier one.
     private var postponed = FirstInFirstOut<(bytes: [UInt8], request: Request, manner: Manner)>()
     private var postponedBytes = 0
-    /// Whether the client is disconnected after the last reply.
-    private var isEnding = false
+    /// Why the client is disconnected after the last reply; nil if it stays.
+    private var ending: CloseReason?
+    private var isEnding: Bool { ending != nil }
     private(set) var isClosed = false
     /// Since when any request has been unanswered, or when the last one came; in monotonic milliseconds.
     private var busySince = 0
     /// The order of that time among the routers of its group.
     private(set) var arrival = 0
+    /// The place of the oldest unanswered request, and since when the one before it is answered.
+    private var progress = (place: 0, since: 0)
     /// The row of the last command in the table; nil if it is not listed.
     private var lastRow: Int?
     /// The last command that may block, as the client has sent it.
@@ -112,6 +113,16 @@ public final class Router: MasterWaiter {
         guard session.holdsRequests || streamed?.takesInput == false else { return false }
         return !pool.hasRoute || links.awaitedServer.map { !$0.isAnswering || $0.clusterPool?.hasRoute == false } == true
     }
+    /// Whether requests wait for something else than a redirection, a handshake or earlier replies.
+    var isHeld: Bool {
+        guard session.holdsRequests || lookup.isWaiting || streamed?.needsRetry ?? false else { return false }
+        guard pool.hasRoute else { return true }
+        guard context.loop.nowMilliseconds - max(busySince, progress.since) > pool.pace.graceMilliseconds else { return false }
+        let awaitsHandshake = pool.pace.isAwaited && group.servers.allSatisfy(\.isServing)
+        return awaitsAbsentMaster || !awaitsHandshake && links.busyLinks.isEmpty
+    }
+    /// Whether requests that no link has taken yet may be more than reads.
+    public var hasBacklogWithWrites: Bool { backlogBytes > 0 && (links.mayWrite || !postponed.isEmpty) }
     /// Whether the client has had all replies that it will ever get.
     var withholdsNextReply: Bool { withheldPlace == session.nextAnsweredPlace }
     /// Bytes of requests that no link has taken yet.
@@ -331,7 +342,7 @@ public final class Router: MasterWaiter {
         switch fault.kind {
         case .delay: options.delayMilliseconds = fault.delayMilliseconds
         case .error: session.refuse(FaultPlan.reply, afterMilliseconds: fault.delayMilliseconds)
-        case .reset: endAfterReplies()
+        case .reset: endAfterReplies(.injectedFault)
         case .blackhole:
             let place = session.expect()
             withheldPlace = withheldPlace ?? place
@@ -386,12 +397,7 @@ public final class Router: MasterWaiter {
     func proceed() {
         guard !isClosed else { return }
         let now = context.loop.nowMilliseconds
-        // Nothing that was held back runs for a client that has left.
-        if session.holdsRequests || lookup.isWaiting || streamed?.needsRetry == true, now - busySince > Self.usualWaitMilliseconds,
-            receiver?.hasEnded != false, !pool.pace.isAwaited || !group.servers.allSatisfy(\.isServing)
-        {
-            return output.disconnect()
-        }
+        guard !dropsHeldRequests() else { return }
         if receiver?.mayHaveLeftUnseen() == true { return proceedLater() }
         session.usualReplyMilliseconds = pool.pace.usualReplyMilliseconds
         connection?.proceed()
@@ -408,6 +414,15 @@ public final class Router: MasterWaiter {
         }
         sent()
     }
+
+    /// Nothing that was held runs for a client that has left. Returns whether that is the case.
+    private func dropsHeldRequests() -> Bool {
+        guard links.hasEnded, isHeld else { return false }
+        output.disconnect(.leftInHold)
+        return true
+    }
+
+    public func masterWasLost() { _ = dropsHeldRequests() }
 
     /// Continues after an own link has settled or failed, for which the next attempt was put off.
     func linkOpeningEnded(isReady: Bool) {
@@ -430,12 +445,18 @@ public final class Router: MasterWaiter {
     func sent() {
         session.flush()
         if session.isWaiting || !postponed.isEmpty && !isBlocking || connection?.needsRetry == true || streamed?.needsRetry == true { proceedLater() }
-        if isEnding, session.unansweredCount == 0 { output.disconnect() }
+        if let ending, session.unansweredCount == 0 { output.disconnect(ending) }
+        if isBlocking, links.hasEnded {
+            links.halfCloseBlocked()
+        }
     }
 
     /// Continues after replies have arrived.
     func repliesArrived() {
         guard !isClosed else { return endUnlessMirrorsWait() }
+        if progress.place != session.nextAnsweredPlace {
+            progress = (session.nextAnsweredPlace, context.loop.nowMilliseconds)
+        }
         if session.isWaiting || session.hasFormerPlans || isHeldUp || !postponed.isEmpty { proceed() }
         if session.isIdle, state.isEmpty { links.releaseOwn() }
     }
@@ -505,10 +526,10 @@ public final class Router: MasterWaiter {
     // MARK: The end
 
     /// Disconnects the client once every request before is answered.
-    func endAfterReplies() { isEnding = true }
+    func endAfterReplies(_ reason: CloseReason) { ending = reason }
 
     /// Disconnects the client after the replies that are complete.
-    func disconnect() { output.disconnect() }
+    func disconnect(_ reason: CloseReason) { output.disconnect(reason) }
 
     /// Forgets the client, which has left or discards its state. Nothing more is run for it.
     public func close() {

@@ -111,7 +111,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     private func hasLostUnknownState() -> Bool {
         guard irreplaceable.contains(where: { $0.isGone || !session.map.masters.contains($0.pool.index) }) else { return false }
-        router.disconnect()
+        router.disconnect(.stateLost)
         return true
     }
 
@@ -173,7 +173,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func setupWasRefused(by node: ClusterMap.Node) {
         context.restorationWasRefused(by: context.pools[node])
-        router.disconnect()
+        router.disconnect(.restorationRefused)
     }
 
     /// Lets each link compare its options with the client's before its next request.
@@ -188,6 +188,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var isOpening: Bool { entries.contains { $0.isOwn && !$0.link.isReady && !$0.link.isGone } }
     var mayBeBlocked: Bool { entries.contains { $0.isOwn && $0.link.mayBeBlocked } }
     var blockedLink: UpstreamLink? { entries.first { $0.isOwn && $0.link.mayBeBlocked }?.link.link }
+    /// The links on which replies are awaited.
+    var busyLinks: [UpstreamLink] { entries.filter { session.awaitedCount(of: $0.node) > 0 }.compactMap(\.link.link) }
+
+    func halfCloseBlocked() {
+        for entry in entries where entry.isOwn && entry.link.mayBeBlocked {
+            entry.link.link?.halfClose()
+        }
+    }
 
     func waitForClient(isOverLimit: Bool) { for entry in entries { entry.link.waitForClient(owner, isOverLimit: isOverLimit) } }
     func clientDrained() { for entry in entries { entry.link.clientDrained(owner) } }
@@ -321,7 +329,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func linkNumber(of node: ClusterMap.Node) -> Int { entries.first { $0.node == node && !$0.link.isGone }?.number ?? 0 }
 
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node) {
-        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
+        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect(.stateLost) }
         let server = link.pool
         if server !== pool { server.tally.sentRun(count, reads: mayWrite ? 0 : count) }
         if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
@@ -333,7 +341,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func isBetweenReplies(_ node: ClusterMap.Node) -> Bool { index(of: node).map { entries[$0].link.session.isBetweenReplies } ?? false }
 
     func sendWait(_ request: [UInt8], to node: ClusterMap.Node) {
-        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect() }
+        guard let link = index(of: node).map({ entries[$0].link }), link.isReady else { return router.disconnect(.stateLost) }
         link.pool.tally.count(.waitsForReplicas)
         request.withUnsafeBytes { link.submitWait($0, about: router.client ?? owner, for: owner) }
     }
@@ -446,14 +454,18 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         let recovery = (link.pool.clusterPool ?? link.pool).recovery
         let isOfMaster = !requests.isEmpty && !link.pool.settings.isReplica
-        let isClosing = isOfMaster && recovery.disconnects(after: requests, wasBlocked: link.endedBlocked)
+        let closing = isOfMaster ? recovery.disconnection(after: requests, wasBlocked: link.endedBlocked) : nil
+        // Nothing runs again for a client that has left.
+        if uses(link), isOfMaster, !router.isClosed, link.endedHalfClosed || hasEnded && requests.contains(where: \.isToRun) {
+            return router.disconnect(link.endedHalfClosed ? .clientClosed : .leftInHold)
+        }
         // Those settings are about Redis clients.
-        guard uses(link), isClosing, router.client.flatMap({ context.clients[$0] })?.front == .resp else {
+        guard uses(link), let closing, router.client.flatMap({ context.clients[$0] })?.front == .resp else {
             return takeBack(requests, replyHasBegun: replyHasBegun, from: link)
         }
         pool.counters.unknownOutcomes += requests.count
         mapIsDoubted(by: link.pool.index)
-        router.disconnect()
+        router.disconnect(closing)
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { takeBack(reads, replyHasBegun: false, from: link) }
@@ -477,7 +489,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var hasEnded: Bool { router.receiver?.hasEnded ?? true }
     var heldBytes: Int { router.heldBytes }
     func sweep(now: Int) { router.sweep(now: now) }
-    func evict() { if router.isClosed { router.end() } else { router.disconnect() } }
+    func evict() { if router.isClosed { router.end() } else { router.disconnect(.memoryLimit) } }
 
     private var inFlight: [(pool: Int, count: Int)] {
         entries.filter { !($0.isOwn && $0.link.mayBeBlocked) }.map { ($0.node, session.awaitedCount(of: $0.node)) }

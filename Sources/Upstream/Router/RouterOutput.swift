@@ -17,8 +17,8 @@ public protocol RouterClient: AnyObject {
     func receivedMessages(_ bytes: UnsafeRawBufferPointer)
     /// The next request has no reply.
     func requestFailed(_ failure: RequestFailure)
-    /// Returns whether it is disconnected in place of such a failure; see ``RecoveryPolicy``.
-    func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool
+    /// Returns why it is disconnected in place of such a failure; see ``RecoveryPolicy``.
+    func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason?
     /// The rest of the current reply is lost. Returns whether its beginning could be forgotten: then the request is answered anew.
     func forgetsBegunReply() -> Bool
     /// The current reply is a large one.
@@ -26,23 +26,24 @@ public protocol RouterClient: AnyObject {
     /// The router takes the next piece of a request.
     func routerTakesPiece()
     /// The client must be disconnected.
-    func routerDisconnects()
+    func routerDisconnects(_ reason: CloseReason)
     /// Its subscriptions were not restored in time. It must close the router, and must not subscribe again in silence.
     func missedMessages()
 }
 
 extension RouterClient {
-    public func disconnectsInPlaceOfError(awaitsData: Bool) -> Bool { false }
+    public func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason? { nil }
     public func receivesLargeReply() {}
     public func mayHaveLeftUnseen() -> Bool { false }
     public func routerTakesPiece() {}
-    public func missedMessages() { routerDisconnects() }
+    public func missedMessages() { routerDisconnects(.messagesMissed) }
 }
 
 /// Collects the answers of a ``Router``, and gives them to its client at the end of the loop's turn, all in one.
 final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private enum Event {
-        case reply, messages, retraction, room, disconnection
+        case reply, messages, retraction, room
+        case disconnection(CloseReason)
         case failure(RequestFailure)
     }
 
@@ -166,7 +167,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     func retractAnswer() -> Bool {
         // A client that takes replies together has passed the beginning on.
         guard let taking = receiver?.replyTaking, taking.isSingly || taking.ends != nil else {
-            disconnect()
+            disconnect(.replyCutShort)
             return false
         }
         marker = nil
@@ -212,7 +213,9 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
 
     @inline(never) private func event(forErrorOf request: Awaited, _ failure: RequestFailure?) -> Event {
         guard exchange(&isInsertedError, with: false) || failure != nil, !request.isSilent else { return .reply }
-        if receiver?.disconnectsInPlaceOfError(awaitsData: request.blocks && request.kind.mayAwaitData) == true { return .disconnection }
+        if let reason = receiver?.disconnectionInPlaceOfError(awaitsData: request.blocks && request.kind.mayAwaitData) {
+            return .disconnection(reason)
+        }
         return failure.map(Event.failure) ?? .reply
     }
 
@@ -232,7 +235,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     // MARK: Delivery
 
     func reportRoom() { add(.room) }
-    func disconnect() { add(.disconnection) }
+    func disconnect(_ reason: CloseReason) { add(.disconnection(reason)) }
     func stop() { receiver = nil }
 
     private func append(_ part: UnsafeRawBufferPointer) {
@@ -273,8 +276,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
                 receiver.receivedRouted(part, completing: index - first + 1)
             case .messages: receiver.receivedMessages(part)
             case .failure(let failure): receiver.requestFailed(failure)
-            case .retraction: if !receiver.forgetsBegunReply() { receiver.routerDisconnects() }
-            case .disconnection: receiver.routerDisconnects()
+            case .retraction: if !receiver.forgetsBegunReply() { receiver.routerDisconnects(.replyCutShort) }
+            case .disconnection(let reason): receiver.routerDisconnects(reason)
             case .room:
                 deliverBeginning(part, to: receiver)
                 receiver.routerTakesPiece()

@@ -49,7 +49,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// Returns nil if the incomplete request that begins with `bytes` is to be read whole.
     init?(_ bytes: Span<UInt8>, _ request: Request, byteCount: Int, _ router: Router) {
         let (map, context, frame) = (router.group.map, router.context, request.frame)
-        guard byteCount >= ClientSession.routedInPiecesBytes, !map.hasFaults, let row = request.row,
+        guard byteCount >= IncompleteRequests.routedInPiecesBytes, !map.hasFaults, let row = request.row,
             let beginning = RequestBeginning(bytes, request, map, database: router.links.state.database)
         else { return nil }
         let route = beginning.route

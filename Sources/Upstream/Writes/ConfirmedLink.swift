@@ -15,8 +15,8 @@ final class ConfirmedLink: TurnEndWorker {
     private var markers: [PlacedMarker] = []
     private var isDue = false
     private var isListed = false
-    /// Whether the pending requests have waited for a replica. Their clients may have given up meanwhile.
-    private var hasLackedReplicas: Bool = false
+    /// Since when the journal has kept requests from being sent, in monotonic milliseconds.
+    private var blockedSince: Int?
     /// Whether the owner waits to hear that its bytes are sent.
     var reportsWhenSent = false
     /// Reads that have passed the journal by, and are unanswered. It cannot tell their replies from others, so it waits for them.
@@ -49,8 +49,12 @@ final class ConfirmedLink: TurnEndWorker {
     var isBypassed: Bool { bypassedCount > 0 }
     var isSettling: Bool { ending != nil }
     var isWaiting: Bool { journal.isWaiting }
+    var isLate: Bool { isLongAgo(blockedSince) || isLongAgo(journal.heldSince) }
     var isUncountable: Bool { journal.isUncountable }
     var expectsReplies: Bool { journal.expectsReplies }
+
+    /// Returns whether clients may have given up since `time`.
+    private func isLongAgo(_ time: Int?) -> Bool { time.map { now - $0 > pool.pace.graceMilliseconds } ?? false }
 
     func unsentBytes(socketBytes: Int) -> Int { settledUnsentBytes ?? journal.unsentBytes(socketBytes: socketBytes) }
 
@@ -91,9 +95,9 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
-        if hasLackedReplicas { conditions.hasClientLeft = { link.owner?.hasClientLeft(ofLast: $0) == true } }
+        if isLongAgo(blockedSince) { conditions.hasClientLeft = { link.owner?.hasClientLeft(ofLast: $0) == true } }
         journal.send(to: &output, conditions)
-        hasLackedReplicas = journal.isBlocked && (hasLackedReplicas || !conditions.mayWrite)
+        blockedSince = journal.isBlocked ? blockedSince ?? now : nil
         if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
         output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
         if let failure = journal.failure { return link.abandon(failure) }
@@ -157,7 +161,7 @@ final class ConfirmedLink: TurnEndWorker {
     // MARK: The end
 
     /// The last bytes for a link that is given up.
-    var farewell: [UInt8] { journal.farewell(mayWrite: confirmation.mayWrite(generation)) }
+    var farewell: [UInt8] { journal.farewell(mayWrite: confirmation.mayWrite(generation) && !isLongAgo(blockedSince)) }
 
     /// Finds out what has become of the requests in flight, passes on the replies that still count, and calls `done`.
     func settle(socketBytes: Int, _ done: @escaping () -> Void) {

@@ -24,9 +24,9 @@ enum ReplyExpectation: Equatable {
     case unsubscribe(SubscriptionKind, count: Int)
     /// nil if the number is unreadable.
     case select(Int?)
-    /// Success applies the ``Settlement`` added with it: of HELLO, AUTH or CLIENT SETNAME.
+    /// Success applies the ``Settlement`` added with it: of HELLO, AUTH, CLIENT SETNAME or CLIENT TRACKING ON.
     case hello, settles
-    case tracking(isOn: Bool)
+    case trackingOff
     case noEvict(isOn: Bool)
     case noTouch(isOn: Bool)
     /// CLIENT PAUSE; 0 for CLIENT UNPAUSE.
@@ -54,7 +54,7 @@ extension ReplyExpectation {
         switch self {
         case .plain, .information, .blocking, .stays, .unknown, .reset, .multi, .discard, .watch, .replyOn, .reconfiguration: .nothing
         case .exec: .errors
-        case .monitor, .unwatch, .subscribe, .unsubscribe, .select, .hello, .settles, .tracking, .noEvict, .noTouch, .pause, .id: .all
+        case .monitor, .unwatch, .subscribe, .unsubscribe, .select, .hello, .settles, .trackingOff, .noEvict, .noTouch, .pause, .id: .all
         }
     }
 
@@ -66,7 +66,7 @@ extension ReplyExpectation {
         case .multi, .discard, .watch, .replyOn, .reset: marker == UInt8(ascii: "+")
         case .id: marker == UInt8(ascii: ":")
         case .hello: marker == UInt8(ascii: "%") || marker == UInt8(ascii: "*")
-        case .monitor, .unwatch, .select, .settles, .tracking, .noEvict, .noTouch, .pause: edges.isOK
+        case .monitor, .unwatch, .select, .settles, .trackingOff, .noEvict, .noTouch, .pause: edges.isOK
         }
     }
 }
@@ -75,6 +75,7 @@ extension ReplyExpectation {
 enum Settlement: Equatable {
     case hello(HelloRequest)
     case name([UInt8])
+    case tracking(arguments: [[UInt8]])
     case credentials(user: [UInt8]?, password: [UInt8])
 }
 
@@ -167,7 +168,8 @@ struct ExpectationQueue {
         case .clientID: append(.id)
         case .clientSetName: append(.name(third))
         case .select: append(.select(Decimal.parseIndex(second)))
-        case .clientTracking: append(.tracking(isOn: isOn))
+        case .clientTracking where isOn: append(.tracking(arguments: arguments))
+        case .clientTracking: append(.trackingOff)
         case .clientNoEvict: append(.noEvict(isOn: isOn))
         case .clientNoTouch: append(.noTouch(isOn: isOn))
         case .clientPause: append(.pause(milliseconds: Decimal.parseIndex(third) ?? 0))
@@ -199,7 +201,7 @@ struct ExpectationQueue {
             switch $0 {
             case .credentials: true
             case .hello(let hello): hello.password != nil
-            case .name: false
+            case .name, .tracking: false
             }
         }
     }

@@ -49,6 +49,8 @@ public struct ReplyEdges: Sendable {
     /// Whether HELLO was refused because of its protocol version, which Redis checks before the password. Source:
     /// https://redis.io/docs/latest/commands/hello/
     var isWrongVersion: Bool { begins(with: "-NOPROTO") || begins(with: "-ERR Protocol version is not") }
+    /// Whether Redis has not even begun the command, because the client is subscribed.
+    var isRefusalOfSubscriber: Bool { begins(with: "-ERR Can't execute '") }
 
     private func begins(with text: StaticString) -> Bool { head.span.extracting(0..<headCount).begins(with: text) }
 

@@ -17,4 +17,14 @@ public enum OwnReplyEffect: Equatable, Sendable {
     case reset
     /// The reply answers no request.
     case surplus
+    /// Redis sends the client's invalidations to this other client from now on.
+    case redirected(to: ClientNumber)
+
+    /// What it confirms of the client's ``SessionState``, besides the user.
+    public var change: StateChange? {
+        switch self {
+        case .settled(let change), .authenticated(_, _, let change): change
+        default: nil
+        }
+    }
 }

@@ -1,0 +1,304 @@
+import Bytes
+import RESP
+
+/// Decides about the requests of a pinned client. They all go over its own link in the order sent, except for those that the proxy answers,
+/// translates, or lets a replica answer.
+struct PinnedRequests {
+    private let record: ClientRecord
+    private let rules: SessionRules
+    private let binding: Binding
+    private let protocolVersion: Int
+    private let isRerunning: Bool
+    private let window: PipelineWindow
+    private var pin: Pin { Pin(record: record) }
+
+    init(_ record: ClientRecord, of session: borrowing ClientSession, _ binding: Binding) {
+        self.record = record
+        self.binding = binding
+        rules = session.rules
+        protocolVersion = session.state.protocolVersion
+        isRerunning = session.isRerunning
+        window = session.window
+    }
+
+    /// Whether Redis refuses nearly all commands, as it does for a subscriber with version 2 of the protocol.
+    var isOnlyListening: Bool { record.standing.isSubscribed && protocolVersion == 2 }
+    private var mayQueueNext: Bool { record.transaction.isOpen || record.link.asksForTransaction }
+    /// Whether Redis would run the next command at once, and answer it.
+    private var runsNext: Bool { record.link.answersNext && !record.link.isUnconfirmed && !mayQueueNext && !isOnlyListening }
+
+    // MARK: Many requests at once
+
+    /// Returns the step for the next whole requests that need no closer look; nil if there are none.
+    func nextRun(_ bytes: Span<UInt8>, from start: Int, _ session: inout ClientSession) -> SessionStep? {
+        if binding.isPlanned, readsElsewhere, let step = nextReads(bytes, from: start) {
+            return step
+        }
+        guard record.partial == nil else { return nil }
+        let kinds = rules.kinds
+        let limits = rules.limits
+        let ownMax = window.ownMax(rules)
+        let awaitedMax = min(ownMax, pin.awaitedCount + min(ownMax, rules.allowance))
+        var end = start
+        while hasRoom(awaitedMax: awaitedMax), let frame = RequestScanner.wholeRequest(bytes.extracting(end..<bytes.count), limits: limits) {
+            let request = bytes.extracting(end..<(end &+ frame.byteCount))
+            let kind = Request(frame, in: request, kinds).kind
+            guard joinsRun(kind, request), !mustWait(kind) else { break }
+            if kind.isReadWhole || kind == .clientID, let whole = ClientRequest(frame, request, kinds: kinds) {
+                note(whole, request, &session)
+            } else {
+                note(kind, argumentCount: frame.argumentCount, blocks: kind.blocks(request), request)
+            }
+            end &+= frame.byteCount
+        }
+        return end > start ? .forward(end: end) : nil
+    }
+
+    private func joinsRun(_ kind: CommandKind, _ request: Span<UInt8>) -> Bool {
+        switch kind {
+        case .plain: true
+        case .read: !binding.isPlanned || !readsElsewhere
+        case .waitsForReplicas: false
+        case .readBlocksWhenTold: !kind.blocks(request)
+        case .spending, .namesClient: !binding.isPlanned && kind.translation(of: request) == nil
+        default: kind.translation == nil && !isCheckedByProxy(kind)
+        }
+    }
+
+    /// Whether the next read leaves the own link for a replica. Waiting for the link's replies would cost a round trip.
+    private var readsElsewhere: Bool {
+        let needsLink = record.transaction.isWatching || record.standing.tracking != nil || record.standing.options.isNotTouching
+        guard !needsLink, record.link.tie == .none, runsNext else { return false }
+        return binding == .oneMaster(.onlyReplicas) || binding == .oneMaster(.preferablyReplicas) && pin.awaitedCount == 0
+    }
+
+    private func nextReads(_ bytes: Span<UInt8>, from start: Int) -> SessionStep? {
+        let countMax = min(window.sharedMax(rules, binding), rules.allowance)
+        var end = start
+        var count = 0
+        rules.run.removeAll()
+        while count < countMax, let frame = RequestScanner.wholeRequest(bytes.extracting(end..<bytes.count), limits: rules.limits) {
+            let request = Request(frame, in: bytes.extracting(end..<bytes.count), rules.kinds)
+            guard request.kind == .read else { break }
+            rules.run.append(request)
+            end += frame.byteCount
+            count += 1
+        }
+        guard count > 0 else { return nil }
+        record.partial = nil
+        return pin.isBetweenReplies ? .share(end: end, count: count, reads: count) : .wait
+    }
+
+    /// Returns the step while `inFlight` requests are on another link. Only scans can join each other there.
+    func nextScan(_ bytes: Span<UInt8>, from start: Int, inFlight: Int) -> SessionStep {
+        let rest = bytes.extracting(start..<bytes.count)
+        guard record.partial == nil, inFlight < window.sharedMax(rules, .oneServer), record.link.tie == .none,
+            let frame = RequestScanner.wholeRequest(rest, limits: rules.limits), Request(frame, in: rest, rules.kinds).kind == .scan
+        else { return .wait }
+        return .translate(.cursor, nil, end: start + frame.byteCount)
+    }
+
+    /// A long pipeline goes on only while its requests can be kept for a failover.
+    private func hasRoom(awaitedMax: Int) -> Bool {
+        let count = record.link.awaited.count
+        return count < awaitedMax && (count < rules.inFlightMax || record.link.sent.totalBytes < rules.clientMemoryBytes / 4 * 3)
+    }
+
+    /// Returns whether a request must wait for the replies in flight.
+    private func mustWait(_ kind: CommandKind) -> Bool {
+        guard !record.link.isEndless, let first = record.link.awaited.first else { return false }
+        // It would run after the blocking command, perhaps on a server that is being replaced just then.
+        if pin.isBlocking {
+            return true
+        }
+        if record.link.awaited.last == .monitor || record.link.awaited.last == .reset || record.link.awaited.asksForLogin {
+            return true
+        }
+        switch (first, kind) {
+        // Confirmations could not be told from other replies.
+        case (.subscribe, _), (.unsubscribe, _): return SubscriptionKind.change(by: kind) == nil || record.transaction.isOpen
+        case (_, .spending), (_, .mayAnswerTwice): return false
+        // The effect of these depends on whether a transaction has begun.
+        case (_, .select), (_, .clientSetInfo), (_, .clientSetName), (_, .clientGetName): return mayQueueNext
+        default: return !kind.leavesLinkClean
+        }
+    }
+
+    // MARK: One request
+
+    /// - Parameter bytes: the request as an array of bulk strings.
+    func step(for request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ session: inout ClientSession) -> SessionStep {
+        if binding.isPlanned, runsNext, let planned = rules.run.requests.first, planned.isAboutClients {
+            return pin.isBetweenReplies ? .route(request.encoded, end: end) : .wait
+        }
+        if isCheckedByProxy(request.kind) {
+            guard pin.isBetweenReplies else { return .wait }
+            if let step = answer(request, bytes, end: end) {
+                return step
+            }
+        }
+        let readsNewEntries = request.kind == .readBlocksWhenTold && rules.keepsClients && StreamEnds(bytes) != nil
+        if record.link.answersNext, readsNewEntries || request.kind == .waitsForReplicas || request.translation != nil {
+            // Only the replies tell whether a transaction is open, or the client subscribed.
+            guard pin.isBetweenReplies else { return .wait }
+            if let step = rewrite(request, bytes, end: end, &session) {
+                return step
+            }
+        }
+        guard !mustWait(request.kind), hasRoom(awaitedMax: window.ownMax(rules)) else { return .wait }
+        let sent = request.redirected(rules.knownLinkIDs)
+        guard let encoded = sent.encoded else {
+            note(sent, bytes, &session)
+            return .forward(end: end)
+        }
+        note(sent, encoded.span, &session)
+        return .forwardRewritten(encoded, end: end)
+    }
+
+    /// Returns the step for a WAIT, an XREAD with `$`, or a request whose reply is translated; nil if it goes over the link as it is.
+    private func rewrite(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ session: inout ClientSession) -> SessionStep? {
+        guard let translation = request.translation else {
+            let isWait = request.kind == .waitsForReplicas
+            guard !isOnlyListening, isWait || !mayQueueNext else { return nil }
+            note(request, bytes, &session)
+            return isWait ? .waitForReplicas([UInt8](bytes), isQueued: mayQueueNext, end: end) : .readNewEntries([UInt8](bytes), end: end)
+        }
+        let needsLink = mayQueueNext || record.standing.isSubscribed || record.standing.tracking != nil
+        let isScan = translation == .cursor
+        // What a scan finds can depend on what the client has set on its link, such as Valkey's CLIENT IMPORT-SOURCE.
+        let scansLink = isScan && record.link.tie != .none && !ScanCursor.isMarked(bytes)
+        guard needsLink || scansLink else { return .translate(translation, request.encoded, end: end) }
+        guard isScan else { return nil }
+        session.hasLostScans = session.hasLostScans && ScanCursor.continuesScan(bytes)
+        return ScanCursor.isMarked(bytes) || session.hasLostScans ? refuse(.cursor, end: end) : nil
+    }
+
+    /// Begins to send a large request in pieces. Returns false if it must wait.
+    func beginStreaming(_ request: ClientRequest) -> Bool {
+        guard !mustWait(request.kind), pin.awaitedCount < rules.inFlightMax else { return false }
+        if expect(request.kind, argumentCount: request.argumentCount, blocks: request.blocks, arguments: []), rules.keepsClients {
+            record.link.sent.appendBegun(request.kind, at: record.link.nowMilliseconds)
+        }
+        return true
+    }
+
+    /// Closes once everything before the malformed request is answered. Redis never answers one that is incomplete.
+    func close(for error: RequestError, at start: Int) -> SessionStep {
+        record.link.failure = error
+        guard !pin.isEndless || pin.isStreaming else { return quit(after: [], end: start) }
+        return pin.isEndless || pin.awaitedCount <= (pin.isStreaming ? 1 : 0) ? .close(error.reply, CloseReason(error)) : .wait
+    }
+
+    // MARK: Answers of the proxy
+
+    private func isCheckedByProxy(_ kind: CommandKind) -> Bool {
+        switch kind {
+        // If replies are not counted, only Redis can put its own in the right place.
+        case .quit, .clusterQuestion: !record.link.isEndless
+        case .auth, .hello: rules.authentication != nil
+        case .reset, .crossProtocol, .sentinelHello, .clientTracking, .scriptDebug, .disguised: true
+        default: false
+        }
+    }
+
+    /// Returns nil if the request must be sent to Redis after all.
+    private func answer(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int) -> SessionStep? {
+        if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs) {
+            return refuse(refusal, end: end)
+        }
+        switch request.kind {
+        case .quit: return .close(record.link.answersNext ? LocalReply.ok : [], .requested)
+        case .clusterQuestion where record.link.answersNext && !mayQueueNext && !isOnlyListening:
+            return .describeCluster(request.arguments, end: end)
+        case .reset where request.argumentCount == 1: return reset(bytes, isInline: request.encoded != nil, end: end)
+        case .auth: return rules.authentication.map { step(after: $0.auth(request.arguments), end: end) }
+        case .hello: return rules.authentication.map { step(after: $0.hello(request.arguments, isAuthenticated: true), end: end) }
+        default: return nil
+        }
+    }
+
+    private func step(after login: ClientAuthentication.Verdict, end: Int) -> SessionStep {
+        switch login {
+        case .accepted: give(LocalReply.ok, end: end)
+        case .refused(let reply): give(reply, end: end)
+        case .acceptedHello(let arguments): send(CommandWriter.encode(arguments), as: .hello, end: end)
+        }
+    }
+
+    private func reset(_ bytes: Span<UInt8>, isInline: Bool, end: Int) -> SessionStep {
+        if pin.isEndless {
+            return quit(after: [UInt8](bytes), end: end)
+        }
+        if record.link.silence == .nextCommand {
+            return .reset([], end: end)
+        }
+        guard record.link.isUnconfirmed else { return .reset(LocalReply.reset, end: end) }
+        // Earlier commands without replies must have run before anything goes over another link.
+        record.link.expectReset()
+        keep(bytes, .reset)
+        return isInline ? .forwardRewritten([UInt8](bytes), end: end) : .forward(end: end)
+    }
+
+    /// Ends a link whose replies are not counted. Only its end shows that Redis has answered all.
+    private func quit(after request: [UInt8], end: Int) -> SessionStep {
+        record.link.isEnding = true
+        return .forwardRewritten(request + CommandWriter.encode("QUIT"), end: end)
+    }
+
+    /// Gives the proxy's own reply, unless the client has turned replies off. Redis must then count a command all the same.
+    func give(_ reply: [UInt8], end: Int) -> SessionStep {
+        let isSilenced = record.link.silence != .none && !pin.isEndless && !mayQueueNext
+        return isSilenced ? send(CommandWriter.encode("PING"), as: .plain, end: end) : .answer(reply, end: end)
+    }
+
+    /// Refuses a request. Where Redis must abort a transaction or place the reply, it gets an unknown command instead.
+    private func refuse(_ refusal: RefusedRequest, end: Int) -> SessionStep {
+        record.link.answersNext && !mayQueueNext ? .answer(refusal.reply, end: end) : send(refusal.standIn, as: .plain, end: end)
+    }
+
+    // MARK: Noting what is sent
+
+    /// Sends a request of the proxy in place of the client's.
+    private func send(_ request: [UInt8], as kind: CommandKind, end: Int) -> SessionStep {
+        let arguments = RequestArguments.all(of: request.span)
+        note(kind, argumentCount: arguments.count, blocks: false, arguments: arguments, request.span)
+        return .forwardRewritten(request, end: end)
+    }
+
+    private func note(_ request: ClientRequest, _ bytes: Span<UInt8>, _ session: inout ClientSession) {
+        if request.kind == .clientID {
+            session.keepsLink = true
+        }
+        if request.kind == .clientSetInfo, request.argumentCount == 4, !record.transaction.isOpen {
+            _ = rules.libraries.setInfo(request.arguments, of: &session.library)
+        }
+        note(request.kind, argumentCount: request.argumentCount, blocks: request.blocks, arguments: request.arguments, bytes)
+    }
+
+    private func note(_ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]] = [], _ bytes: Span<UInt8>) {
+        if kind == .unknown {
+            record.link.noteUnknownCommand(bytes)
+        }
+        if rules.keepsClients, let event = ScriptEvent(kind, bytes) {
+            record.link.scripts.append(event)
+        }
+        if expect(kind, argumentCount: argumentCount, blocks: blocks, arguments: arguments) {
+            keep(bytes, kind)
+        }
+    }
+
+    private func expect(_ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]]) -> Bool {
+        let isRestricted = kind == .clientReply && (mayQueueNext || record.standing.isSubscribed)
+        guard record.link.expect(kind, argumentCount: argumentCount, blocks: blocks, arguments: arguments, isRestricted: isRestricted) else {
+            return false
+        }
+        rules.tally.count(kind)
+        return true
+    }
+
+    private func keep(_ request: Span<UInt8>, _ kind: CommandKind) {
+        if rules.keepsClients {
+            record.link.sent.append(request, kind, at: record.link.nowMilliseconds, isRerun: isRerunning)
+        }
+    }
+}

@@ -1,0 +1,359 @@
+import Cache
+import EventLoop
+import Forwarding
+import Upstream
+
+/// A RESP client's own link to one master: for state that it leaves on a connection, or so that CLIENT LIST shows its name.
+///
+///     OwnLinkChoice ──▶ StateRestorer ──▶ requests, and OwnReplyReader ──the pin is over──▶ given back, or kept for the client
+///                            ▲                        │
+///                            └────── OwnLinkLoss ◀────┘
+final class OwnLink: UpstreamLinkOwner {
+    let client: RESPConnection
+    /// The pool of the link's master, for which the client's pool may stand.
+    let pool: UpstreamPool
+    let replies: OwnLinkReplies
+    private(set) var link: UpstreamLink?
+    /// The remembered keys that unanswered requests may change, or a transaction.
+    private var touched = TouchedKeys()
+    /// When the link last brought something, in monotonic milliseconds.
+    private(set) var receivedAt: Int = 0
+    /// Since when the restoration has waited for the client that gets the invalidations.
+    var listenerAwaitedSince: Int?
+    /// The row of the last command, where the proxy answers CLIENT LIST.
+    private(set) var lastRow: Int?
+
+    /// Whether the link is held for the client's name, whether or not its commands use it.
+    let showsName: Bool
+    /// Whether the link is kept only because no other client may get it, and this one may need it again.
+    var isLingering: Bool = false
+    /// Whether the link has restored the client's state, and so was opened ahead of those for commands.
+    var wentFirst: Bool = false
+    /// Whether the server has refused the first request in flight, and the link's marker is asked about the others.
+    var isSettlingRest: Bool = false
+    /// Whether a push was discarded, because the client was not known to expect any.
+    var hasDiscardedPush: Bool = false
+    /// Whether a reload has led the client elsewhere. The link is given up once nothing is in flight.
+    private(set) var isOutdated: Bool = false
+    /// Whether the next bytes continue a request.
+    private var isInPieces: Bool = false
+    /// Whether the link is not read, so that no message lands within a reply from another link.
+    private var holdsMessages: Bool = false
+
+    private var context: LoopContext { client.context }
+    private var pin: Pin? { client.session.pin }
+
+    /// Becomes the client's own link if `open` returns one.
+    @discardableResult init?(for client: RESPConnection, showsName: Bool = false, open: (OwnLink) -> UpstreamLink?) {
+        self.client = client
+        self.showsName = showsName
+        pool = client.pool.server
+        replies = pool.ownReplies.take(nestingDepthMax: client.pool.settings.nestingDepthMax)
+        link = open(self)
+        guard link != nil else { return nil }
+        client.own = self
+    }
+
+    var isReady: Bool { link?.isReady ?? false }
+    var unsentBytes: Int { link?.unsentBytes ?? 0 }
+    var goesFirst: Bool { client.session.needsRestoration }
+
+    func linkBecameReady(_ link: UpstreamLink) {
+        client.pool.shortScripts.linkBecameReady(for: client.owner, now: context.loop.turnStamp)
+        client.stopWaiting()
+        showLibrary()
+        client.proceed()
+    }
+
+    /// Shows the client's library if the next command may read it, in which case no other client gets the link. Nothing may go before a
+    /// login in one write: Redis 8.8 does not answer a refused one while an earlier reply is unsent.
+    func showLibrary() {
+        let kind = client.session.unsharedKind
+        let mayBeRead = showsName && !client.session.isPinned || !kind.leavesLinkClean && kind != .auth && kind != .hello
+        if mayBeRead {
+            link?.show(client.session.library)
+        }
+    }
+
+    /// Returns the link's id. No other client gets the link afterwards, because a command with this id may still arrive.
+    func discloseID() -> Int? {
+        link?.isSpent = true
+        return link?.serverID
+    }
+
+    // MARK: Requests
+
+    /// A held request stays in its client's input, where it is dropped if the client leaves. Only one that is begun goes on.
+    var takesRequests: Bool {
+        guard let link, link.isReady, replies.restoration == nil else { return false }
+        return !(isHeld || isOutdated || link.isUnblocking || link.isDrainingForLogin) || client.session.isMidRequest
+    }
+
+    /// Whether the master or the client's service is held, or other subscribers are still being restored.
+    var isHeld: Bool { !pool.hasRoute || !client.pool.hasRoute || wentFirst && pool.subscribers.holdBackCommands() }
+
+    /// - Parameter atOnce: whether the bytes are sent now, not at the end of the loop's turn.
+    func forward(_ bytes: UnsafeRawBufferPointer, atOnce: Bool) {
+        guard let link, let pin else { return }
+        assert(link.carried.database == client.session.state.database || pin.awaitsLogin, "A request would run in another database")
+        context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in touched.insert(key) }
+        context.writes.sent(bytes, of: client.owner, to: pool)
+        count(bytes)
+        if atOnce {
+            link.sendNow(bytes)
+        } else {
+            link.send(bytes)
+        }
+        if atOnce, pin.isMonitoring {
+            replies.monitorFilter?.turnOff()
+        }
+        for event in pin.takeScripts() {
+            context.noteScriptEvent(event, client.pool)
+        }
+    }
+
+    /// Sends a WAIT or WAITAOF.
+    func waitForReplicas(_ request: [UInt8], isQueued: Bool) {
+        guard let link else { return }
+        request.withUnsafeBytes(count)
+        guard isQueued else { return request.withUnsafeBytes { link.sendWait($0, about: client.owner) } }
+        link.send(link.mayQueueWait(of: client.owner) ? request : ReplicaWait.standIn(for: request.span) ?? request)
+    }
+
+    /// Sends an XREAD with `$`.
+    func readNewEntries(_ request: [UInt8]) {
+        request.withUnsafeBytes(count)
+        if let ends = StreamEnds(request.span) {
+            link?.ask(for: ends)
+        }
+        link?.send(request)
+    }
+
+    private func count(_ bytes: UnsafeRawBufferPointer) {
+        guard !exchange(&isInPieces, with: client.session.isMidRequest), let group = client.pool.cluster else { return }
+        lastRow = group.countPinned(bytes.bindMemory(to: UInt8.self).span, at: pool)
+    }
+
+    func writesWereOverlooked() { touched.insert(.any) }
+
+    /// Keeps the cache and the replicas from answering with data from before the client's requests, which may have run by now.
+    func outdateCopies() {
+        for key in touched.keys {
+            KeyVersions.shared.changed(key)
+        }
+        guard let group = client.pool.cluster, group.map.hasReplicas, let pin, !pin.hasAllRun else { return }
+        context.reads[client.owner].wrote(at: MonotonicClock.nowMilliseconds())
+    }
+
+    // MARK: What the link asks
+
+    func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
+    func linkTakesRequestsAgain() { client.proceed() }
+    func hasClientLeft(ofLast byteCount: Int) -> Bool { client.hasEnded }
+    var awaitedReplyCount: Int? { pin.map { $0.areRepliesCounted ? $0.awaitedCount : 0 } ?? 0 }
+    var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
+
+    func owedReplyCount(on link: UpstreamLink) -> Int {
+        pin?.owedCount(heldBytes: link.heldBackBytes, blockedBefore: context.loop.nowMilliseconds - UpstreamLink.blockedAfterMilliseconds) ?? 0
+    }
+
+    var loginChance: LoginChance {
+        guard !client.session.needsRestoration, !isOutdated else { return .notNow }
+        let isMonitoring = pin?.isMonitoring ?? false
+        return .onOwnLink(of: client.session, isBetweenReplies: isMonitoring ? replies.partialBytes == 0 : replies.isClean)
+    }
+
+    func replace(_ link: UpstreamLink) {
+        if pool.settings.keepsClients {
+            giveUp()
+        }
+    }
+
+    // MARK: Replies
+
+    func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
+        guard let socket = client.socket, !isSettlingRest else { return }
+        guard !isLingering else { return drop() }
+        client.session.window.replyBytesPassed(bytes.count)
+        client.noteActivity()
+        outdateCopies()
+        client.pool.timeScripts(bytes, completing: 1, for: client.owner)
+        let reader = OwnReplyReader(self, link, to: socket)
+        reader.noteIfLate(since: exchange(&receivedAt, with: context.loop.nowMilliseconds))
+        if let restoring = replies.restoration {
+            return StateRestorer(client: client).read(bytes, restoring, on: self)
+        }
+        guard reader.read(bytes) else { return }
+        repliesWereRead()
+        client.closeWhenSettled()
+        if !client.takesReplies {
+            self.link?.pauseReading()
+        }
+    }
+
+    func spliceTarget(of link: UpstreamLink) -> SpliceTarget? {
+        guard let pin, !pin.isEndless else { return nil }
+        return SpliceTarget(client.socket, byteCount: replies.skippableBytes)
+    }
+
+    func link(_ link: UpstreamLink, spliced count: Int) {
+        client.noteSpliced(count)
+        replies.skip(count)
+        if replies.partialBytes > pool.settings.client.largeReplyBytes {
+            client.receivesLargeReply()
+        }
+    }
+
+    func clientDrained() {
+        if !holdsMessages {
+            link?.resumeReading()
+        }
+    }
+
+    /// Lets messages wait while the client awaits replies from elsewhere.
+    func balanceMessages() {
+        let holds = client.session.inFlight > 0 && pin?.mayReceivePushes ?? false
+        guard exchange(&holdsMessages, with: holds) != holds else { return }
+        if holds {
+            link?.pauseReading()
+        } else {
+            link?.resumeReading()
+        }
+    }
+
+    /// Continues with what waited for replies, and returns to the shared link if nothing prevents it.
+    private func repliesWereRead() {
+        guard let link, let pin else { return client.processPending() }
+        link.repliesArrived()
+        if !pin.isBlocking {
+            link.forgetStreamEnds()
+        }
+        if !touched.isEmpty, pin.hasAllRun {
+            touched = TouchedKeys()
+        }
+        if leavesIfOutdated() {
+            return client.processPending()
+        }
+        // A router keeps large replies apart from other clients there.
+        if pool !== client.pool {
+            client.session.window.forgetLargeReplies()
+        }
+        if client.session.isPinOver {
+            unpin()
+            keepOrGiveBack(link)
+        } else {
+            if pin.awaitedCount == 0 {
+                completeState(of: link)
+            }
+            guard client.hasPendingRequests else { return }
+        }
+        client.processPending()
+    }
+
+    /// Gives the client's database, protocol and name to a link that was opened for a login alone, and on which the client stays.
+    private func completeState(of link: UpstreamLink) {
+        let wanted = client.session.state.named(as: link.carried)
+        guard link.carried != wanted, let preparation = LinkPreparation(from: link.carried, to: wanted) else { return }
+        link.prepare(wanted, preparation)
+    }
+
+    /// The client keeps a link whose id it knows, one that shows its name, and for a moment one that nobody else may get.
+    private func keepOrGiveBack(_ link: UpstreamLink) {
+        guard !client.session.keepsLink, !showsName || link.isSpent else { return }
+        if link.isSpent, !showsName {
+            let isFit = !link.mayOweReplies && !link.isUnblocking && replies.isClean && link.carried == client.session.state
+            isLingering = isFit && pool.links.arePlentiful
+        }
+        guard !isLingering else { return }
+        forget()
+        // Otherwise an unrequested message is still arriving.
+        if replies.isClean {
+            pool.idle.takeBack(link)
+        } else {
+            link.release()
+        }
+        pool.ownReplies.recycle(replies)
+    }
+
+    // MARK: Reloads, and time
+
+    /// Follows a reload. The client stays on the link if its master is still the only one.
+    func follow(_ move: ServiceMove) {
+        isOutdated = move.pool.server !== pool
+        guard isOutdated, let link else { return }
+        var hasMoved = false
+        pin?.withRequests { requests in
+            let last = KeptRequest.all(in: requests).last ?? []
+            hasMoved = !move.pool.group.map.treats(last.span, like: move.formerMap)
+        }
+        pool.recall.add(link, endsBlocking: hasMoved && client.session.isBlocking)
+        _ = leavesIfOutdated()
+    }
+
+    private func leavesIfOutdated() -> Bool {
+        guard isOutdated, let link else { return false }
+        return OwnLinkLoss(self, link).leavesForReload()
+    }
+
+    /// Closes a link that has lingered for long enough, and lets redirected invalidations follow their client to another link.
+    func sweep(now: Int) {
+        balanceMessages()
+        if leavesIfOutdated() {
+            return client.proceed()
+        }
+        if isLingering, now - receivedAt > UpstreamLink.lingerMilliseconds || !pool.links.arePlentiful {
+            return drop()
+        }
+        if let listenerAwaitedSince, now - listenerAwaitedSince > StateRestorer.listenerPatienceMilliseconds {
+            return client.close(.messagesMissed)
+        }
+        if client.session.hasListenerMoved, client.session.awaitedCount == 0 {
+            giveUp()
+        }
+    }
+
+    // MARK: The end
+
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { OwnLinkLoss(self, link).closed(reason) }
+
+    /// Gives the link up as if it were lost, so that the requests in flight are judged.
+    func giveUp() {
+        guard let link, link.isReady, client.session.isPinned else { return drop() }
+        OwnLinkLoss(self, link).cut()
+    }
+
+    /// Gives up a link on which the client awaits nothing any longer. Accepted requests are still sent.
+    func drop() {
+        guard let link else { return }
+        unpin()
+        forget()
+        client.session.keepsLink = false
+        if showsName, replies.isClean {
+            pool.idle.takeBack(link)
+        } else {
+            link.release()
+        }
+    }
+
+    func dropIfLingering() {
+        if isLingering {
+            drop()
+        }
+    }
+
+    private func unpin() {
+        guard let link, let pin else { return }
+        link.isSpent = link.isSpent || pin.isSpent
+        link.mayOweReplies = link.mayOweReplies || pin.mayOweReplies
+        client.session.unpinned()
+    }
+
+    /// Ends its being the client's own link.
+    func forget() {
+        guard link.take() != nil else { return }
+        if showsName {
+            pool.dedicatedLinks.namedLinkEnded()
+        }
+        client.own = nil
+    }
+}

@@ -1,0 +1,95 @@
+import EventLoop
+import Forwarding
+import Upstream
+
+/// Finds out what a RESP client waits for, and ends its connection if nothing is left to wait for, or if the wait is too long.
+struct WaitReview {
+    let client: RESPConnection
+    private var context: LoopContext { client.context }
+
+    var wait: ClientWait {
+        let pin = client.session.pin
+        let hasInput = client.hasPendingRequests
+        var facts = client.dispatcher.facts(
+            of: client.owner, at: client.pool, ownLink: pin == nil ? nil : client.own?.link, inFlight: client.session.awaitedCount,
+            hasBacklog: hasInput, silentMilliseconds: client.silentMilliseconds)
+        facts.isLoggedIn = client.session.isAuthenticated
+        facts.isListening = facts.isListening || !client.session.isMatched
+        // The end has stood behind the requests that were held.
+        facts.isHeld = facts.isHeld || client.hasEnded && client.slowPath?.departureCheck != nil
+        let awaitsOwnLink = hasInput && (client.session.needsRestoration || pin != nil && !(client.usesOwnLink && client.session.isBetweenReplies))
+        if let pin {
+            facts.isBlocked = facts.isBlocked || pin.isBlocking || pin.isEndless && !awaitsOwnLink
+        }
+        facts.hasUnanswered = facts.hasUnanswered || awaitsReplies || awaitsOwnLink || context.searches[client.owner] != nil
+        return ClientWait(facts)
+    }
+
+    /// An incomplete request is never answered, unless it is the proxy that keeps its rest waiting.
+    private var awaitsReplies: Bool {
+        let takesPiece = client.router?.takesPiece ?? true && client.own?.unsentBytes ?? 0 == 0
+        let incompleteCount = client.session.isMidRequest && takesPiece ? 1 : 0
+        return client.session.awaitedCount > incompleteCount || client.hasReturnedRequests
+    }
+
+    /// Whether a client whose connection has failed has sent requests with an effect that Redis may not have yet. On a direct connection
+    /// they would run.
+    var hasUnfinishedWrites: Bool {
+        var hasWrites = client.router?.hasBacklogWithWrites ?? false
+        func examine(_ requests: Span<UInt8>) { hasWrites = hasWrites || KeptRequest.mayHaveEffect(requests, context.kinds) }
+        if !client.session.isBlocking {
+            client.session.pin?.withRequests(examine)
+        }
+        client.slowPath?.input.withSpan(examine)
+        return hasWrites
+    }
+
+    /// Carries out what the client's wait means now.
+    func review() {
+        guard let socket = client.socket else { return }
+        var peer = ClientWait.Peer(socket, hasEnded: client.hasEnded, silentMilliseconds: client.silentMilliseconds, router: client.router)
+        let idleLimit = context.settings.listen.idleTimeoutMilliseconds
+        peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
+        peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
+        switch ClientWait.verdict(on: peer, wait) {
+        case .goOn: break
+        case .close(let reason): return client.close(reason == .clientClosed && socket.isClosed ? .networkError : reason)
+        case .halfCloseLink where client.session.isPinned: client.own?.link?.halfClose()
+        case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
+        }
+        guard let slowPath = client.slowPath, slowPath.isDraining, !client.hasEnded, !client.hasPendingRequests else { return }
+        if client.session.awaitedCount == 0 || !client.session.isMatched || client.router?.isListening ?? false {
+            client.close(.shutdown)
+        }
+    }
+
+    /// Looks after a client whose input is not read, so that it and the proxy do not wait for each other for ever.
+    func reviewPausedInput(_ socket: StreamSocket, now: Int) {
+        let formerStall = client.slowPath?.outputStall.take()
+        guard !socket.isReadingWanted, !client.hasEnded else { return }
+        client.balanceReading()
+        guard !socket.isReadingWanted else { return }
+        let state = client.begunSlowPath
+        if state.waitsForMemory, client.silentMilliseconds > context.memory.waitMilliseconds, [.idle, .listening].contains(wait) {
+            context.counters.memoryRefusals += 1
+            client.answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
+            return client.close(.memoryLimit, .lingering)
+        }
+        guard !client.takesReplies, socket.hasUnreadInput else { return }
+        var stall = formerStall ?? OutputStall()
+        guard !stall.isOverdue(unsentBytes: socket.unsentBytes, now: now) else { return client.close(.outputLimit) }
+        state.outputStall = stall
+    }
+
+    /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.
+    func checksDeparture(_ state: SlowPathState) -> Bool {
+        guard let socket = client.socket, !client.hasEnded else { return true }
+        guard var check = state.departureCheck, !wait.lacksMaster, !client.isRefusing else { return false }
+        // If memory or unread replies keep reading paused, nothing more can be learned.
+        let hasPassed = check.hasPassed(
+            inputBytes: state.input.count, hasUnread: socket.isReadingWanted && socket.hasUnreadInput, now: context.loop.nowMilliseconds)
+        state.departureCheck = hasPassed ? nil : check
+        client.balanceReading()
+        return state.departureCheck != nil
+    }
+}

@@ -1,0 +1,50 @@
+import EventLoop
+import Forwarding
+
+extension Dispatcher {
+    /// Returns what the pool, the links and the router know of a client's wait. Its frontend adds the rest.
+    ///
+    /// - Parameters:
+    ///   - ownLink: the link to which the client is pinned.
+    ///   - hasBacklog: whether the frontend has requests that it has not dispatched yet.
+    public func facts(
+        of owner: RequestLedger.Owner, at pool: UpstreamPool, ownLink: UpstreamLink? = nil, inFlight: Int, hasBacklog: Bool, silentMilliseconds: Int
+    ) -> ClientWait.Facts {
+        func holdsRequests(_ link: UpstreamLink) -> Bool {
+            // Redis drops the paused command of a direct client that leaves.
+            let isPausedAtServer = link.pool.serverIsPaused && silentMilliseconds > link.pool.pace.graceMilliseconds && link.isReading
+            return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || hasBacklog && link.areReplicasLate
+        }
+        var facts = ClientWait.Facts()
+        facts.hasUnanswered = wait != .none && hasBacklog
+        facts.isHeld = facts.hasUnanswered && (pool.awaited.lacksMaster || !pool.awaited.isAnswering)
+        if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
+            facts.isHeld = true
+        }
+        guard let router = pool.context.routers[owner] else { return facts }
+        facts.isHeld = facts.isHeld || router.isHeld || router.links.busyLinks.contains(where: holdsRequests)
+        facts.isRedirected = router.awaitsAbsentMaster
+        facts.isBlocked = router.isBlocking
+        facts.isListening = router.isListening
+        return facts
+    }
+
+    /// Carries out `ClientWait.Verdict.halfCloseLink` for a client that is not pinned.
+    public func halfCloseBlockedLink(of owner: RequestLedger.Owner, at pool: UpstreamPool) {
+        if let link, link.isDedicated, link.mayBeBlocked || link.session.nextKind == .slow {
+            link.link?.halfClose()
+        }
+        pool.context.routers[owner]?.links.halfCloseBlocked()
+    }
+}
+
+extension ClientWait.Peer {
+    /// - Parameter hasEnded: whether the end of the client's input has been read.
+    public init(_ socket: StreamSocket, hasEnded: Bool, silentMilliseconds: Int, router: Router?) {
+        self.init()
+        input = hasEnded ? .ended : socket.hasPeerLeftUnread ? .endsUnread : .open
+        self.silentMilliseconds = silentMilliseconds
+        hasUnsentOutput = socket.unsentBytes > 0
+        isReplyWithheld = router?.withholdsNextReply ?? false
+    }
+}

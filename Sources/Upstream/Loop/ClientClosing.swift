@@ -1,0 +1,100 @@
+import EventLoop
+import Forwarding
+import Logging
+import Observability
+
+/// The end of a client's connection, on either frontend: it is counted and logged with its reason, and its socket is closed.
+package struct ClientClosing {
+    package enum Manner {
+        /// Pending output is still sent.
+        case finishing
+        /// The same, and what the client still sends is read for a moment, so that no reset destroys that output.
+        case lingering
+        case aborting
+    }
+
+    private static let nameLengthMax: Int = 64
+
+    private let reason: CloseReason
+    private let manner: Manner
+
+    /// - Parameter manner: nil for the usual one with this reason.
+    package init(_ reason: CloseReason, _ manner: Manner? = nil) {
+        self.reason = reason
+        self.manner =
+            switch reason {
+            case .outputLimit, .memoryLimit, .wrongProtocol: manner ?? .aborting
+            case .clientClosed, .leftInHold, .halfClosed, .idleTimeout, .loginTimeout, .shutdown: manner ?? .finishing
+            default: manner ?? .lingering
+            }
+    }
+
+    /// The loop counts the connection until its socket has closed.
+    ///
+    /// - Parameter release: gives up all that the client holds.
+    package func close(_ client: some FrontConnection, _ socket: StreamSocket, name: [UInt8] = [], release: () -> Void) {
+        let context = client.pool.context
+        if let front = client.front {
+            context.counters.countClose(front, reason: reason.rawValue)
+        }
+        if reason == .outputLimit {
+            context.counters.outputLimitDisconnects += 1
+        }
+        log(client, socket, name: name, in: context)
+        release()
+        if manner == .aborting {
+            socket.abort()
+        } else {
+            socket.finish(lingering: manner == .lingering)
+        }
+    }
+
+    private func log(_ client: some FrontConnection, _ socket: StreamSocket, name: [UInt8], in context: LoopContext) {
+        let front = client.front ?? .http
+        var message: Logger.Message { "client disconnected: \(reason.explanation)" }
+        func metadata() -> Logger.Metadata {
+            var metadata: Logger.Metadata = [
+                "reason": "\(reason.rawValue)", "front": "\(front.name)", "peer": "\(socket.peer?.description ?? "unknown")",
+            ]
+            if !name.isEmpty {
+                metadata["name"] = "\(String(decoding: name.prefix(Self.nameLengthMax), as: UTF8.self))"
+            }
+            if reason == .outputLimit {
+                metadata["unsent_bytes"] = "\(socket.unsentBytes)"
+            }
+            if reason == .memoryLimit {
+                metadata["held_bytes"] = "\(client.heldBytes)"
+            }
+            return metadata
+        }
+        let now = context.loop.nowMilliseconds
+        // While memory is short, the limit for output is a much smaller one.
+        let limit = reason == .outputLimit && context.memory.isShort ? CloseReason.memoryLimit : reason
+        var isLogged = false
+        if let setting = limit.setting(isHTTP: front == .http) {
+            let level: Logger.Level = [.outputLimit, .memoryLimit, .clientMemory].contains(reason) ? .warning : .info
+            isLogged = context.notices.boundReached(setting, level: level, message, metadata, now: now)
+        } else if reason.isUnexpected {
+            isLogged = context.notices.notice(message, metadata, now: now)
+        }
+        // A stream of HTTP/2 ends with each response.
+        if !isLogged, client.front != nil {
+            context.log.debug(message, metadata: metadata())
+        }
+    }
+}
+
+extension CloseReason {
+    /// Whether an operator should learn of it without asking, although no setting decides about it.
+    fileprivate var isUnexpected: Bool {
+        switch self {
+        case .wrongProtocol, .halfClosed, .replyCutShort, .stateLost, .messagesMissed: true
+        default: false
+        }
+    }
+
+    /// Creates the reason for a socket that has closed by itself.
+    package init(_ end: StreamCloseReason) {
+        self = if case .connectFailed = end { .tlsHandshake } else { .networkError }
+    }
+}

@@ -1,0 +1,120 @@
+"""A client that closes its connection, or only its sending side, fares as at Redis. The operator can see why each connection has ended."""
+
+import re
+import socket
+import struct
+
+from clients import CLOSED, HTTP, RESP2, RESP3
+from matrix import expect, expect_equal, promise
+from processes import eventually, wait_until
+from stages import CALM, CONFIRMED
+from test_blocking import block
+from topologies import OneServer
+
+
+def disconnects(gate):
+    """The number of Redis clients' connections that have ended, by reason."""
+    samples = re.findall(r'^mastergate_client_disconnects_total\{listener="resp",reason="(\w+)"\} (\d+)', gate.admin("GET", "/metrics"), re.M)
+    return {reason: int(count) for reason, count in samples if count != "0"}
+
+
+def send_and_half_close(client, *commands):
+    """The end arrives together with the commands."""
+    client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+    for command in commands:
+        client.send(*command)
+    client.socket.shutdown(socket.SHUT_WR)
+
+
+def expect_element_after_half_close(cell, gate):
+    client = cell.connect(gate)
+    client.must("RPUSH", cell.key(), "first", "second")
+    client.must("BLPOP", cell.key(), 0)
+    send_and_half_close(client, ["BLPOP", cell.key(), 0])
+    expect_equal(client.receive(), [cell.key(), "second"], "BLPOP")
+
+
+@promise(CALM)
+def test_half_closed_pop_gets_its_element(cell):
+    expect_element_after_half_close(cell, cell.gate())
+
+
+@promise(CONFIRMED, [RESP2], without=["single"])
+def test_half_closed_confirmed_pop_gets_its_element(cell):
+    expect_element_after_half_close(cell, cell.gate({"writes.confirm": "replicas"}))
+
+
+@promise(CALM, [RESP2])
+def test_half_closed_pipeline_runs_up_to_the_pop_that_blocks(cell):
+    client = cell.connect()
+    pop, count = ["BLPOP", cell.key(), 0], ["INCR", cell.key("count")]
+    send_and_half_close(client, ["RPUSH", cell.key(), "job"], pop, count, pop, count)
+    expect_equal([client.receive() for _ in range(4)], [1, [cell.key(), "job"], 1, CLOSED], "the replies")
+    expect_equal(cell.stored(cell.key("count")), "1", "the count")
+
+
+@promise(CALM, [RESP2, HTTP])
+def test_blocked_client_that_has_closed_takes_no_element(cell):
+    client = cell.connect()
+    block(cell, client, "BLPOP", cell.key(), 0)
+    client.socket.shutdown(socket.SHUT_WR)
+    expect_equal(client.receive(), CLOSED, "BLPOP")
+    expect_equal(cell.connect().pipeline(["RPUSH", cell.key(), "job"], ["LLEN", cell.key()]), [1, 1], "the list")
+
+
+@promise(CALM, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror)
+def test_half_closed_client_gets_replies_that_cannot_be_counted(cell):
+    client = cell.connect()
+    send_and_half_close(client, ["MULTI"], ["HELLO", 2], ["DISCARD"], ["ECHO", "last"])
+    expect_equal([client.receive() for _ in range(5)], ["OK", "QUEUED", "OK", "last", CLOSED], "the replies")
+
+
+@promise(CALM, [RESP2], ending=["close", "reset"])
+def test_pipeline_runs_to_its_end_although_nobody_reads(cell, ending):
+    client = cell.connect()
+    client.must("SET", cell.key(), 0)
+    # Each change of the link waits for replies.
+    client.send_all([["INCR", cell.key()], ["EVAL", "return 1", 1, cell.key()], ["CLIENT", "GETNAME"], ["INFO", "cpu"]] * 10)
+    client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", ending == "reset", 0))
+    client.close()
+    expect(eventually(lambda: cell.stored(cell.key()) == "10"), f"only {cell.stored(cell.key())} of 10 writes have run")
+
+
+@promise(CALM, [RESP3])
+def test_held_commands_run_only_for_clients_that_stay(cell):
+    gate = cell.own_gate()
+    states = [["PING"], ["CLIENT", "SETNAME", "worker"], ["CLIENT", "ID"], ["WATCH", cell.key("other")], ["CLIENT", "TRACKING", "ON"], ["MULTI"]]
+    leaving, staying = ([cell.connect(gate) for _ in states] for _ in range(2))
+    clients = list(zip(leaving + staying, states * 2, strict=True))
+    for client, state in clients:
+        client.must(*state)
+    gate.command("PAUSE")
+    for client, state in clients:
+        client.send_all([["MULTI"], ["INCR", cell.key()], ["EXEC"], ["ECHO", "done"]][state == ["MULTI"] :])
+    for client in leaving:
+        client.close()
+    wait_until(lambda: sum(disconnects(gate).values()) == len(leaving), "the departed clients are let go")
+    gate.command("RESUME")
+    for client in staying:
+        expect(any(client.receive() == "done" for _ in range(4)), "a client that has stayed lacks its replies")
+    expect_equal(cell.stored(cell.key()), str(len(staying)), "the transactions that have run")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
+def test_each_end_is_counted_and_logged_with_its_reason(cell):
+    gate = cell.own_gate({"log.level": "debug", "listen.max_bulk": "1mb"})
+    cell.connect(gate).call("QUIT")
+    cell.connect(gate).close()
+    for _ in range(3):
+        cell.connect(gate).socket.sendall(b"*2\r\n$3\r\nGET\r\n$2000000\r\n")
+    victim = cell.connect(gate)
+    victim.must("CLIENT", "SETNAME", "worker-7")
+    port = victim.socket.getsockname()[1]
+    victim.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    victim.close()
+    wait_until(lambda: gate.log().count("client disconnected") == 6, "each end is logged")
+    expect_equal(disconnects(gate), {"requested": 1, "client_closed": 1, "value_length": 3, "network_error": 1}, "the reasons")
+    lines = [line for line in gate.log().splitlines() if "client disconnected" in line]
+    (ordinary,) = [line for line in lines if "debug" not in line.lower()]
+    expect("listen.max_bulk" in ordinary, f"the setting is not named: {ordinary}")
+    expect(any("worker-7" in line and f":{port}" in line and "network_error" in line for line in lines), f"the client is not named: {lines}")
