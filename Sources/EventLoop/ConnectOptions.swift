@@ -40,15 +40,24 @@ public struct ConnectOptions {
     private static let retransmissionIntervalMaxOption: Int32 = 44
 }
 
-/// TCP keepalive that notices a silently dead peer within half a minute.
+/// TCP keepalive. It notices a silently dead server within half a minute.
 public enum KeepAlive {
     public static let standardMilliseconds = 15_000
+    private static let intervalSeconds: Int32 = 5
+    /// As long as Redis waits. A client that is given up during a gap in the network misses the reset, and would listen for ever.
+    private static let clientPatienceSeconds: Int32 = 600
 
-    static func enable(on fd: Int32, afterMilliseconds milliseconds: Int = standardMilliseconds) {
+    /// Connections that the listening socket `fd` accepts inherit the options (tcp(7)).
+    static func enable(forClientsOf fd: Int32) {
+        let probeCount = (clientPatienceSeconds - Int32(standardMilliseconds / 1000)) / intervalSeconds
+        enable(on: fd, afterMilliseconds: standardMilliseconds, probeCount: probeCount)
+    }
+
+    static func enable(on fd: Int32, afterMilliseconds milliseconds: Int, probeCount: Int32 = 3) {
         _ = mg_set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1)
         guard milliseconds > 0 else { return }
         _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_KEEPIDLE, Int32(clamping: max(1, milliseconds / 1000)))
-        _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_KEEPINTVL, 5)
-        _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_KEEPCNT, 3)
+        _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_KEEPINTVL, intervalSeconds)
+        _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_KEEPCNT, probeCount)
     }
 }

@@ -27,6 +27,10 @@ public final class ListeningSocket: Sendable {
         let sharesPort = inherited.sharePort(of: address)
         let hasFiles = inherited.predecessor != nil
         let taken = inherited.take(address).map { ListeningSocket(inherited: $0.descriptor, $0.address, hasFile: hasFiles) }
+        // A predecessor may have had other limits.
+        for socket in taken where inherited.predecessor != nil && socket.address.unixPath == nil {
+            KeepAlive.enable(forClientsOf: socket.fd)
+        }
         if taken.contains(where: { $0.address == address }) { return taken }
         return [try ListeningSocket(on: address, unixMode: unixMode, sharesPort: sharesPort)] + taken
     }
@@ -72,7 +76,7 @@ public final class ListeningSocket: Sendable {
         if address.unixPath == nil {
             // Accepted connections inherit these options (tcp(7)), so they cost nothing per connection.
             _ = mg_set_option(fd, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
-            KeepAlive.enable(on: fd)
+            KeepAlive.enable(forClientsOf: fd)
         }
         if address.family == AF_INET6 { _ = mg_set_option(fd, Int32(IPPROTO_IPV6), IPV6_V6ONLY, 1) }
         try UnixSocketFile.clearWay(for: address)
