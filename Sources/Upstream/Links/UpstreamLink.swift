@@ -64,6 +64,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     var trail: LinkTrail?
     /// When it was opened, in monotonic milliseconds.
     let startedAt: Int
+    /// When its handshake, or its preparation for the next owner, began.
+    private(set) var askedAt = 0
     /// When the link was last used. Set by the pool.
     var idleSince = 0
     private(set) var owner: (any UpstreamLinkOwner)?
@@ -220,6 +222,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     private func startSettleDeadline(_ name: @escaping @autoclosure () -> String) {
         noteQuestion()
+        askedAt = pool.loop.nowMilliseconds
         guard let limit = pool.settings.replyTimeoutMilliseconds else { return }
         settleDeadline = LoopTimer(pool.loop, milliseconds: limit) { [unowned self] in
             end(.unreachable("\(name()) did not finish the handshake in time"))
