@@ -404,6 +404,8 @@ extension ClientSession {
         var messages: [UInt8] = []
         let outcome = bytes("-NOPERM this user has no permissions\r\n").withUnsafeBytes { replies.received($0, messages: &messages) }
         #expect(outcome == .refused)
+        let again = lost.session.beginRestoration()
+        #expect(bytes("-BUSY Redis is busy running a script\r\n").withUnsafeBytes { again?.received($0, messages: &messages) } == .postponed)
     }
 
     @Test("options of a connection are restored, and the client is disconnected if one cannot be")

@@ -8,6 +8,8 @@ public final class RestoringLink {
         case restored(rest: [UInt8])
         /// The server refused a request, or sent something unreadable.
         case refused
+        /// The server runs a script or loads its data, and may accept the requests later.
+        case postponed
     }
 
     public let requests: [UInt8]
@@ -33,7 +35,10 @@ public final class RestoringLink {
         while !state.isSettled || queuedCount > 0 {
             guard start < bytes.count else { return .restoring }
             switch framer.advance(bytes.bindMemory(to: UInt8.self).span, from: start) {
-            case .malformed, .reply(UInt8(ascii: "-"), _): return .refused
+            case .malformed: return .refused
+            case .reply(UInt8(ascii: "-"), let end):
+                let error = partial + bytes[start..<end]
+                return error.starts(with: "-BUSY ".utf8) || NotMasterReply.matches(error.span) ? .postponed : .refused
             case .incomplete:
                 partial += bytes[start...]
                 return .restoring

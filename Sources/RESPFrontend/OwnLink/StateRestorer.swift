@@ -49,6 +49,9 @@ struct StateRestorer {
             if restoring.partialBytes > client.context.outputLimitBytes {
                 client.close(.outputLimit)
             }
+        case .postponed:
+            own.drop()
+            client.waitForOwnLink()
         case .refused:
             client.context.restorationWasRefused(by: own.pool)
             client.close(.restorationRefused)
