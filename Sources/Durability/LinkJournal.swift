@@ -91,6 +91,8 @@ public struct LinkJournal: ~Copyable {
     private var refused: (isExec: Bool, byteCount: Int)?
     /// Since when the next request has waited for a replica.
     private var waitingSince: Int?
+    /// Whether writes could be sent at the last attempt.
+    private var couldWrite = true
     /// Whether the next request waits for anything but its own bytes.
     public private(set) var isBlocked = false
     /// Whether a request in flight may take long.
@@ -132,6 +134,10 @@ public struct LinkJournal: ~Copyable {
     /// Appends what may be sent now to `output`.
     public mutating func send(to output: inout ByteBuffer, _ conditions: Conditions) {
         marker.timePassed(now: conditions.now)
+        // The wait for a marker begins only when a replica is back.
+        if !exchange(&couldWrite, with: conditions.mayWrite), couldWrite {
+            waitingSince = nil
+        }
         var all = pending.takeAll()
         let byteCount = all.withUnsafeBytes { send($0, to: &output, conditions) }
         if !isBlocked { waitingSince = nil }
