@@ -23,3 +23,13 @@ def test_login_after_a_failover_keeps_the_database(cell):
     client.must("AUTH", *login)
     client.must("EVAL", "return redis.call('SET', KEYS[1], 'written')", 1, cell.key())
     expect_equal(client.call("GET", cell.key()), "written", "the key in database 1")
+
+
+@promise(CALM, [RESP2], key=["unchanged", "changed"])
+def test_login_keeps_a_watch(cell, key):
+    client = cell.connect()
+    client.must("WATCH", cell.key())
+    client.must("HELLO", 3, "AUTH", *add_user(cell))
+    if key == "changed":
+        cell.connect().must("SET", cell.key(), 5)
+    expect_equal(client.transaction(["INCR", cell.key()], ["ACL", "WHOAMI"]), None if key == "changed" else [1, cell.name], "EXEC")

@@ -84,6 +84,8 @@ public final class ClusterSession {
     public var queuedBytes: Int { transactionRunner?.queuedBytes ?? 0 }
     /// Whether keys are watched on a link.
     public var isWatching: Bool { transactionRunner?.isWatching == true }
+    /// The master of those keys.
+    public var watchingNode: ClusterMap.Node? { transactionRunner?.watchedSlot.flatMap { map.owner(of: $0) } }
     /// The nodes that the client has used, in the order of their lanes.
     public private(set) var nodes: [ClusterMap.Node] = []
     /// Returns the number of replies that `node` owes.

@@ -28,7 +28,8 @@ final class TransactionRunner {
     var queuedBytes: Int { (open?.commands.count ?? 0) & ~0x3FFF }
     var isWatching: Bool { watch != nil }
     var holdsUpRequests: Bool { spreading != nil }
-    var trialMaster: ClusterMap.Node? { session.masters.forTrials(watching: watches.last { $0.endPlace >= session.pending.head }?.slot) }
+    var watchedSlot: Int? { watches.last { $0.endPlace >= session.pending.head }?.slot }
+    var trialMaster: ClusterMap.Node? { session.masters.forTrials(watching: watchedSlot) }
 
     private var rules: QueuedTransaction.Rules {
         QueuedTransaction.Rules(

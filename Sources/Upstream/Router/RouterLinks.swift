@@ -135,7 +135,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         (session.protocolVersion, session.sender.database) = (next.protocolVersion, next.database)
         session.sender.credentials = pool.users.credentials(of: next.identity)
         for (index, entry) in entries.enumerated() {
-            guard entry.isOwn, entry.link.isReady, !entry.isOutdated, former.identity == next.identity else {
+            guard entry.isOwn, entry.link.isReady, !entry.isOutdated, former.identity == next.identity || logsIn(on: entry) else {
                 entries[index].isOutdated = true
                 continue
             }
@@ -153,6 +153,18 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             }
         }
         router.sent()
+    }
+
+    /// Gives the client's new user to a link that may watch keys, which no other link could do for it. Returns whether it does.
+    private func logsIn(on entry: Entry) -> Bool {
+        let own = entry.link.pool.users.login.shown
+        let credentials = pool.users.credentials(of: state.identity)
+        guard session.watchingNode == entry.node, let password = state.identity == 0 ? own.password : credentials?.password else { return false }
+        var login: [UInt8] = []
+        CommandWriter.appendAuthentication(user: state.identity == 0 ? own.user : credentials?.user, password: password, to: &login)
+        session.setUp(entry.node, by: login)
+        entry.link.link?.carried.identity = state.identity
+        return true
     }
 
     /// Takes over another database while requests may be in flight. Each own link follows when it is next used.
