@@ -33,3 +33,10 @@ def test_login_keeps_a_watch(cell, key):
     if key == "changed":
         cell.connect().must("SET", cell.key(), 5)
     expect_equal(client.transaction(["INCR", cell.key()], ["ACL", "WHOAMI"]), None if key == "changed" else [1, cell.name], "EXEC")
+
+
+@promise(CALM, [RESP3])
+def test_refused_tracking_leaves_the_redirection_as_it_was(cell):
+    tracker, target = redirected_pair(cell)
+    assert is_error(tracker.call("CLIENT", "TRACKING", "ON", "BCAST"))
+    expect_invalidation(cell, tracker, target)

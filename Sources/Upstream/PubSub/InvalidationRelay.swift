@@ -58,7 +58,7 @@ final class InvalidationRelay {
             context.loop.atTurnEnd { [weak router] in router?.proceed() }
             return []
         }
-        listener.received = { [unowned self] in _ = tracking.take($0, from: node) }
+        listener.received = { [unowned self] in _ = tracking.take($0, from: node, by: self) }
         listener.lost = { [unowned self] in tracking.linkWasLost(hasTracked: exchange(&hasListened, with: false)) }
         listener.chanceToLogIn = { .now() }
         listener.start()

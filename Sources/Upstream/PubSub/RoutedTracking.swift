@@ -14,7 +14,9 @@ final class RoutedTracking {
     /// What holds again if the masters refuse the request that they were sent.
     private var former: (accepted: [[[UInt8]]], asked: [ClusterMap.Node])?
     /// Passes the invalidations on if they are for another client.
-    private var relay: InvalidationRelay? { didSet { oldValue?.stop() } }
+    private var relay: InvalidationRelay?
+    /// The relay for a CLIENT TRACKING until that is sent, and then the former relay until the masters have answered.
+    private var otherRelay: InvalidationRelay?
     /// Whether a master may not track for the client.
     private(set) var needsRetry = false
     /// The CLIENT CACHING that goes with the next command.
@@ -43,19 +45,21 @@ final class RoutedTracking {
         let (links, session, masters) = (router.links, router.session, router.session.masters.present)
         guard session.unansweredCount == 0 else { return false }
         if let (former, asked) = former.take() {
+            defer { dropOtherRelay() }
             guard router.lastAnswerWasError else {
                 if !isOn { caching = nil }
                 return true
             }
             accepted = former
-            redirect(to: former.last.flatMap(TrackingRequest.target))
+            swap(&relay, &otherRelay)
             noteTracking(at: asked)
             return true
         }
         let turnsOn = arguments.count > 2 && CommandWord.equals(arguments[2], "ON")
-        redirect(to: turnsOn ? TrackingRequest.target(of: arguments) : nil)
+        prepareRelay(to: turnsOn ? TrackingRequest.target(of: arguments) : nil)
         links.useOwn(leavingTraces: true)
-        guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), relay?.isReady(at: masters) != false else { return false }
+        guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), otherRelay?.isReady(at: masters) != false else { return false }
+        swap(&relay, &otherRelay)
         session.submit(masters.map { ($0, CommandWriter.encode(request(arguments, for: $0) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
         former = (accepted, masters)
         accepted = turnsOn ? accepted.filter { $0 != arguments } + [arguments] : []
@@ -64,7 +68,16 @@ final class RoutedTracking {
         return false
     }
 
-    private func redirect(to target: Int?) { if relay?.target != target { relay = target.map { InvalidationRelay(self, target: $0) } } }
+    private func prepareRelay(to target: Int?) {
+        guard otherRelay?.target != target else { return }
+        dropOtherRelay()
+        otherRelay = relay?.target == target ? relay : target.map { InvalidationRelay(self, target: $0) }
+    }
+
+    private func dropOtherRelay() {
+        guard let other = otherRelay.take(), other !== relay else { return }
+        other.stop()
+    }
 
     private func noteTracking(at masters: [ClusterMap.Node]) {
         for node in masters { router.links.noteTracking(requests(for: node) ?? accepted, at: node) }
@@ -123,7 +136,9 @@ final class RoutedTracking {
     // MARK: Messages
 
     /// Passes on the keys that `node` reports as changed. Returns false if the message is about something else.
-    func take(_ message: Span<UInt8>, from node: ClusterMap.Node) -> Bool {
+    ///
+    /// - Parameter relay: the one that has got the message; nil for a link of the client itself.
+    func take(_ message: Span<UInt8>, from node: ClusterMap.Node, by relay: InvalidationRelay? = nil) -> Bool {
         var reader = ReplyReader()
         guard case .push(count: 2)? = reader.next(in: message), case .bulkString(let word)? = reader.next(in: message),
             message.extracting(word).spells("invalidate")
@@ -133,14 +148,14 @@ final class RoutedTracking {
         guard router.group.map.pools.contains(where: { $0.index == pool }) else { return true }
         let keys = message.extracting((word.upperBound + 2)..<message.count)
         if let names {
-            names.names(of: keys, in: pool).map(invalidate)
+            names.names(of: keys, in: pool).map { invalidate($0, by: relay) }
         } else {
-            invalidate([UInt8](keys))
+            invalidate([UInt8](keys), by: relay)
         }
         return true
     }
 
-    private func invalidate(_ keys: [UInt8]) {
+    private func invalidate(_ keys: [UInt8], by relay: InvalidationRelay?) {
         // What is in flight is read afterwards.
         if keys == TrackingRequest.allKeys, router.session.unansweredCount == 0 { readSlots = TrackedSlots() }
         if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
@@ -157,7 +172,8 @@ final class RoutedTracking {
     /// Goes on with the tracking that the client had on its own link.
     func restore(_ requests: [[[UInt8]]]) {
         accepted = requests
-        redirect(to: requests.last.flatMap(TrackingRequest.target))
+        stopRelay()
+        relay = requests.last.flatMap(TrackingRequest.target).map { InvalidationRelay(self, target: $0) }
         relay?.isRestored = true
         linkWasLost(hasTracked: true)
     }
@@ -175,13 +191,13 @@ final class RoutedTracking {
         let map = router.session.map
         let hasOtherRoutes = !map.hasRoutes(of: former)
         if hasOtherRoutes { router.links.optionsChanged() }
-        if hasOtherRoutes || readSlots.haveMoved(from: former, to: map) { invalidate(TrackingRequest.allKeys) }
+        if hasOtherRoutes || readSlots.haveMoved(from: former, to: map) { invalidate(TrackingRequest.allKeys, by: relay) }
     }
 
     /// Notes that a link has ended. The client has read nothing over one that never tracked, such as each attempt to reach a dead master.
     func linkWasLost(hasTracked: Bool) {
         (needsRetry, hasGap) = (true, true)
-        if hasTracked { invalidate(TrackingRequest.allKeys) }
+        if hasTracked { invalidate(TrackingRequest.allKeys, by: relay) }
     }
 
     /// Makes every master track for the client, also those that it has not asked for anything.
@@ -190,8 +206,11 @@ final class RoutedTracking {
         relay?.follow()
         needsRetry = isOn && !router.group.map.masters.allSatisfy { router.links.canSend(to: $0) }
         // A broadcast also stands for what the client has read over other connections meanwhile.
-        if !needsRetry, exchange(&hasGap, with: false), isBroadcast { invalidate(TrackingRequest.allKeys) }
+        if !needsRetry, exchange(&hasGap, with: false), isBroadcast { invalidate(TrackingRequest.allKeys, by: relay) }
     }
 
-    func stopRelay() { relay = nil }
+    func stopRelay() {
+        dropOtherRelay()
+        relay.take()?.stop()
+    }
 }
