@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 import Testing
 
@@ -5,7 +6,7 @@ import Testing
 
 @Suite("TCP keepalive") struct KeepAliveTests {
     @Test("a silent client is probed after 15 s, and given up after ten minutes") func clients() throws {
-        let listening = try ListeningSocket(on: address("127.0.0.1", 0))
+        let listening = try ListeningSocket(on: SocketAddress(try #require(IPAddress("127.0.0.1")), port: 0))
         func option(_ name: Int32) -> Int32 {
             var value: Int32 = 0
             var length = socklen_t(MemoryLayout<Int32>.size)
