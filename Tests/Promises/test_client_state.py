@@ -35,6 +35,47 @@ def test_login_keeps_a_watch(cell, key):
     expect_equal(client.transaction(["INCR", cell.key()], ["ACL", "WHOAMI"]), None if key == "changed" else [1, cell.name], "EXEC")
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout.has_databases)
+def test_login_with_a_refused_name_keeps_the_database(cell):
+    client = cell.connect()
+    client.must("SELECT", 1)
+    client.must("SET", cell.key(), "in 1")
+    assert is_error(client.call("HELLO", 2, "AUTH", *add_user(cell), "SETNAME", "a b"))
+    expect_equal(client.call("GET", cell.key()), "in 1", "the key in database 1")
+
+
+@promise(CALM, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror)
+def test_refusal_by_the_proxy_follows_client_reply(cell):
+    client = cell.connect()
+    refused, skip = ["CLIENT", "TRACKING", "ON", "REDIRECT", 999_999], ["CLIENT", "REPLY", "SKIP"]
+    client.send_all([skip, refused, ["ECHO", "first"], skip, ["HELLO", 2], refused, ["ECHO", "last"]])
+    replies = [client.receive() for _ in range(3)]
+    expect(replies[::2] == ["first", "last"] and is_error(replies[1]), f"the replies: {replies}")
+
+
+def redirected_pair(cell):
+    tracker, target = cell.connect(), cell.connect()
+    tracker.must("CLIENT", "TRACKING", "ON", "REDIRECT", target.must("CLIENT", "ID"))
+    return tracker, target
+
+
+def expect_invalidation(cell, tracker, target):
+    tracker.must("GET", cell.key())
+    cell.home.master.direct.must("SET", cell.layout.stored_name(cell.key()), "changed")
+    # A failover invalidates all keys.
+    messages = (target.message() for _ in range(100))
+    expect_equal(next(message for message in messages if message != ["invalidate", None]), ["invalidate", [cell.key()]], "the message")
+
+
+@promise(CRASH, [RESP3])
+def test_target_of_a_redirection_needs_no_subscription(cell):
+    tracker, target = redirected_pair(cell)
+    expect_invalidation(cell, tracker, target)
+    yield Moment.REPLACED
+    expect_equal(target.message(), ["invalidate", None], "the message after the failover")
+    expect_invalidation(cell, tracker, target)
+
+
 @promise(CALM, [RESP3])
 def test_refused_tracking_leaves_the_redirection_as_it_was(cell):
     tracker, target = redirected_pair(cell)
