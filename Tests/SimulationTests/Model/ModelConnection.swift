@@ -1,10 +1,11 @@
 import Bytes
 import RESP
 
-/// A connection of a server, sentinel or client of the model. It reads and writes whole values of RESP2.
+/// A connection of a server, sentinel or client of the model. It reads and writes whole values of RESP2, and the pushes and nulls of RESP3.
 final class ModelConnection {
     let end: WireEnd
     var valueArrived: (ReplyValue) -> Void = { _ in }
+    var peerClosed: () -> Void = {}
     private(set) var channels: [String] = []
     /// The commands since MULTI; nil outside of a transaction.
     var transaction: [[String]]?
@@ -18,6 +19,9 @@ final class ModelConnection {
     /// The numbers of the reports that an empty hello has followed. Those decide on a lead, and not on the master.
     var testimonies: Set<Int> = []
     var id = 0
+    var speaksRESP3 = false
+    /// CLIENT NO-EVICT ON.
+    var isExemptFromEviction = false
     /// CLIENT REPLY OFF.
     var isSilent = false
     /// While it is set, no further command is read.
@@ -32,18 +36,24 @@ final class ModelConnection {
     var isOpen: Bool { !end.isClosed }
 
     func send(_ value: ReplyValue, read: @escaping () -> Void = {}) {
-        if !isSilent { end.send(value.encoded, read: read) }
+        guard !isSilent else { return }
+        end.send(speaksRESP3 && value == .null ? Array("_\r\n".utf8) : value.encoded, read: read)
+    }
+
+    private func push(_ value: ReplyValue, read: @escaping () -> Void = {}) {
+        guard speaksRESP3 else { return send(value, read: read) }
+        end.send([UInt8(ascii: ">")] + value.encoded.dropFirst(), read: read)
     }
 
     func subscribe(to names: some Sequence<String>) {
         for name in names {
             channels.append(name)
-            send(.array([.bulk("subscribe"), .bulk(name), .integer(Int64(channels.count))]))
+            push(.array([.bulk("subscribe"), .bulk(name), .integer(Int64(channels.count))]))
         }
     }
 
     func publish(_ message: String, on channel: String, read: @escaping () -> Void = {}) {
-        if channels.contains(channel) { send(.bulks(["message", channel, message]), read: read) }
+        if channels.contains(channel) { push(.bulks(["message", channel, message]), read: read) }
     }
 
     /// Goes on reading after `finish`, unless that blocks it again.
@@ -61,7 +71,10 @@ final class ModelConnection {
                     continue
                 }
                 guard !end.received.isEmpty else { return }
-                guard case .bytes(let bytes, _) = end.received.removeFirst() else { return end.close() }
+                guard case .bytes(let bytes, _) = end.received.removeFirst() else {
+                    peerClosed()
+                    return end.close()
+                }
                 bytes.withUnsafeBytes { input.append($0) }
             }
         } catch {

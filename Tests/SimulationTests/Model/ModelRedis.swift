@@ -68,6 +68,8 @@ final class ModelRedis: ModelListener {
     /// All claims that were published here.
     private(set) var hellos: Set<MasterClaim> = []
     private let firstMaster: Endpoint?
+    /// The lists that a restart or a sync has replaced.
+    private var formerLists: [[String]] = []
     private var loadsUntil = 0
     private var sourceRunID = ""
     private var syncBeganAt: Int?
@@ -95,6 +97,8 @@ final class ModelRedis: ModelListener {
     var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
 
     func count(of value: String) -> Int { data.lists.values.joined().count { $0 == value } }
+
+    func hasEverHad(_ value: String) -> Bool { (data.lists.values + formerLists).contains { $0.lastIndex(of: value) != nil } }
 
     func accept(_ end: WireEnd) {
         let connection = ModelConnection(end, in: process)
@@ -132,6 +136,7 @@ final class ModelRedis: ModelListener {
         process = ModelProcess(timeline)
         restartedAt = timeline.now
         if !hasConfigurationFile { master = firstMaster }
+        formerLists += data.lists.values
         data = snapshot ?? Dataset()
         if hasAppendOnlyFile { data = Dataset(lists: data.lists, expiries: data.expiries) }
         loadsUntil = timeline.now + milliseconds
@@ -220,6 +225,7 @@ final class ModelRedis: ModelListener {
             source = found
             sourceRunID = found.runID
             syncBeganAt = nil
+            formerLists += data.lists.values
             data = found.data
         }
         if data.offset < found.data.offset { copy(from: found) }

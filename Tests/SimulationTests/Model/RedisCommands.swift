@@ -105,6 +105,7 @@ struct RedisCommands {
             let killed = server.openConnections.filter { "\($0.id)" == words[3] }
             for other in killed { other.end.close() }
             return .integer(Int64(killed.count))
+        case "NO-EVICT": connection.isExemptFromEviction = words[2] == "ON"
         case "SETNAME": break
         default: return .error("ERR unknown subcommand '\(words[1])'")
         }
@@ -126,11 +127,16 @@ struct RedisCommands {
         case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? length(of: words[1])
         case "UNWATCH": connection.watched = [:]
         case "MULTI": connection.transaction = []
+        // These two take the place of a refused write on a subscriber's link.
+        case "EVAL": return .error(words[3])
+        case "EXEC" where words.count > 1:
+            endTransaction()
+            return .error("EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command")
         case "EXEC": return execute()
         case "DISCARD":
             guard connection.transaction != nil else { return .error("ERR DISCARD without MULTI") }
             endTransaction()
-        case "PING": return connection.channels.isEmpty ? .simpleString("PONG") : .bulks(["pong", ""])
+        case "PING": return connection.channels.isEmpty || connection.speaksRESP3 ? .simpleString("PONG") : .bulks(["pong", ""])
         case "ECHO": return .bulk(words[1])
         case "ROLE": return role
         case "INFO": return .bulk(information)
@@ -140,7 +146,7 @@ struct RedisCommands {
             return .bulks(settings[words.last ?? ""].map { [words[2], $0] } ?? [])
         case "REPLICAOF": server.follow(UInt16(words[2]).map { Endpoint(host: words[1], port: $0) }, keepingClients: true)
         case "EXISTS": return .integer(server.data.expiries[words[1]] == nil ? 0 : 1)
-        // The only script is the one that lists the markers.
+        // The only script that reads is the one that lists the markers.
         case "EVAL_RO": return .array(server.data.expiries.map { .array([.bulk($0.key), .integer($0.value)]) })
         case "SLOWLOG": return .array([])
         case "SET", "PEXPIRE", "PEXPIREAT", "PEXPIRETIME": return runOnMarker(words)
@@ -148,6 +154,9 @@ struct RedisCommands {
         case "ZADD", "ZREM", "ZREMRANGEBYSCORE": return .integer(0)
         case "CLIENT": return runOnClients(words.map { $0.uppercased() })
         case "HELLO":
+            if words.count > 1 {
+                connection.speaksRESP3 = words[1] == "3"
+            }
             let fields = ["server", "redis", "version", "7.0.15", "role", server.isMaster ? "master" : "replica", "id"]
             return .array(fields.map(ReplyValue.bulk) + [.integer(Int64(connection.id))])
         case "WAIT": return .error("ERR WAIT cannot be used with replica instances.")
