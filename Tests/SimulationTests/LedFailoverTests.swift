@@ -25,7 +25,7 @@ import Testing
                 world.flags["failover-leader"] = leader
                 return try world.startProxy()
             }
-            let clients = proxies.map(world.client)
+            let clients = proxies.map { world.client(of: $0) }
             self.clients = clients
             writer = ModelProcess(world.timeline)
             writer.every(40) { for client in clients where client.unansweredCount == 0 { client.write() } }

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The real proxy in seeded worlds with random faults. ``WriteJudge``, ``WatchJudge`` and ``Storm`` have the rules. ``Seeds`` says how to run more.
+/// The real proxy in seeded worlds with random faults. ``Storm`` and its judges have the rules. ``Seeds`` says how to run more.
 @Suite("The real proxy in storms") struct StormTests {
     private static let environment = ProcessInfo.processInfo.environment
     private static let seeds = Seeds.range(count: 40)
@@ -31,7 +31,8 @@ import Testing
         #expect(seedings == Set(Seeding.allCases))
         let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]
         let decisions = ["higher epoch", "lower epoch", "suspension", "unconfirmed", "promotion", "succession", "handover", "pause"]
-        #expect(Set(replies + decisions).subtracting(outcomes) == [])
+        let departures = ["fin in a hold", "reset in a hold"]
+        #expect(Set(replies + decisions + departures).subtracting(outcomes) == [])
     }
 
     /// Swift orders dictionaries differently in each process unless the variable says otherwise.

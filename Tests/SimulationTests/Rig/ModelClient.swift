@@ -3,93 +3,148 @@ import RESP
 /// A client of the proxy. Each of its writes has a value of its own, so that a ``WriteJudge`` can follow it.
 final class ModelClient {
     struct Command {
-        enum Kind { case read, write, multi, queued, exec, discard, watch, unwatch }
+        enum Kind { case setup, read, write, multi, queued, exec, discard, watch, unwatch }
 
         let kind: Kind
+        let words: [String]
         /// The writes that depend on it: its own, or all those of its transaction.
         var values: [String] = []
-        /// For a read, the key that no other command has.
-        var key = ""
-        /// From when the oldest command of all clients was sent that was unanswered at its own sending: the hold counts for all together.
-        var waitedMilliseconds = 0
+        var sentAt = 0
+        /// When the oldest command of all clients was sent that was unanswered at its own sending: the hold counts for all together.
+        var oldestSentAt = 0
+        var answeredAt = 0
     }
 
+    /// What must hold when one of its writes runs.
+    struct Write {
+        let key: String
+        /// The values of its transaction; empty for a single write.
+        var transaction: [String] = []
+        /// The place of its WATCH among the client's commands.
+        var watchIndex: Int?
+    }
+
+    enum Closing { case fin, reset }
+
     let number: Int
+    let habits: ClientHabits
+    let connection: ModelConnection
     private(set) var commands: [Command] = []
     private(set) var replies: [ReplyValue] = []
-    /// The values of the single writes that have succeeded.
+    /// The values of the writes that have succeeded.
     private(set) var acknowledged: [String] = []
-    private let connection: ModelConnection
     private let timeline: Timeline
     private let judge: WriteJudge
-    private var sentAt: [(own: Int, oldest: Int)] = []
+    /// The commands that it has yet to send.
+    private var steps: [Command]
     private var valueCount = 0
 
-    init(number: Int, _ end: WireEnd, _ timeline: Timeline, _ judge: WriteJudge) {
+    init(number: Int, _ habits: ClientHabits, _ end: WireEnd, _ timeline: Timeline, _ judge: WriteJudge) {
         self.number = number
+        self.habits = habits
         self.timeline = timeline
         self.judge = judge
+        steps = (habits.state?.commands ?? []).map { Command(kind: .setup, words: $0) }
         connection = ModelConnection(end, in: ModelProcess(timeline))
         connection.valueArrived = { [unowned self] in received($0) }
+        connection.peerClosed = { [unowned self] in judge.proxyClosed(self) }
     }
 
     var isOpen: Bool { connection.isOpen }
     var unansweredCount: Int { commands.count - replies.count }
+    var unanswered: ArraySlice<Command> { commands.dropFirst(replies.count) }
+    var oldestUnansweredAt: Int? { isOpen ? unanswered.first?.sentAt : nil }
 
-    var oldestUnansweredAt: Int? { isOpen && unansweredCount > 0 ? sentAt[replies.count].own : nil }
+    var hasTimedOut: Bool {
+        guard let timeout = habits.timeoutMilliseconds, let oldestUnansweredAt else { return false }
+        return timeline.now - oldestUnansweredAt >= timeout
+    }
+
+    private var isSettingUp: Bool { replies.count < habits.state?.commands.count ?? 0 }
 
     /// Sends a write, and returns its value.
     @discardableResult func write(_ key: String = "list") -> String {
-        let value = newValue()
-        send(Command(kind: .write, values: [value]), "RPUSH", key, value)
-        return value
+        let command = newWrite(key)
+        send(command)
+        return command.values[0]
     }
 
-    func killScript() { send(Command(kind: .read), "SCRIPT", "KILL") }
+    func killScript() { send(Command(kind: .read, words: ["SCRIPT", "KILL"])) }
 
-    /// Sends a write, a read or a transaction.
+    /// Sends a write, a read or a transaction, or the next step of one.
     func sendAnything() {
-        let key = "k\(timeline.random.number(0...2))"
-        switch timeline.random.number(1...10) {
-        case 1...4: write(key)
-        case 5, 6: read()
-        case 7: send(Command(kind: .unwatch), "UNWATCH")
-        default: sendTransaction(key)
+        let awaitsReplies = habits.goesStepByStep || isSettingUp
+        guard !awaitsReplies || unansweredCount == 0 else { return }
+        if steps.isEmpty {
+            steps = drawCommands()
+        }
+        for _ in 0..<(awaitsReplies ? 1 : steps.count) {
+            send(steps.removeFirst())
         }
     }
 
-    func leave() {
-        timeline.note("client\(number) leaves")
-        judge.clientLeft(unanswered: commands.dropFirst(replies.count).flatMap(\.values))
-        connection.end.abort()
+    func leave(by closing: Closing = .reset) {
+        guard isOpen else { return }
+        timeline.note("client\(number) leaves by \(closing)")
+        judge.clientLeft(self, closing)
+        switch closing {
+        case .fin: connection.end.close()
+        case .reset: connection.end.abort()
+        }
     }
 
     private func received(_ reply: ReplyValue) {
         let index = replies.count
         replies.append(reply)
         guard index < commands.count else { return }
-        judge.clientIsTold(reply, of: commands[index].values)
-        if case .integer = reply { acknowledged += commands[index].values }
-        commands[index].waitedMilliseconds = timeline.now - sentAt[index].oldest
-        timeline.note("client\(number) gets \(reply) for \(commands[index].kind) \(commands[index].key)\(commands[index].values)")
-    }
-
-    private func read() {
-        let key = "read-" + newValue()
-        send(Command(kind: .read, key: key), "LLEN", key)
-    }
-
-    private func sendTransaction(_ key: String) {
-        let values = (0..<timeline.random.number(1...3)).map { _ in newValue() }
-        if timeline.random.chance(40) {
-            judge.expectWatch(for: values)
-            send(Command(kind: .watch), "WATCH", key)
-            if timeline.random.chance(50) { read() }
+        commands[index].answeredAt = timeline.now
+        let command = commands[index]
+        timeline.note("client\(number) gets \(reply) for \(command.words.joined(separator: " ")), sent at \(command.sentAt)")
+        judge.clientIsTold(reply, to: command)
+        if reply.isResult {
+            acknowledged += command.values
         }
-        send(Command(kind: .multi), "MULTI")
-        for value in values { send(Command(kind: .queued), "RPUSH", key, value) }
+        // A library gives up a connection that it could not set up.
+        if command.kind == .setup, reply.errorText != nil {
+            leave(by: .fin)
+        }
+    }
+
+    private func drawCommands() -> [Command] {
+        let key = "k\(timeline.random.number(0...2))"
+        switch timeline.random.number(1...10) {
+        case 1...4: return [newWrite(key)]
+        case 5, 6: return [newRead()]
+        case 7: return [Command(kind: .unwatch, words: ["UNWATCH"])]
+        default: return newTransaction(key)
+        }
+    }
+
+    private func newWrite(_ key: String) -> Command {
+        let value = newValue()
+        judge.expect(value, as: Write(key: key), of: self)
+        return Command(kind: .write, words: ["RPUSH", key, value], values: [value])
+    }
+
+    /// No other command has its key.
+    private func newRead() -> Command { Command(kind: .read, words: ["LLEN", "read-" + newValue()]) }
+
+    private func newTransaction(_ key: String) -> [Command] {
+        let values = (0..<timeline.random.number(1...3)).map { _ in newValue() }
+        var write = Write(key: key, transaction: values)
+        var steps: [Command] = []
+        if timeline.random.chance(habits.goesStepByStep ? 70 : 40) {
+            write.watchIndex = commands.count
+            steps.append(Command(kind: .watch, words: ["WATCH", key]))
+            steps += (0..<timeline.random.number(0...2)).map { _ in newRead() }
+        }
+        steps.append(Command(kind: .multi, words: ["MULTI"]))
+        for value in values {
+            judge.expect(value, as: write, of: self)
+            steps.append(Command(kind: .queued, words: ["RPUSH", key, value]))
+        }
         let commits = timeline.random.chance(90)
-        send(Command(kind: commits ? .exec : .discard, values: values), commits ? "EXEC" : "DISCARD")
+        return steps + [Command(kind: commits ? .exec : .discard, words: [commits ? "EXEC" : "DISCARD"], values: values)]
     }
 
     private func newValue() -> String {
@@ -97,9 +152,23 @@ final class ModelClient {
         return "c\(number)-\(valueCount)"
     }
 
-    private func send(_ command: Command, _ words: String...) {
-        sentAt.append((timeline.now, judge.oldestUnansweredAt() ?? timeline.now))
+    private func send(_ command: Command) {
+        var command = command
+        command.sentAt = timeline.now
+        command.oldestSentAt = judge.oldestUnansweredAt() ?? timeline.now
         commands.append(command)
-        connection.send(.bulks(words))
+        connection.send(.bulks(command.words))
     }
+}
+
+extension ReplyValue {
+    /// Whether it is what a server answers to a read, a write or a transaction that has run.
+    var isResult: Bool {
+        switch self {
+        case .integer, .array: true
+        default: false
+        }
+    }
+
+    var errorCode: String? { errorText.map { String($0.prefix { $0 != " " }) } }
 }

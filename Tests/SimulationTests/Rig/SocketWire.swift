@@ -7,8 +7,8 @@ final class SocketWire: StreamCarrier {
     let remote: SocketAddress
     weak var socket: StreamSocket?
     private(set) var end: WireEnd?
-    /// When the proxy sent the marker key that precedes a connection's first confirmed write. Nil once that write has followed.
-    var markerMadeAt: Int?
+    /// The values that the proxy has sent since MULTI; nil outside of a transaction.
+    var queuedValues: [String]?
     private unowned let system: VirtualSystem
     private let loop: EventLoop
 

@@ -14,6 +14,10 @@ final class Storm {
         case sentinelIsReplaced, sentinelsNameTheProxy, scriptRuns, offsetsAreHidden
     }
 
+    /// The first clients only pipeline and wait. The others have drawn habits, and the last ones time out.
+    private static let plainClientCount = 2
+    private static let patientClientCount = 4
+    private static let clientCount = 6
     private static let stormMilliseconds = 6000
     /// A connection that was begun before the end of a partition takes `redis.connect_timeout` to fail.
     private static let healingMilliseconds = 1200
@@ -29,7 +33,8 @@ final class Storm {
     private let world: World
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
-    private var clients: [ModelClient]
+    private let departureJudge: DepartureJudge
+    private var clients: [ModelClient] = []
     private var isOver = false
     private var faultsEndAt = 0
     /// A source of its own leaves the faults of each seed as they are.
@@ -49,6 +54,7 @@ final class Storm {
         let proxy = try world.startProxy()
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
+        departureJudge = DepartureJudge(world, proxy)
         if world.flags["writes-confirm"] == "replicas" {
             // After a reload, commands still go to the same master while the new watch has adopted none.
             var adopted: Endpoint?
@@ -57,7 +63,14 @@ final class Storm {
                 return world.servers.first { $0.endpoint == adopted }
             }
         }
-        clients = (0..<3).map { _ in world.client(of: proxy) }
+        clients = (0..<Self.clientCount).map(newClient)
+    }
+
+    private func newClient(_ index: Int) -> ModelClient {
+        let drawn = ClientHabits(drawnBy: &timeline.random, timesOut: index >= Self.patientClientCount)
+        let client = world.client(of: proxy, habits: index < Self.plainClientCount ? ClientHabits() : drawn)
+        timeline.note("client\(client.number) connects: \(client.habits)")
+        return client
     }
 
     /// Draws the settings by which an instance acts.
@@ -71,18 +84,24 @@ final class Storm {
     private var timeline: Timeline { world.timeline }
 
     /// The kinds of decisions and holds that have occurred.
-    var occurrences: Set<String> { watchJudge.occurrences.union(world.judge.counts.keys) }
+    var occurrences: Set<String> { watchJudge.occurrences.union(departureJudge.occurrences).union(world.judge.counts.keys) }
 
     /// Returns all that has gone wrong.
     func play() -> [String] {
         for index in clients.indices { keepSending(index) }
         for _ in 0..<timeline.random.number(2...7) { timeline.after(timeline.random.number(200...Self.stormMilliseconds - 1)) { [self] in strike() } }
         for _ in 0..<[0, 0, 0, 1, 2][features.number(0...4)] { addInstance() }
+        // Few faults cause a hold that the links outlast.
+        if features.chance(30) {
+            timeline.after(features.number(200...Self.stormMilliseconds - 1)) { [self] in inflict(.pause, for: 800) }
+        }
         timeline.run(for: Self.stormMilliseconds)
         heal()
         let failure = awaitRecovery()
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
-        return watchJudge.violations + world.judge.verdict(on: world.clients) + (failure.map { [$0] } ?? [])
+        var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
+        violations += departureJudge.violations
+        return violations + (failure.map { [$0] } ?? [])
     }
 
     /// Starts another instance without clients at some moment. That instance acts by settings of its own, and dies at some moment.
@@ -156,10 +175,15 @@ final class Storm {
 
     private func keepSending(_ index: Int) {
         guard !isOver else { return }
-        if !clients[index].isOpen { clients[index] = world.client(of: proxy) }
+        if clients[index].hasTimedOut {
+            leave(clients[index])
+        }
+        if !clients[index].isOpen { clients[index] = newClient(index) }
         if clients[index].unansweredCount < 20 { clients[index].sendAnything() }
         timeline.after(timeline.random.number(0...150)) { [self] in keepSending(index) }
     }
+
+    private func leave(_ client: ModelClient) { client.leave(by: timeline.random.chance(70) ? .fin : .reset) }
 
     private func pick<Element>(_ elements: [Element]) -> Element { elements[timeline.random.number(0...elements.count - 1)] }
 
@@ -224,7 +248,7 @@ final class Storm {
             if master.isMaster { master.busyUntil = timeline.now + milliseconds }
             watchJudge.stall(proxy.threads, for: milliseconds / 2)
         case .offsetsAreHidden: for each in world.servers { each.tellsOffset = false }
-        case .clientLeaves: pick(clients).leave()
+        case .clientLeaves: leave(pick(clients))
         }
     }
 

@@ -89,7 +89,6 @@ final class WatchJudge {
         world.timeline.note("\(threads.count) threads of the proxy stall for \(milliseconds) ms")
         for thread in threads { thread.process.freeze(for: milliseconds) }
         stallEnd = max(stallEnd, now + milliseconds)
-        world.judge.proxyStalls(until: stallEnd)
         if threads.count == proxy.threads.count, milliseconds > proxy.control.settings.failover.stallLimitMilliseconds { wokeAt = now + milliseconds }
     }
 

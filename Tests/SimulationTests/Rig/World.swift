@@ -94,8 +94,8 @@ final class World {
     }
 
     /// Returns a new client on the proxy's own machine.
-    func client(of proxy: VirtualProxy) -> ModelClient {
-        let client = ModelClient(number: clients.count, connect(to: proxy), timeline, judge)
+    func client(of proxy: VirtualProxy, habits: ClientHabits = ClientHabits()) -> ModelClient {
+        let client = ModelClient(number: clients.count, habits, connect(to: proxy), timeline, judge)
         clients.append(client)
         return client
     }

@@ -5,17 +5,19 @@ import RESP
 /// - an acknowledged write ran exactly once, one with an unknown outcome at most once, and one reported as not run never ran;
 /// - a command that writes nothing has an unknown outcome only after its second try, or when `failover.hold` is over. On each
 ///   loop, one for each change of the master gets no second try, because it may have crashed the former one;
-/// - a transaction ran completely or not at all, and not at all if its watch was lost;
+/// - a transaction ran completely or not at all, and not at all if its watch was lost or its watched key has changed;
 /// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
-/// - a write that was held when its client left is never sent;
+/// - a client stays connected, and its writes run with the state that it has asked for;
 /// - no write is sent to a new master before every loop has cut its links to the old one.
 ///
 /// With `writes.confirm`, a run does not count if the next master lacks it: the write then runs again, or is reported as not run.
 final class WriteJudge {
     private struct Link { weak var wire: SocketWire? }
 
-    /// How long the proxy may take to notice that a client has left.
-    private static let noticingMilliseconds = 500
+    private struct Expectation {
+        let write: ModelClient.Write
+        unowned let client: ModelClient
+    }
 
     /// How often each outcome occurred, so that a test can check that all did.
     private(set) var counts: [String: Int] = [:]
@@ -28,49 +30,40 @@ final class WriteJudge {
     var suspectsLeft = 0
     /// Called before a write goes to a server.
     var writeIsSent: (SocketWire) -> Void = { _ in }
+    /// Called when the proxy sends the last of what a server needs to write this value.
+    var writeIsCommitted: (String) -> Void = { _ in }
+    var replyIsSent: (SocketWire) -> Void = { _ in }
+    var replyArrived: (ReplyValue, ModelClient.Command) -> Void = { _, _ in }
+    var clientLeft: (ModelClient, ModelClient.Closing) -> Void = { _, _ in }
     private let timeline: Timeline
     private var violations: [String] = []
     /// For each value, the places of its runs in the order of all runs.
     private var runs: [String: [Int]] = [:]
     private var runCount = 0
-    private var watchedValues: Set<String> = []
+    private var firstRanAt: [String: Int] = [:]
+    private var expected: [String: Expectation] = [:]
     /// How often the proxy has sent each word.
     private var sendCounts: [Substring: Int] = [:]
-    /// For each unanswered value of a client that has left, when it did.
-    private var abandonedAt: [String: Int] = [:]
-    private var stallEnd = 0
     private var writingLinks: [Link] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
 
     func runCount(of value: String) -> Int { runs[value]?.count ?? 0 }
 
-    func expectWatch(for values: [String]) { watchedValues.formUnion(values) }
-
-    func clientLeft(unanswered values: [String]) {
-        for value in values { abandonedAt[value] = timeline.now }
-    }
-
-    /// A loop that stands still cannot notice that a client has left.
-    func proxyStalls(until end: Int) { stallEnd = max(stallEnd, end) }
+    func expect(_ value: String, as write: ModelClient.Write, of client: ModelClient) { expected[value] = Expectation(write: write, client: client) }
 
     func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
-        guard bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_") }), wire.remote.port == ModelRedis.usualPort else { return }
+        guard wire.remote.port == ModelRedis.usualPort else { return replyIsSent(wire) }
+        // Only values and transactions matter, and the watch's questions would take most of the time.
+        guard wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
         let words = String(decoding: bytes, as: UTF8.self).split(separator: "\r\n")
         for word in words { sendCounts[word, default: 0] += 1 }
-        if words.contains("PXAT") { wire.markerMadeAt = timeline.now }
+        for value in committedValues(in: words, on: wire) {
+            timeline.note("the proxy sends \(value) to \(wire.remote)")
+            writeIsCommitted(value)
+        }
         guard words.contains("RPUSH") else { return }
-        // A link's first write is on its way once its marker is. It runs like that of a direct client which sends and leaves.
-        let sentAt = wire.markerMadeAt.take() ?? timeline.now
         writeIsSent(wire)
-        // A transaction that ends in DISCARD does not run.
-        let running = words.indices.filter { index in
-            abandonedAt[String(words[index])] != nil && words[index...].first { ["EXEC", "MULTI", "DISCARD"].contains($0) } != "DISCARD"
-        }
-        for word in running.map({ words[$0] })
-        where sentAt - max(stallEnd, abandonedAt[String(word), default: timeline.now]) > Self.noticingMilliseconds {
-            violations.append("at \(timeline.now) \(word) is sent for a client that has left")
-        }
         writingLinks.removeAll { $0.wire === wire || $0.wire?.isOpen != true }
         if let other = writingLinks.compactMap(\.wire).first(where: { $0.remote != wire.remote }) {
             violations.append("at \(timeline.now) a write goes to \(wire.remote) while a link to \(other.remote) stands")
@@ -78,10 +71,34 @@ final class WriteJudge {
         writingLinks.append(Link(wire: wire))
     }
 
+    /// Returns the values that a server will write when it gets `words`. Those of a transaction count with its EXEC.
+    private func committedValues(in words: [Substring], on wire: SocketWire) -> [String] {
+        var values: [String] = []
+        for (index, word) in words.enumerated() {
+            switch word {
+            case "MULTI": wire.queuedValues = []
+            // With an argument, EXEC aborts.
+            case "EXEC" where words[..<index].dropLast().last == "*1": values += wire.queuedValues.take() ?? []
+            case "EXEC", "DISCARD": wire.queuedValues = nil
+            case _ where expected[String(word)] == nil: continue
+            case _ where wire.queuedValues == nil: values.append(String(word))
+            default: wire.queuedValues?.append(String(word))
+            }
+        }
+        return values
+    }
+
+    func proxyClosed(_ client: ModelClient) {
+        let awaited = client.unanswered.first.map { "\($0.words), sent at \($0.sentAt)" } ?? "nothing"
+        violations.append("at \(timeline.now) client\(client.number) is disconnected while it awaits \(awaited)")
+    }
+
     /// Forgets the runs of writes that are reported as not run, if the proxy's master lacks them.
-    func clientIsTold(_ reply: ReplyValue, of values: [String]) {
-        guard let master = confirmingMaster?(), reply == .null || reply.errorText.map({ !$0.hasPrefix("UNKNOWN") }) == true else { return }
-        for value in values where master.count(of: value) == 0 {
+    func clientIsTold(_ reply: ReplyValue, to command: ModelClient.Command) {
+        replyArrived(reply, command)
+        let isReportedAsNotRun = reply == .null || ![nil, "UNKNOWN"].contains(reply.errorCode)
+        guard let master = confirmingMaster?(), isReportedAsNotRun else { return }
+        for value in command.values where master.count(of: value) == 0 {
             forgetRuns(of: value)
         }
     }
@@ -93,6 +110,10 @@ final class WriteJudge {
     }
 
     func serverRan(_ value: String, at server: ModelRedis, on connection: ModelConnection) {
+        firstRanAt[value] = firstRanAt[value] ?? timeline.now
+        if let expectation = expected[value], let fault = fault(ofRunning: expectation, at: server, on: connection) {
+            violations.append("at \(timeline.now) \(value) ran \(fault)")
+        }
         // A former master that wakes runs what it had been sent, and loses that with its role.
         guard confirmingMaster?() ?? server === server else { return exceptions.grant(.runAtFormerMaster) }
         runCount += 1
@@ -101,7 +122,22 @@ final class WriteJudge {
         }
         runs[value, default: []].append(runCount)
         if runCount(of: value) > 1 { violations.append("\(value) ran twice") }
-        if watchedValues.contains(value), connection.watched.isEmpty { violations.append("\(value) ran behind a watch that was lost") }
+    }
+
+    /// Returns why a write should not have run on this connection.
+    private func fault(ofRunning expectation: Expectation, at server: ModelRedis, on connection: ModelConnection) -> String? {
+        let (write, client) = (expectation.write, expectation.client)
+        if let state = client.habits.state, !state.isKept(on: connection) {
+            return "without its client's \(state)"
+        }
+        guard !write.transaction.isEmpty else { return nil }
+        guard connection.transaction?.filter({ $0[0] == "RPUSH" }).map({ $0[2] }) == write.transaction else { return "without its whole transaction" }
+        guard let watchIndex = write.watchIndex else { return nil }
+        guard connection.watched[write.key] != nil else { return "behind a watch that was lost" }
+        // A WATCH that is repeated on another link misses the changes in between. Only a client that has awaited its reply can tell.
+        let lastChange = server.data.lists[write.key]?.last { !write.transaction.contains($0) }
+        guard client.habits.goesStepByStep, let lastChange, let changedAt = firstRanAt[lastChange] else { return nil }
+        return changedAt > client.commands[watchIndex].answeredAt ? "although \(lastChange) has changed its watched key" : nil
     }
 
     /// Returns all that has gone wrong. Call it once, when the clients have had time for their last replies.
@@ -116,19 +152,15 @@ final class WriteJudge {
                 }
             }
             // A write with an unknown outcome may run at any later time on a server that the proxy has left.
-            let order = answered.filter { errorCode($0.1) == nil }.flatMap(\.0.values).compactMap { runs[$0]?.first }
+            let order = answered.filter { $0.1.errorCode == nil }.flatMap(\.0.values).compactMap { runs[$0]?.first }
             if order != order.sorted() { violations.append("the writes of client\(client.number) ran in another order") }
         }
         return violations
     }
 
-    private func errorCode(_ reply: ReplyValue) -> String? {
-        if case .error(let text) = reply { String(text.prefix { $0 != " " }) } else { nil }
-    }
-
     private func fault(of reply: ReplyValue, to command: ModelClient.Command) -> String? {
         let ran = Set(command.values.map(runCount(of:)))
-        let code = errorCode(reply)
+        let code = reply.errorCode
         counts[code ?? (reply == .null ? "null EXEC" : "success"), default: 0] += 1
         switch (command.kind, code) {
         case (.write, "NOREPLICAS") where confirmingMaster != nil, (.exec, "NOREPLICAS") where confirmingMaster != nil,
@@ -136,14 +168,16 @@ final class WriteJudge {
             return ran == [0] ? nil : "so nothing of it may have run"
         case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
         case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
-        case (.read, "UNKNOWN"), (.watch, "UNKNOWN"), (.unwatch, "UNKNOWN"):
-            let wasRetried = command.kind == .read && sendCounts[command.key[...], default: 0] > 1
-            if exceptions.grant(.readLostTwice, if: wasRetried) || exceptions.grant(.oldRead, if: command.waitedMilliseconds >= holdMilliseconds) {
+        case (.setup, "UNKNOWN"), (.read, "UNKNOWN"), (.watch, "UNKNOWN"), (.unwatch, "UNKNOWN"):
+            let wasRetried = command.kind == .read && sendCounts[command.words[1][...], default: 0] > 1
+            let isOld = command.answeredAt - command.oldestSentAt >= holdMilliseconds
+            if exceptions.grant(.readLostTwice, if: wasRetried) || exceptions.grant(.oldRead, if: isOld) {
                 return nil
             }
             suspectsLeft -= 1
             return exceptions.grant(.suspectedRead, if: suspectsLeft >= 0) ? nil : "without a second try"
-        case (_, nil), (_, "BUSY"), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
+        case (.queued, nil): return reply == .simpleString("QUEUED") ? nil : "so it is outside of its transaction"
+        case (_, nil), (_, "BUSY"), (.setup, "NOMASTER"), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
         default: return "which is no answer to it"
         }
     }

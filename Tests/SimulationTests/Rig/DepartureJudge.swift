@@ -1,0 +1,100 @@
+/// Sees that the proxy sends no write of a client that has left, whose retry would double it.
+///
+/// An ordinary close looks like a half-close, whose client still awaits its replies. So such a client's writes may still be sent if they have
+/// only waited for a slow master or for earlier replies. After a hold they never may.
+final class DepartureJudge {
+    private final class Departure {
+        let closing: ModelClient.Closing
+        let end: WireEnd
+        /// Since when the proxy can know of it.
+        var knownSince: Int
+        /// The last time at which no hold was in force, or the proxy could not know.
+        var unheldAt: Int
+        var wasHeld = false
+        /// The last time at which its commands may have waited for a slow master or an earlier reply.
+        var delayedAt: Int
+
+        init(_ closing: ModelClient.Closing, _ end: WireEnd, now: Int) {
+            self.closing = closing
+            self.end = end
+            (knownSince, unheldAt, delayedAt) = (now, now, now)
+        }
+    }
+
+    /// How long the proxy may take to drop a write that waits outside of a hold, as for replicas.
+    private static let droppingMilliseconds = 500
+    /// How long the slowest network takes to deliver a close, and a mailbox to deliver a hold.
+    private static let noticingMilliseconds = 150
+    private static let samplingMilliseconds = 5
+
+    private(set) var violations: [String] = []
+    private(set) var occurrences: Set<String> = []
+    private unowned let world: World
+    private unowned let proxy: VirtualProxy
+    /// By the values that were unanswered.
+    private var departures: [String: Departure] = [:]
+    /// Those that no hold has followed yet.
+    private var unheld: [Departure] = []
+
+    init(_ world: World, _ proxy: VirtualProxy) {
+        self.world = world
+        self.proxy = proxy
+        world.judge.clientLeft = { [weak self] in self?.clientLeft($0, by: $1) }
+        world.judge.replyIsSent = { [weak self] in self?.replyIsSent(on: $0) }
+        // The reply that has let a write go may leave later in the same turn.
+        world.judge.writeIsCommitted = { [weak self, timeline = world.timeline] value in timeline.after(0) { self?.writeWasSent(value) } }
+        ModelProcess(world.timeline).every(Self.samplingMilliseconds) { [weak self] in self?.sample() }
+    }
+
+    private var now: Int { world.timeline.now }
+
+    private var isMasterSlow: Bool {
+        guard let master = world.servers.first(where: { $0.endpoint == proxy.master }), master.process.isAlive else { return false }
+        return !master.process.isRunning || master.isPaused || master.isBusy || master.host.side != proxy.host.side
+    }
+
+    private func clientLeft(_ client: ModelClient, by closing: ModelClient.Closing) {
+        let values = client.unanswered.flatMap(\.values)
+        guard !values.isEmpty else { return }
+        let departure = Departure(closing, client.connection.end, now: now)
+        unheld.append(departure)
+        for value in values {
+            departures[value] = departure
+        }
+    }
+
+    private func replyIsSent(on wire: SocketWire) { unheld.first { $0.end.peer === wire.end }?.delayedAt = now }
+
+    private func sample() {
+        guard !unheld.isEmpty else { return }
+        let isStalled = !proxy.threads.allSatisfy(\.process.isRunning)
+        let (isServing, isMasterSlow) = (proxy.isServing, isMasterSlow)
+        for departure in unheld {
+            if isStalled {
+                departure.knownSince = now
+            }
+            if isMasterSlow {
+                departure.delayedAt = now
+            }
+            if isServing || isStalled {
+                departure.unheldAt = now
+            } else if now - departure.unheldAt > Self.noticingMilliseconds {
+                departure.wasHeld = true
+                occurrences.insert("\(departure.closing) in a hold")
+            }
+        }
+        unheld.removeAll(where: \.wasHeld)
+    }
+
+    private func writeWasSent(_ value: String) {
+        guard let departure = departures[value] else { return }
+        guard !departure.wasHeld else {
+            return violations.append("at \(now) \(value) is sent after a hold, for a client that has left by \(departure.closing)")
+        }
+        guard now - departure.knownSince > Self.droppingMilliseconds else { return }
+        let wasOnlyDelayed = departure.closing == .fin && now - departure.delayedAt <= Self.droppingMilliseconds
+        if !world.judge.exceptions.grant(.halfClose, if: wasOnlyDelayed) {
+            violations.append("at \(now) \(value) is sent late, for a client that has left by \(departure.closing)")
+        }
+    }
+}
