@@ -3,7 +3,7 @@
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
     // Replies and data
-    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, halfClose
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, halfClose
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -18,6 +18,7 @@ enum Exception: CaseIterable {
             ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
+        case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
         case .halfClose: ("Limits", "A client may close its sending side and still read its replies.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
