@@ -3,7 +3,7 @@
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
     // Replies and data
-    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, halfClose
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -19,6 +19,8 @@ enum Exception: CaseIterable {
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
         case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
+        case .uncheckedMaster:
+            ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")
         case .halfClose: ("Limits", "A client may close its sending side and still read its replies.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
