@@ -12,6 +12,15 @@ final class Storm {
         case sentinelCrashes, sentinelFreezes, forcedFailover, proxyStalls, loopStalls, plannedFailover, pause, reload, clientLeaves
         case twoForcedFailovers, sentinelLies, hellosAreForged, sentinelForgets, masterIsMonitoredAnew, replicaMoves
         case sentinelIsReplaced, sentinelsNameTheProxy, scriptRuns, offsetsAreHidden
+
+        /// As how many faults it counts for the survival of confirmed writes.
+        var weight: Int {
+            switch self {
+            case .linksAreReset, .slowNetwork, .pause, .reload, .clientLeaves, .hellosAreForged: 0
+            case .twoForcedFailovers: 2
+            default: 1
+            }
+        }
     }
 
     /// The first clients only pipeline and wait. The others have drawn habits, and the last ones time out.
@@ -34,6 +43,10 @@ final class Storm {
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
     private let departureJudge: DepartureJudge
+    /// Nil without confirmed writes.
+    private var survivalJudge: SurvivalJudge?
+    /// Whether only its first fault may endanger the data, so that no loss is excused.
+    private let hasSingleFault: Bool
     private var clients: [ModelClient] = []
     private var isOver = false
     private var faultsEndAt = 0
@@ -48,6 +61,10 @@ final class Storm {
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
         features = SeededGenerator(seed: world.seed)
         world.flags.merge(Self.actions(drawnBy: &features)) { $1 }
+        hasSingleFault = features.chance(40) && world.flags["writes-confirm"] == "replicas"
+        if hasSingleFault {
+            world.flags["failover-empty-master"] = "replace"
+        }
         seeding = Seeding.allCases[world.timeline.random.number(0...Seeding.allCases.count - 1)]
         world.timeline.note("seeds: \(seeding)")
         seeding.apply(to: world)
@@ -56,12 +73,16 @@ final class Storm {
         watchJudge = WatchJudge(world, proxy)
         departureJudge = DepartureJudge(world, proxy)
         if world.flags["writes-confirm"] == "replicas" {
+            survivalJudge = SurvivalJudge(world)
             // After a reload, commands still go to the same master while the new watch has adopted none.
             var adopted: Endpoint?
             world.judge.confirmingMaster = { [unowned world, unowned proxy] in
                 adopted = proxy.master ?? adopted
                 return world.servers.first { $0.endpoint == adopted }
             }
+        }
+        world.judge.replyArrived = { [weak self] reply, command in
+            self?.survivalJudge?.replyArrived(reply, to: command)
         }
         clients = (0..<Self.clientCount).map(newClient)
     }
@@ -101,6 +122,7 @@ final class Storm {
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
         violations += departureJudge.violations
+        violations += survivalJudge?.verdict(faultCount: faults.map(\.weight).reduce(0, +)) ?? []
         return violations + (failure.map { [$0] } ?? [])
     }
 
@@ -188,7 +210,7 @@ final class Storm {
     private func pick<Element>(_ elements: [Element]) -> Element { elements[timeline.random.number(0...elements.count - 1)] }
 
     private func strike() {
-        let fault = pick(Fault.allCases)
+        let fault = pick(hasSingleFault ? Fault.allCases.filter { $0.weight == (faults.isEmpty ? 1 : 0) } : Fault.allCases)
         faults.append(fault)
         timeline.note("fault: \(fault)")
         // Faults are worst while commands are on their way.
