@@ -3,7 +3,7 @@
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
     // Replies and data
-    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -22,6 +22,7 @@ enum Exception: CaseIterable {
         case .uncheckedMaster:
             ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")
         case .halfClose: ("Limits", "A client may close its sending side and still read its replies.")
+        case .stalledThread: ("Failover", "For a thread that stalls during an outage, the hold counts on, even if other threads serve again.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
