@@ -43,6 +43,7 @@ final class Storm {
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
     private let departureJudge: DepartureJudge
+    private var holdJudge: HoldJudge
     /// Nil without confirmed writes.
     private var survivalJudge: SurvivalJudge?
     /// Whether only its first fault may endanger the data, so that no loss is excused.
@@ -72,6 +73,7 @@ final class Storm {
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
         departureJudge = DepartureJudge(world, proxy)
+        holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
             survivalJudge = SurvivalJudge(world)
             // After a reload, commands still go to the same master while the new watch has adopted none.
@@ -82,6 +84,7 @@ final class Storm {
             }
         }
         world.judge.replyArrived = { [weak self] reply, command in
+            self?.holdJudge.replyArrived(reply, to: command)
             self?.survivalJudge?.replyArrived(reply, to: command)
         }
         clients = (0..<Self.clientCount).map(newClient)
@@ -121,6 +124,7 @@ final class Storm {
         let failure = awaitRecovery()
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
+        violations += holdJudge.violations
         violations += departureJudge.violations
         violations += survivalJudge?.verdict(faultCount: faults.map(\.weight).reduce(0, +)) ?? []
         return violations + (failure.map { [$0] } ?? [])
@@ -249,7 +253,9 @@ final class Storm {
             replica.host.addresses = IPAddress("10.0.4.\(faults.count)").map { [$0] } ?? []
             replica.restart()
         case .proxyStalls: watchJudge.stall(proxy.threads, for: milliseconds)
-        case .loopStalls: watchJudge.stall([pick(proxy.threads)], for: milliseconds)
+        case .loopStalls:
+            watchJudge.stall([pick(proxy.threads)], for: milliseconds)
+            holdJudge.threadStalls(during: timeline.now..<timeline.now + milliseconds)
         case .plannedFailover: proxy.operate { $0.planFailover($0.pools.all[0], isForced: true) { _ in } }
         case .pause:
             proxy.operate { $0.pauseAllProcesses(nil) { _ in } }

@@ -1,0 +1,56 @@
+import RESP
+
+/// Sees that `NOMASTER` and `NOREPLICAS` come only after the hold, by nothing but what the clients observe.
+///
+/// The hold counts from the beginning of the outage, which is no earlier than the sending of a command that was still served.
+struct HoldJudge {
+    /// The loops learn of an outage at different times, and the slowest network lets one reply overtake another.
+    private static let toleranceMilliseconds = 100
+
+    private(set) var violations: [String] = []
+    private let holdMilliseconds: Int
+    /// When the latest command, and the latest write, was sent that has been served.
+    private var servedAt: Int
+    private var writtenAt: Int
+    /// The last stall of a single thread, and what had been served before it.
+    private var stall: (end: Int, servedAt: Int)?
+    private let exceptions: ExceptionCounts
+
+    init(holdMilliseconds: Int, _ exceptions: ExceptionCounts, now: Int) {
+        self.exceptions = exceptions
+        self.holdMilliseconds = holdMilliseconds
+        (servedAt, writtenAt) = (now, now)
+    }
+
+    mutating func threadStalls(during time: Range<Int>) {
+        if let former = stall, former.end >= time.lowerBound {
+            stall?.end = max(former.end, time.upperBound)
+        } else {
+            stall = (time.upperBound, servedAt)
+        }
+    }
+
+    mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command) {
+        switch reply.errorCode {
+        case "NOMASTER": judge(reply, to: command, outageSince: servedAt)
+        case "NOREPLICAS": judge(reply, to: command, outageSince: writtenAt)
+        // The proxy may answer HELLO by itself.
+        case nil where reply.isResult && command.kind != .setup:
+            servedAt = max(servedAt, command.sentAt)
+            if !command.values.isEmpty {
+                writtenAt = max(writtenAt, command.sentAt)
+            }
+        default: break
+        }
+    }
+
+    private mutating func judge(_ refusal: ReplyValue, to command: ModelClient.Command, outageSince: Int) {
+        let waited = command.answeredAt - min(command.sentAt, outageSince)
+        let least = holdMilliseconds - Self.toleranceMilliseconds
+        guard waited < least else { return }
+        if let stall, abs(command.answeredAt - stall.end) <= Self.toleranceMilliseconds, command.answeredAt - stall.servedAt >= least {
+            return exceptions.grant(.stalledThread)
+        }
+        violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
+    }
+}
