@@ -106,7 +106,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 139)
+        #expect(before.count == 142)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled
