@@ -9,7 +9,7 @@ from processes import eventually
 from judge.canonical import canonical
 from judge.court import contents
 from judge.frames import Connection, Frame
-from judge.reference import record
+from judge.reference import Recorder
 
 
 @dataclass(frozen=True)
@@ -29,14 +29,14 @@ class Difference:
 
 
 class Comparison:
-    def __init__(self, court, sequence, is_pipelined, patience):
+    def __init__(self, court, names, sequence, records, is_pipelined, patience):
         self.court = court
+        self.names = names
         self.sequence = sequence
         self.is_pipelined = is_pipelined
         self.patience = patience
-        self.records, self.data = record(court, sequence)
+        self.records = records
         self.sent = []
-        court.empty()
         self.client = Connection(court.gate.resp_port, patience)
         self.peer = Connection(court.gate.resp_port, patience)
 
@@ -52,25 +52,33 @@ class Comparison:
 
     def difference(self, subject, expected, actual, index=None):
         index = len(self.sequence) if index is None else index
-        return Difference(subject, self.court.abbreviate(expected), self.court.abbreviate(actual), "; ".join(self.sent), index)
+        return Difference(subject, self.names.abbreviate(expected), self.names.abbreviate(actual), "; ".join(self.sent), index)
 
-    def batches(self):
+    def batches(self, records):
         if not self.is_pipelined:
-            return [[entry] for entry in self.records]
-        groups = itertools.groupby(self.records, lambda entry: (entry.is_of_peer, entry.index < len(self.sequence)))
+            return [[entry] for entry in records]
+        groups = itertools.groupby(records, lambda entry: (entry.is_of_peer, entry.index < len(self.sequence)))
         return [list(group) for _, group in groups]
 
-    def differences(self):
-        for batch in self.batches():
-            sender = self.peer if batch[0].is_of_peer else self.client
-            sender.send_all([self.court.words(entry.step) for entry in batch])
-            for entry in batch:
-                self.sent.append(entry.step)
-                yield from self.compare_replies(entry, sender.take_replies(len(entry.replies)))
-            yield from self.missing_messages(batch)
+    def differences(self, data):
+        for batch in self.batches(self.records):
+            self.send(batch)
+            yield from self.compare_batch(batch)
             self.court.replicate()
         yield from self.surplus_messages()
-        yield from self.compare_data()
+        yield from self.compare_data(data)
+
+    def sender(self, batch):
+        return self.peer if batch[0].is_of_peer else self.client
+
+    def send(self, batch):
+        self.sender(batch).send_all([self.names.words(entry.step) for entry in batch])
+
+    def compare_batch(self, batch):
+        for entry in batch:
+            self.sent.append(entry.step)
+            yield from self.compare_replies(entry, self.sender(batch).take_replies(len(entry.replies)))
+        yield from self.missing_messages(batch)
 
     def compare_replies(self, entry, replies):
         if entry.step == "EXEC" and entry.queued and is_result(entry.replies, entry.queued) and is_result(replies, entry.queued):
@@ -103,7 +111,7 @@ class Comparison:
             keys += page.parts
             if cursor.value == "0":
                 return Frame(reply.kind, (cursor, Frame(page.kind, keys)))
-            self.client.send("SCAN", cursor.value, *self.court.words(step)[2:])
+            self.client.send("SCAN", cursor.value, *self.names.words(step)[2:])
             (reply,) = self.client.take_replies(1)
         return reply
 
@@ -113,7 +121,7 @@ class Comparison:
             # Redis joins the invalidations of one turn of its loop.
             is_joined = message.startswith("invalidate") and message in messages[:index]
             if not is_joined and not self.client.take_message(message):
-                yield self.difference("messages", message, "silence")
+                yield self.difference("messages", message, "closed" if self.client.is_closed else "silence")
 
     def surplus_messages(self):
         invalidations = {message for entry in self.records for message in entry.messages if message.startswith("invalidate")}
@@ -121,12 +129,12 @@ class Comparison:
             if message not in invalidations:
                 yield self.difference("messages", "nothing", message)
 
-    def compare_data(self):
-        yield from self.compare_entries("data", self.court.placed(self.data), self.court.stored())
+    def compare_data(self, data):
+        yield from self.compare_entries("data", self.court.placed(data), self.court.stored())
         if self.court.layout.has_mirror:
             mirror = self.court.layout.mirror.master
-            if not eventually(lambda: contents(mirror) == self.data, self.patience):
-                yield from self.compare_entries("mirror", self.data, contents(mirror))
+            if not eventually(lambda: contents(mirror) == data, self.patience):
+                yield from self.compare_entries("mirror", data, contents(mirror))
 
     def compare_entries(self, subject, expected, actual):
         if expected != actual:
@@ -138,5 +146,12 @@ def is_result(replies, queued):
 
 
 def first_difference(court, sequence, is_pipelined, patience, is_passed_over):
-    with contextlib.closing(Comparison(court, sequence, is_pipelined, patience)) as comparison:
-        return next((difference for difference in comparison.differences() if not is_passed_over(difference)), None)
+    names = court.names()
+    court.reference.direct.must("FLUSHALL")
+    records = Recorder(court.reference, names).record(sequence)
+    if not records:
+        return None
+    data = contents(court.reference)
+    court.empty()
+    with contextlib.closing(Comparison(court, names, sequence, records, is_pipelined, patience)) as comparison:
+        return next((difference for difference in comparison.differences(data) if not is_passed_over(difference)), None)

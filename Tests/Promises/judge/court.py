@@ -1,18 +1,15 @@
 """The servers on which sequences run: a plain Redis, and a topology behind Mastergate."""
 
-import functools
 import re
-import shlex
 
 from servers import Server
 
+from judge.names import Names
 from judge.sequences import LIMITS
-
-split = functools.cache(shlex.split)
 
 
 class Court:
-    def __init__(self, cell):
+    def __init__(self, cell, settings=None):
         self.layout = cell.layout
         self.reads_replicas = cell.scene.topology.settings.get("redis.read_policy") == "prefer_replica"
         self.reference = Server(cell.scene.workspace)
@@ -26,19 +23,17 @@ class Court:
             server.direct.must("SCRIPT", "LOAD", "return 1")
         # An idle server ends a blocking command only at a tick.
         cell.home.master.direct.must("CONFIG", "SET", "hz", 100)
-        self.gate = cell.own_gate()
+        # How the names of Mastergate's own keys begin.
+        self.own_keys = ("mastergate:scripts:", "__mastergate:") if "writes.confirm" in (settings or {}) else ("mastergate:scripts:",)
+        self.gate = cell.own_gate(settings)
         cell.connect(self.gate).must("SCRIPT", "LOAD", "return 1")
 
     def close(self):
         self.reference.kill()
 
-    def words(self, step):
-        return [self.prefixes.get(word[:2], word[:2]) + word[2:] for word in split(step.removeprefix("peer "))]
-
-    def abbreviate(self, text):
-        for short, prefix in self.prefixes.items():
-            text = text.replace(prefix, short)
-        return text
+    def names(self, infix=""):
+        """Sequences that run side by side differ in the infix."""
+        return Names({short: prefix + infix for short, prefix in self.prefixes.items()})
 
     def empty(self):
         for shard in self.shards:
@@ -52,7 +47,7 @@ class Court:
 
     def stored(self):
         entries = {(shard.prefix, *entry) for shard in self.layout.shards for entry in contents(shard.master)}
-        return {entry for entry in entries if not entry[2].startswith("mastergate:scripts:")}
+        return {entry for entry in entries if not entry[2].startswith(self.own_keys)}
 
     def placed(self, entries):
         """What `stored` should return for the contents of the plain Redis."""

@@ -1,11 +1,9 @@
 """Records what a plain Redis does at each step of a sequence."""
 
-import contextlib
 from dataclasses import dataclass
 
 from processes import wait_until
 
-from judge.court import contents
 from judge.frames import QUEUED, SILENCE, Connection
 
 # Shows any surplus reply, in whatever state the connection is.
@@ -27,31 +25,47 @@ class Record:
         return self.step.startswith("peer ")
 
 
-def record(court, sequence):
-    """The records and the final data. There are no records if Redis itself breaks the protocol."""
-    server = court.reference
-    server.direct.must("FLUSHALL")
-    records = []
-    queued = None
-    with contextlib.closing(Connection(server.port, 0.05)) as client, contextlib.closing(Connection(server.port, 0.05)) as peer:
+class Recorder:
+    """Serves one sequence. The patience is for the rest of a reply that has begun."""
+
+    def __init__(self, server, names, patience=0.05):
+        self.server = server
+        self.names = names
+        self.client = Connection(server.port, patience)
+        self.peer = Connection(server.port, patience)
+        self.queued = None
         server.direct.must("PING")
-        for index, step in enumerate([*sequence, *ENDING]):
-            sender = peer if step.startswith("peer ") else client
-            sender.send(*court.words(step))
-            await_replies(server, step)
-            for connection in {client, sender}:
-                while connection.has_input() and connection.read():
-                    pass
-            if SILENCE in sender.replies or (queued is not None and step in ("CLIENT REPLY OFF", "CLIENT REPLY SKIP")):
-                return [], set()
-            records.append(Record(index, step, sender.replies, client.messages, queued if sender is client else None))
-            sender.replies = []
-            client.messages = []
-            if client.is_closed:
-                break
-            if sender is client:
-                queued = queued_after(records[-1])
-    return records, contents(server)
+
+    def record(self, sequence):
+        """There are no records if Redis itself breaks the protocol."""
+        records = []
+        try:
+            for index, step in enumerate([*sequence, *ENDING]):
+                sender = self.peer if step.startswith("peer ") else self.client
+                self.run(sender, step)
+                if SILENCE in sender.replies or (self.queued is not None and step in ("CLIENT REPLY OFF", "CLIENT REPLY SKIP")):
+                    return []
+                records.append(Record(index, step, sender.replies, self.client.messages, self.queued if sender is self.client else None))
+                sender.replies = []
+                self.client.messages = []
+                if self.client.is_closed:
+                    break
+                if sender is self.client:
+                    self.queued = queued_after(records[-1])
+        finally:
+            self.client.close()
+            self.peer.close()
+        return records
+
+    def run(self, sender, step):
+        sender.send(*self.names.words(step))
+        self.collect(sender, step)
+
+    def collect(self, sender, step):
+        await_replies(self.server, step)
+        for connection in {self.client, sender}:
+            while connection.has_input() and connection.read():
+                pass
 
 
 def await_replies(server, step):
