@@ -4,7 +4,7 @@ quick   `make test`. Each promise on one topology, often enough to have each pro
         A promise that starts servers of its own runs only its first variant, and none if it is `thorough`.
 wide    CI, after `quick`, and without its cells. Each promise once on each of sentinels, cluster and routes, and the judge once on each
         topology, with protocols and variants in turn. A `thorough` promise runs its first variant.
-newer   CI, on each newer server. Each promise on shared servers once, and the judge once on each topology.
+newer   CI, on each newer server. Each promise on shared servers once, and the undisturbed judge once on each topology.
         Of the promises that start servers of their own, those that are `version_dependent`.
 all     `make release-check`. The product of promises, topologies, protocols and variants.
 """
@@ -12,6 +12,7 @@ all     `make release-check`. The product of promises, topologies, protocols and
 from collections import defaultdict
 from fnmatch import fnmatchcase
 
+from stages import DISTURBED
 from topologies import TOPOLOGIES
 
 # Promises that agree on a topology share its servers and its failovers.
@@ -84,7 +85,7 @@ def wide(function, covers):
 def newer(function, covers):
     if has_own_servers(function) and not hasattr(function, "is_version_dependent"):
         return []
-    return in_turn(covers) if is_judge(function) else covers[0][:1]
+    return in_turn(covers) if is_judge(function) and covers[0][0].stage != DISTURBED else covers[0][:1]
 
 
 RULES = {"quick": quick, "wide": wide, "newer": newer}

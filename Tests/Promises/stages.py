@@ -99,6 +99,8 @@ HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for 
 # The cells of these two empty the servers.
 MARKERS = Stage("markers", replicas=2)
 JUDGED = Stage("judged")
+# Its cells empty the servers, and replace the master several times.
+DISTURBED = Stage("disturbed")
 MOVED_RESTART = Stage("moved_restart", replicas=2)
 # The cells of these start servers of their own.
 RESCUE = Stage("rescue", replicas=0)
@@ -127,6 +129,6 @@ GAP = Stage("conditions", conditions.lose_packets)
 STALLED = Stage("conditions", conditions.stall)
 
 # The slowest come first, so that the workers finish together.
-STAGES = [RESCUE, FOLLOWERS, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
+STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

@@ -1,9 +1,12 @@
 """The one list of differences between Mastergate and a plain Redis.
 
 An `Inherent` difference follows from the topology. A `Fault` is Mastergate's: delete its entry with the fix.
-Each reason is a row of the table in Limits.md.
+A `Loss` is what a disturbance takes from a client. It excuses no reply: the plain Redis is made to lose the same, and stays the judge.
+
+Each reason is quoted from the manual: from the named page, or else from the table in Limits.md. Tests/Compatibility/test_manual.py checks that.
 """
 
+import enum
 import re
 from dataclasses import dataclass
 
@@ -21,6 +24,7 @@ class Allowance:
     pipelined_only: bool = False
     # Whether only the reply differs, so that the comparison can go on.
     same_state: bool = False
+    page: str | None = None
 
     def covers(self, difference):
         fields = [(self.subject, difference.subject), (self.actual, difference.actual), (self.expected, difference.expected)]
@@ -35,6 +39,22 @@ class Fault(Allowance):
     pass
 
 
+class Lost(enum.Enum):
+    WATCH = enum.auto()
+    TRANSACTION = enum.auto()
+    TRACKED_KEYS = enum.auto()
+    IDENTIFIED_CLIENT = enum.auto()
+
+
+@dataclass(frozen=True)
+class Loss:
+    reason: str
+    topologies: tuple
+    disturbances: tuple
+    lost: Lost
+    page: str
+
+
 PLAIN = ("single", "sentinels", "cache")
 READ_POLICIES = ("replica_reads", "master_reads")
 ONE_POOL = (*READ_POLICIES, "mirror")
@@ -45,6 +65,9 @@ ROUTED = ONE_POOL + SHARDED
 ALL = PLAIN + ROUTED
 # No server sees a transaction as the client sends it: the proxy collects it first.
 COLLECTING = (*SHARDED, "mirror")
+FORWARDING = PLAIN + READ_POLICIES
+
+FAILOVERS = ("!failover", "!crash")
 
 TWO_SHARDS = r"(?=.*\bh:)(?=.*\bo:)"
 OPEN_TRANSACTION = r"(WATCH|MULTI)"
@@ -56,6 +79,8 @@ REFUSED = "-(NOPERM|ERR unknown|ERR wrong number)"
 # Redis 6.2 has other words, and checks the right before it looks for the subcommand.
 NO_SUBCOMMAND = "-ERR [Uu]nknown subcommand|-NOPERM.*'client' command or its subcommand"
 ANOTHER_ERROR = "A command that Redis would refuse anyway can get another error"
+ABORTED = "With a single master, the remaining commands of an open transaction get `QUEUED`, and `EXEC` gets `-EXECABORT`."
+AS_IN_A_FAILOVER = "If Mastergate loses a client's connection to Redis, its `WATCH`, open transaction and tracked keys fare as in a [failover]"
 
 ALLOWED = [
     Inherent("`RENAME`, `MSETNX` and the like need all keys in one pool and slot", (*POOLS, "cluster"), rf"(RENAME|MSETNX) {TWO_SHARDS}", "-CROSS"),
@@ -143,4 +168,52 @@ ALLOWED = [
         same_state=True,
     ),
     Fault("`CLIENT INFO` lacks the flag `d`", ROUTED, "CLIENT INFO", "flags=", "flags=.*d", history="WATCH", same_state=True),
+    Loss("If keys were watched, or a `WATCH` was in flight, `EXEC` gets null instead", ALL, FAILOVERS, Lost.WATCH, "Failover.md"),
+    Loss(ABORTED, FORWARDING, FAILOVERS, Lost.TRANSACTION, "Failover.md"),
+    Inherent(ABORTED, FORWARDING, "in MULTI: EXEC", "-EXECABORT the master was lost", "-EXECABORT", "!", same_state=True, page="Failover.md"),
+    Loss("After a failover, Mastergate invalidates all keys", ALL, FAILOVERS, Lost.TRACKED_KEYS, "ClientLibraries.md"),
+    Loss(
+        "With `upstream`, a client that has asked for its `CLIENT ID` is disconnected when the server restarts.",
+        ("single",),
+        ("!crash",),
+        Lost.IDENTIFIED_CLIENT,
+        "Failover.md",
+    ),
+    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.WATCH, "Limits.md"),
+    Loss(AS_IN_A_FAILOVER, FORWARDING, ("!lost-links",), Lost.TRANSACTION, "Limits.md"),
+    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.TRACKED_KEYS, "Limits.md"),
+    Loss("`EXEC` fails if the keys are now in different pools, and gets null if keys were watched", ALL, ("!move",), Lost.WATCH, "Administration.md"),
+    Loss(
+        "If changes may have been missed, the client is told to forget all keys",
+        PLAIN + ONE_POOL + POOLS,
+        ("!move",),
+        Lost.TRACKED_KEYS,
+        "Administration.md",
+    ),
+    Loss(
+        "With `upstream`, the client is then disconnected if it has asked for its `CLIENT ID`.",
+        ("single",),
+        ("!lost-links",),
+        Lost.IDENTIFIED_CLIENT,
+        "Limits.md",
+    ),
+    Inherent(
+        "Other masters still report the keys that the client has read there.",
+        SHARDED,
+        "messages",
+        r"invalidate \$o:",
+        "nothing",
+        "TRACKING ON.* o:.*!",
+        same_state=True,
+        page="Limits.md",
+    ),
+    # Only the keys that the peer writes, and the copy of one.
+    Inherent(
+        "Each client's commands keep their order, but those of two clients may change places.",
+        ("mirror",),
+        "mirror [ho]:(a|b|c|list|large)$",
+        "",
+        same_state=True,
+        page="Mirrors.md",
+    ),
 ]
