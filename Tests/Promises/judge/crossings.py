@@ -110,8 +110,8 @@ def fits(topology, before, step, after):
     if step in LOGINS and topology in COLLECTING:
         # The client is told to forget its keys at some later moment.
         return not set(TRACKING) & set(before)
-    if step in TRACKING and topology in COLLECTING and servers.version() < (7, 0):
-        # Limits.md: an invalidation in the middle of a reply breaks that reply.
+    if step in TRACKING and servers.version() < (7, 0):
+        # Limits.md: an invalidation in the middle of a reply breaks that reply, or the restoration of the client.
         return step.endswith("NOLOOP")
     if step == "CLIENT ID" and topology == "single":
         # The reload may disconnect the client.
