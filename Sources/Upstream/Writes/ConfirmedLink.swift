@@ -88,7 +88,11 @@ final class ConfirmedLink: TurnEndWorker {
 
     func turnEnds() {
         isDue = false
-        guard let link, let socket = link.socket, bypassedCount <= 0 else { return }
+        guard let link, let socket = link.socket else { return }
+        guard bypassedCount <= 0 else {
+            blockedSince = journal.pendingBytes > 0 ? blockedSince ?? now : nil
+            return
+        }
         var conditions = LinkJournal.Conditions()
         (conditions.now, conditions.wallMilliseconds) = (now, MonotonicClock.wallMilliseconds())
         (conditions.mayWrite, conditions.holdMilliseconds) = (confirmation.mayWrite(generation), confirmation.holdMilliseconds)
