@@ -216,6 +216,7 @@ public struct ClientSession: ~Copyable {
     /// - Parameter now: monotonic milliseconds.
     public mutating func pinned(now: Int = 0) {
         assert(inFlight == 0, "Cannot pin a client with requests in flight")
+        assert(isAuthenticated, "Cannot pin a client that has not logged in")
         begunRecord().linkBegan(now: now)
         // A link for a login has neither the client's user nor its database, so nothing else should keep the client there.
         if needsLinkForLogin {

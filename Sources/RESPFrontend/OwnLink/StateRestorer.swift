@@ -134,7 +134,8 @@ struct StateRestorer {
     }
 
     private func becomeTarget() {
-        guard !needsRouter else { return }
+        // A RESET may have ended the client's login since the other client named it.
+        guard !needsRouter, client.session.isAuthenticated else { return }
         // A client cannot be pinned in the middle of a request to its router.
         guard client.session.isPinned || !client.session.isMidRequest else { return client.close(.messagesMissed) }
         client.session.becameRedirectionTarget()
