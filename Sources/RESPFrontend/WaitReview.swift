@@ -37,9 +37,7 @@ struct WaitReview {
     var hasUnfinishedWrites: Bool {
         var hasWrites = client.router?.hasBacklogWithWrites ?? false
         func examine(_ requests: Span<UInt8>) { hasWrites = hasWrites || KeptRequest.mayHaveEffect(requests, context.kinds) }
-        if !client.session.isBlocking {
-            client.session.pin?.withRequests(examine)
-        }
+        client.session.pin?.withRequests(examine)
         client.slowPath?.input.withSpan(examine)
         return hasWrites
     }

@@ -101,6 +101,18 @@ def test_held_commands_run_only_for_clients_that_stay(cell):
 
 
 @promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
+def test_pop_that_finds_no_link_is_dropped_with_its_client(cell):
+    gate = cell.own_gate({"redis.dedicated_links_max": 16})
+    for _ in range(20):
+        cell.connect(gate).send("BLPOP", cell.key("empty"), 0)
+    wait_until(lambda: "redis.dedicated_links_max" in gate.log(), "all links are in use")
+    client = cell.connect(gate)
+    send_and_half_close(client, ["BLPOP", cell.key(), 0])
+    expect_equal(client.receive(), CLOSED, "BLPOP")
+    expect_equal(disconnects(gate), {"left_in_hold": 1}, "the reasons")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
 def test_each_end_is_counted_and_logged_with_its_reason(cell):
     gate = cell.own_gate({"log.level": "debug", "listen.max_bulk": "1mb"})
     cell.connect(gate).call("QUIT")

@@ -104,11 +104,12 @@ public enum KeptRequest {
         return all
     }
 
-    /// Returns whether any of the whole requests in `bytes` is more than a plain read. They may be inline.
+    /// Returns whether any of the whole requests in `bytes` is more than a plain read, up to the first that may block. They may be inline.
     public static func mayHaveEffect(_ bytes: Span<UInt8>, _ kinds: CommandKinds) -> Bool {
         var start = 0
         while start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) {
-            guard ClientRequest(frame, bytes.extracting(start..<bytes.count), kinds: kinds)?.kind == .read else { return true }
+            guard let request = ClientRequest(frame, bytes.extracting(start..<bytes.count), kinds: kinds), !request.blocks else { return false }
+            guard request.kind == .read else { return true }
             start += frame.byteCount
         }
         return false

@@ -17,7 +17,11 @@ extension Dispatcher {
         }
         var facts = ClientWait.Facts()
         facts.hasUnanswered = wait != .none && hasBacklog
-        facts.isHeld = facts.hasUnanswered && (pool.awaited.lacksMaster || !pool.awaited.isAnswering)
+        if facts.hasUnanswered {
+            let server = pool.awaited
+            let isLate = silentMilliseconds > server.pace.graceMilliseconds
+            facts.isHeld = server.lacksMaster || !server.isAnswering || isLate && server.links.areDenied
+        }
         if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
             facts.isHeld = true
         }

@@ -51,6 +51,9 @@ public final class PoolLinks {
         return denial.flatMap { pool.loop.nowMilliseconds - $0.at <= Self.denialMilliseconds ? $0.bound : nil }
     }
 
+    /// Whether a client that waits for a link waits for more than a handshake.
+    var areDenied: Bool { reachedBound != nil || isServerFull || pool.subscribers.holdBackCommands() }
+
     /// Returns whether a client with `identity` may open such a link. A server that has got a password still serves the older links, but no new one.
     public func allowOptionalLink(as identity: Int) -> Bool {
         arePlentiful && (identity != 0 || (pool.cluster?.servers ?? [pool]).allSatisfy(\.access.mayServeOwnUser))
