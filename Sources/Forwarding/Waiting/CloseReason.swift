@@ -54,7 +54,7 @@ public enum CloseReason: String, Error, CaseIterable, Sendable {
         case .loginTimeout: "client.login_timeout"
         case .headerTimeout: "http.header_timeout"
         case .outputLimit: "client.output_limit"
-        case .memoryLimit: "memory.max"
+        case .memoryLimit: isHTTP ? "memory.max or memory.unfinished" : "memory.max"
         case .valueLength: isHTTP ? "http.max_body" : "listen.max_bulk"
         case .argumentCount: "listen.max_arguments"
         case .lineLength: isHTTP ? "http.max_request_line" : "listen.max_inline"
