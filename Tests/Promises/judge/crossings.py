@@ -103,7 +103,7 @@ def departure(chance, before):
     return [*given_up, CLOSE, *writes]
 
 
-def fits(topology, before, step, after):
+def fits(topology, before, step):
     """Whether the topology takes the step, and the manual leaves only one outcome."""
     if step.startswith("SELECT"):
         return topology != "cluster"
@@ -113,9 +113,6 @@ def fits(topology, before, step, after):
     if step in TRACKING and servers.version() < (7, 0):
         # Limits.md: an invalidation in the middle of a reply breaks that reply, or the restoration of the client.
         return step.endswith("NOLOOP")
-    if step == "CLIENT ID" and topology == "single":
-        # The reload may disconnect the client.
-        return "!move" not in after
     return True
 
 
@@ -154,5 +151,5 @@ def generate(seed, plot, topology):
         sequence[places[-1] :] = departure(chance, sequence[: places[-1]])
     for place, disturbance in reversed(list(zip(places, disturbances, strict=True))):
         sequence.insert(place, disturbance)
-    sequence = [step for place, step in enumerate(sequence) if fits(topology, sequence[:place], step, sequence[place + 1 :])]
+    sequence = [step for place, step in enumerate(sequence) if fits(topology, sequence[:place], step)]
     return Crossing([FILL, *with_pings(list(with_peer_in_same_database(sequence)))], start, chance.random() < 0.4)

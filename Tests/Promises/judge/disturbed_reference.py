@@ -32,6 +32,9 @@ class DisturbedRecorder(Recorder):
         return super().record([step for place, step in enumerate(sequence) if place not in given_up(sequence)])
 
     def run(self, sender, step):
+        # After a reload to other servers, the ID that the client knows is no longer that of its link.
+        if step in ("CLIENT ID", "RESET", "!move"):
+            self.knows_id = step == "CLIENT ID"
         if is_disturbance(step):
             self.lose({loss.lost for loss in self.losses if step in loss.disturbances})
         elif step == CLOSE:
@@ -41,7 +44,6 @@ class DisturbedRecorder(Recorder):
             self.queued = None
             return
         else:
-            self.knows_id = (self.knows_id and step != "RESET") or step == "CLIENT ID"
             sender.send(*self.names.words(step), *([TRIPWIRE] if step.startswith("WATCH ") else []))
             # A large value takes Redis several turns of its loop.
             while not sender.replies:
