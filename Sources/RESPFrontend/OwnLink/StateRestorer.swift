@@ -111,10 +111,11 @@ struct StateRestorer {
             return
         }
         guard state.subscriberTicket?.pool !== master else { return }
-        state.subscriberTicket = master.subscribers.expect { [weak client, weak state] in
-            state?.subscriberTicket = nil
+        state.subscriberTicket = master.subscribers.expect { [clients = client.context.clients, owner = client.owner] in
+            guard let client = clients[owner] as? RESPConnection else { return }
+            client.slowPath?.subscriberTicket = nil
             // A paused service restores nothing, and publishes nothing either.
-            if let client, client.pool.hasRoute {
+            if client.pool.hasRoute {
                 client.close(.messagesMissed)
             }
         }
