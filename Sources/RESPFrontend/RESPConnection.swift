@@ -106,7 +106,6 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     private var sender: RequestSender { RequestSender(client: self) }
-    private var commands: ConnectionCommands { ConnectionCommands(client: self) }
     private var waiting: WaitReview { WaitReview(client: self) }
     /// Whether the client's next request can go over its own link now.
     var usesOwnLink: Bool { session.isPinned && !session.needsRestoration && own?.takesRequests ?? false }
@@ -118,7 +117,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var hasPendingRequests: Bool { pendingBytes > 0 || hasReturnedRequests }
     private var isBlocking: Bool { session.isBlocking || router?.isBlocking == true }
     /// The identity that the client has logged in with, as the pool counts it; 0 for none.
-    private var heldIdentity: Int { flags[.hasLeft] ? 0 : max(0, session.state.identity) }
+    var heldIdentity: Int { flags[.hasLeft] ? 0 : max(0, session.state.identity) }
 
     // MARK: The client's side
 
@@ -352,9 +351,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let binding = pool.binding(of: owner)
             let refusedBefore = isRefusing ? pool.counters.refusedNoMaster : .max
             let (next, result): (Int, StepResult) =
-                switch context.rates == nil ? session.next(span, from: offset, binding) : nextLimited(span, from: offset, binding) {
+                switch context.rates == nil
+                    ? session.next(span, from: offset, binding) : StepRunner(client: self).nextLimited(span, from: offset, binding)
+                {
                 case .share(let end, let count, let reads): sender.share(bytes, offset..<end, count: count, reads: reads, at: pool, binding)
-                case let step: carryOut(step, bytes, from: offset)
+                case let step: StepRunner(client: self).carryOut(step, bytes, from: offset)
                 }
             if refusedBefore != .max, pool.counters.refusedNoMaster > refusedBefore, router == nil || session.inFlight == 0 {
                 context.traffic.failed(span.extracting(offset..<(next > offset ? next : bytes.count)), .noMaster, of: owner)
@@ -372,91 +373,6 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func countOwn(_ count: Int, in requests: UnsafeRawBufferPointer?) {
         context.countCommands(count, of: owner)
         if let requests { context.offer(requests, count: count, of: owner) }
-    }
-
-    /// Returns where the next request begins if the step is done.
-    @inline(never) private func carryOut(_ step: SessionStep, _ bytes: UnsafeRawBufferPointer, from start: Int) -> (next: Int, StepResult) {
-        func upTo(_ end: Int) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[start..<end]) }
-        func answerGreeting(_ end: Int) -> StepResult? {
-            session.unsharedKind == .unknown && !session.isPinned ? commands.answerGreeting(upTo(end).bindMemory(to: UInt8.self).span) : nil
-        }
-        switch step {
-        case .needInput, .wait: return (start, .waits)
-        case .skip(let end): return (end, .done)
-        case .share(let end, let count, let reads):
-            return sender.share(bytes, start..<end, count: count, reads: reads, at: pool, pool.binding(of: owner))
-        case .shareTransaction(let end, let count, let reads): return (end, sender.share(upTo(end), .transaction(count), reads: reads))
-        case .callScript(let name, let kind, let end): return (end, sender.call(name, kind, upTo(end)))
-        case .shareRewritten(let request, let end, let reads): return (end, request.withUnsafeBytes { sender.share($0, .commands(1), reads: reads) })
-        case .translate(let translation, let rewritten, let end): return (end, sender.translate(translation, rewritten ?? Array(upTo(end))))
-        case .route(let request, let end):
-            if let result = answerGreeting(end) { return (end, result) }
-            return (
-                end, request?.withUnsafeBytes { sender.route($0, hasMore: end < bytes.count) } ?? sender.route(upTo(end), hasMore: end < bytes.count)
-            )
-        case .routeBeginning(let head, let byteCount): return (start, sender.routeBeginning(upTo(bytes.count), head, byteCount: byteCount))
-        case .routePiece(let end, let isLast):
-            router?.pass(piece: upTo(end), isLast: isLast)
-            return (end, .done)
-        case .checkRights(let question, let end):
-            if let result = commands.checkRights(question) { return (end, result) }
-            let next = session.nextSingle(bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: owner), isPermitted: true)
-            return carryOut(next, bytes, from: start)
-        case .needLink(let end?) where asksForIDAtReplicas: return (end, commands.tellNumber())
-        case .needLink(let end): return (end ?? start, end.flatMap(answerGreeting) ?? sender.useOwnLink(endsHere: end != nil))
-        case .forward(let end):
-            own?.forward(upTo(end), atOnce: true)
-            return (end, .done)
-        case .forwardRewritten(let request, let end):
-            request.withUnsafeBytes { own?.forward($0, atOnce: false) }
-            return (end, .done)
-        case .waitForReplicas(let request, let isQueued, let end):
-            own?.waitForReplicas(request, isQueued: isQueued)
-            return (end, .done)
-        case .readNewEntries(let request, let end):
-            own?.readNewEntries(request)
-            return (end, .done)
-        case .select(let database, let end): return (end, commands.select(database))
-        case .greet(let version, let name, let end): return (end, commands.greet(version, name))
-        case .logIn(let user, let password, let version, let name, let end):
-            return (end, commands.logIn(user, password, version: version, name: name, by: upTo(end).bindMemory(to: UInt8.self).span))
-        case .answer(let reply, let end): return (end, commands.answer(reply, to: upTo(end).bindMemory(to: UInt8.self).span))
-        case .describeCluster(let arguments, let end): return (end, commands.describeCluster(arguments))
-        case .name(let reply, let end): return (end, commands.showName(thenAnswer: reply))
-        case .reset(let reply, let end):
-            let isSilent = router?.skipsNextReply == true
-            forgetAll()
-            if !isSilent { answer(reply) }
-            return (end, .done)
-        case .fail(let failure, let end):
-            fail(with: failure.reply, awaitsData: false)
-            return (end, .done)
-        case .close(let reply, let reason):
-            close(reason, with: reply)
-            return (bytes.count, .done)
-        }
-    }
-
-    /// Whether the request that needs a link is CLIENT ID, while only replicas serve.
-    private var asksForIDAtReplicas: Bool {
-        guard session.unsharedKind == .clientID, let group else { return false }
-        return group.isServedByReplicas && context.run.requests.first?.frame.argumentCount == 2
-    }
-
-    /// Returns the next step, with no more requests than the client may send now. If there are none, the next request is refused.
-    private func nextLimited(_ bytes: Span<UInt8>, from start: Int, _ binding: Binding) -> SessionStep {
-        // Requests that are sent again were charged the first time.
-        guard let rates = context.rates, !hasReturnedRequests else { return session.next(bytes, from: start, binding) }
-        let (now, identity, sentCount) = (context.loop.nowMilliseconds, heldIdentity, context.counters.commands &+ session.ownAwaitedCount)
-        rates.chargeSent(to: owner, upTo: sentCount, now: now)
-        rates.sentBefore = sentCount
-        let allowance = rates.allowance(
-            of: owner, socket?.peer?.ip, login: UInt64(bitPattern: Int64(identity)), user: { pool.users.hash(of: identity) }, now: now)
-        guard let refusal = RateAllowance(allowance).refusal(bytes, from: start, binding, &session) else {
-            return RateAllowance(allowance).next(bytes, from: start, binding, &session)
-        }
-        if case .answer = refusal { context.refusedForRate() }
-        return refusal
     }
 
     // MARK: The client's user
