@@ -12,6 +12,7 @@ public enum CloseReason: String, Error, CaseIterable, Sendable {
     case wrongProtocol = "wrong_protocol"
     case refused
     case killed
+    case closedByRedis = "closed_by_redis"
     case injectedFault = "injected_fault"
     case shutdown
 
@@ -82,6 +83,7 @@ public enum CloseReason: String, Error, CaseIterable, Sendable {
         case .wrongProtocol: "it speaks HTTP on the port for Redis clients"
         case .refused: "its login, its service or its request is refused"
         case .killed: "CLIENT KILL has named it"
+        case .closedByRedis: "Redis has closed the connection whose ID it knows, by CLIENT KILL or in a restart"
         case .injectedFault: "a configured fault has hit its command"
         case .shutdown: "this process or the client's service is ending"
         case .idleTimeout: "it was idle for too long"

@@ -95,7 +95,7 @@ struct OwnLinkLoss {
         let isUnused = client.session.pin?.isOver ?? true
         guard isUnused, !endsWithID else {
             client.pool.counters.unknownOutcomes += client.session.awaitedCount
-            return client.close(pool.settings.keepsClients ? .stateLost : .linkLost)
+            return client.close(endsWithID ? .closedByRedis : .linkLost)
         }
         own.drop()
         client.proceed()

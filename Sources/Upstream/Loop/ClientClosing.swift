@@ -88,13 +88,19 @@ extension CloseReason {
     /// Whether an operator should learn of it without asking, although no setting decides about it.
     fileprivate var isUnexpected: Bool {
         switch self {
-        case .wrongProtocol, .halfClosed, .replyCutShort, .stateLost, .messagesMissed: true
+        case .wrongProtocol, .halfClosed, .closedByRedis, .replyCutShort, .stateLost, .messagesMissed: true
         default: false
         }
     }
 
     /// Creates the reason for a socket that has closed by itself.
     package init(_ end: StreamCloseReason) {
-        self = if case .connectFailed = end { .tlsHandshake } else { .networkError }
+        self =
+            switch end {
+            case .connectFailed: .tlsHandshake
+            // Many libraries close without TLS's closure alert.
+            case .failed(let error) where error.tlsFault == .cutShort: .clientClosed
+            case .failed, .local: .networkError
+            }
     }
 }
