@@ -252,6 +252,11 @@ struct RequestSender {
     }
 
     private func refuse(_ reply: [UInt8], endsHere: Bool) -> StepResult {
+        // The client expects no reply to this, and would take each later reply for that of another command.
+        guard client.session.unsharedKind != .clientReply else {
+            client.close(client.isRefusing ? .noMaster : .refused)
+            return .done
+        }
         client.answer(client.session.refused(reply, isWhole: endsHere))
         return .done
     }

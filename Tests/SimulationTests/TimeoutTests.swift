@@ -17,6 +17,18 @@ import Testing
         }
     }
 
+    @Test("a client gets no error where it expects no reply") func silencedAfterHold() throws {
+        try World.run { world in
+            world.flags = ["upstream": "\(world.servers[0].endpoint)", "failover-hold": "1s"]
+            let client = PlainClient(of: try world.startProxy(), in: world)
+            client.call("GET", "k")
+            world.servers[0].crash()
+            world.timeline.run(for: 50)
+            #expect(client.call("CLIENT", "REPLY", "SKIP").reply == nil)
+            #expect(!client.isOpen)
+        }
+    }
+
     @Test("the time to log in begins again when RESET ends a login, and only then") func loginAfterReset() throws {
         try World.run { world in
             let proxy = try world.startProxy(["client-password": "a-long-password"])
