@@ -40,7 +40,14 @@ struct RequestSorter {
 
     /// Returns the next piece; nil if more bytes must come. ``take(_:of:)`` goes on behind it.
     func peek(_ bytes: Span<UInt8>) -> Piece? {
-        if !isMidRequest, !isUnreadable, let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) { return piece(frame, in: bytes) }
+        if !isMidRequest, !isUnreadable, let frame = RequestScanner.wholeRequest(bytes, limits: .checkedBefore) {
+            var whole = piece(frame, in: bytes)
+            // Its second reply would be taken for that of a marker. A long SET has this kind only because its options are still to come.
+            if whole.kind == .mayAnswerTwice {
+                whole.kind = .disguised
+            }
+            return whole
+        }
         var copy = self
         return copy.scan(bytes)
     }

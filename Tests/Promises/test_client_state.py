@@ -1,8 +1,10 @@
 """What a client has set on its connection holds, whichever link its next command takes."""
 
+import itertools
+
 from clients import RESP2, RESP3, is_error
 from matrix import expect, expect_equal, promise
-from stages import CALM, CRASH, Moment
+from stages import CALM, CONFIRMED, CRASH, Moment
 
 
 def add_user(cell):
@@ -51,6 +53,17 @@ def test_refusal_by_the_proxy_follows_client_reply(cell):
     client.send_all([skip, refused, ["ECHO", "first"], skip, ["HELLO", 2], refused, ["ECHO", "last"]])
     replies = [client.receive() for _ in range(3)]
     expect(replies[::2] == ["first", "last"] and is_error(replies[1]), f"the replies: {replies}")
+
+
+@promise(CONFIRMED, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror, without=["single"])
+def test_second_reply_is_not_taken_for_that_of_a_marker(cell):
+    def replies(client):
+        client.send_all([["SET", cell.key(), "new", "IFDEQ", "1", "GET"], ["ECHO", "last"]])
+        return list(itertools.islice(iter(client.receive, "last"), 3))
+
+    client = cell.connect(cell.gate({"writes.confirm": "replicas"}))
+    client.must("SET", cell.key(), "old")
+    expect_equal(replies(client), replies(cell.home.master.direct), "the replies")
 
 
 def redirected_pair(cell):
