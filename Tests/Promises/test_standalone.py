@@ -334,3 +334,10 @@ def test_script_reaches_subscribers_and_tracking_clients(cell):
     script = "redis.call('select', 1) redis.call('set', 'k', 1) return redis.call('publish', ARGV[1], 1)"
     expect_equal(cell.connect(gate).call("EVAL", script, 0, cell.name), 1, "the number of subscribers")
     expect_equal(client.message(), ["invalidate", ["k"]], "the message")
+
+
+@on_a_fleet([RESP3])
+def test_own_flush_is_reported_despite_noloop(cell):
+    client = cell.connect(Route(cell).gate())
+    client.pipeline(["CLIENT", "TRACKING", "ON", "NOLOOP"], ["SET", "k", 1], ["GET", "k"], ["FLUSHDB"])
+    expect_equal(client.message(), ["invalidate", None], "the message")

@@ -161,6 +161,21 @@ final class RoutedTracking {
         if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
     }
 
+    /// Returns whether no server would report the request, although Redis reports a flush even with NOLOOP. A standalone route flushes
+    /// by deleting keys.
+    func missesFlush(_ request: Request) -> Bool {
+        guard router.group.map.hasStandaloneRoutes, let name = request.row.flatMap(CommandTable.standard.name) else { return false }
+        return (name == "flushdb" || name == "flushall") && has("NOLOOP")
+    }
+
+    /// The message follows the reply that is being given.
+    func reportFlush() {
+        router.context.loop.atTurnEnd { [self, router] in
+            guard !router.isClosed else { return }
+            invalidate(TrackingRequest.allKeys, by: relay)
+        }
+    }
+
     /// Tells the client that the one that its invalidations go to has left.
     func redirectionEnded(_ target: Int) {
         guard relay?.target == target, router.session.protocolVersion == 3 else { return }

@@ -298,6 +298,9 @@ public final class Router: MasterWaiter {
         if kind == .unknown, context.kinds.setsConnectionState(bytes), client.flatMap({ context.clients[$0] })?.front == .resp {
             output.ifLastSucceeds { [links] in links.keepOwnForUnknownState() }
         }
+        if let tracking = connection?.activeTracking, tracking.missesFlush(request) {
+            output.ifLastSucceeds(tracking.reportFlush)
+        }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }
         guard let translation, !session.isInTransaction else { return send(bytes, request, &options) }
