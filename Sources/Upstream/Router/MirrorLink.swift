@@ -87,6 +87,7 @@ final class MirrorLink {
     var owedCount: Int { pool.isServing ? awaitedCount + queuedCount + databases.waitingCount : 0 }
 
     private func received(_ reply: Span<UInt8>) {
+        guard awaitedCount > 0 else { return context.sawSurplusReply(at: pool, isShared: false) }
         let isError = reply.begins(with: "-")
         // The router to a cluster answers in place of a node that is gone.
         let isLost = isError && (reply.begins(with: "-NOMASTER") || reply.begins(with: "-UNKNOWN"))
