@@ -170,10 +170,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         dispatcher.clientDrained(owner, at: pool)
     }
 
-    /// Whether links go on reading the client's replies. A client whose input is not read may be stuck in a write, and read only afterwards.
+    /// Whether links go on reading the client's replies.
     var takesReplies: Bool {
-        guard let socket else { return true }
-        return socket.unsentBytes <= (socket.isReadingWanted ? context.comfortableOutputBytes : context.outputLimitBytes)
+        guard let socket, socket.unsentBytes > context.comfortableOutputBytes else { return true }
+        // A client whose input is not read may be stuck in a write. And replies that stay at a held master may be lost with their link.
+        let isUrgent = !socket.isReadingWanted || !pool.awaited.hasRoute
+        return isUrgent && socket.unsentBytes <= context.outputLimitBytes
     }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
@@ -618,6 +620,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         waiting.review()
         guard let socket else { return }
         waiting.reviewPausedInput(socket, now: now)
+        if socket.unsentBytes > 0, takesReplies {
+            resumeReplies()
+        }
         guard let slowPath else { return }
         if slowPath.departureCheck != nil, !waiting.wait.lacksMaster { proceed() }
         slowPath.own?.sweep(now: now)

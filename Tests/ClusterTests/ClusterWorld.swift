@@ -231,7 +231,8 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
                 session.refused(request, by: error.span, from: link.node, now: now)
                 session.flush()
                 start = next
-            case .lacksReplicas, .push, .denied, .disownedRead, .failed, .surplus: return violations.append("node \(link.node) sent what nobody expects")
+            case .lacksReplicas, .push, .denied, .disownedRead, .failed, .surplus:
+                return violations.append("node \(link.node) sent what nobody expects")
             }
         }
     }

@@ -1,7 +1,7 @@
 """A pipeline is answered as on a direct connection, however long it is, and also if it loses its link."""
 
 from clients import RESP2
-from matrix import expect_equal, promise
+from matrix import expect, expect_equal, promise
 from stages import CALM
 
 
@@ -33,3 +33,19 @@ def test_client_may_write_a_long_pipeline_before_it_reads(cell):
     client.must("SET", cell.long_key(), value)
     replies = client.pipeline(*[["GET", cell.long_key()]] * count)
     expect_equal(replies.count(value), count, "the number of right replies")
+
+
+@promise(CALM, [RESP2], where=lambda layout: not layout.has_shards)
+def test_pause_does_not_wait_for_a_client_to_read(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    value = "v" * 6_000_000
+    client.must("SET", cell.key(), value)
+    client.must("WATCH", cell.key())
+    client.send_all([["GET", cell.key()]] * 4)
+    client.fill()
+    gate.command("PAUSE")
+    for line in cell.home.master.direct.must("CLIENT", "LIST", "TYPE", "normal").splitlines():
+        expect("cmd=get" not in line or " omem=0 " in line, f"a failover would lose replies: {line}")
+    gate.command("RESUME")
+    expect_equal([client.receive() == value for _ in range(4)], [True] * 4, "the replies that are right")

@@ -122,7 +122,9 @@ public final class Router: MasterWaiter {
         return awaitsAbsentMaster || !awaitsHandshake && links.busyLinks.isEmpty
     }
     /// Whether requests that no link has taken yet may be more than reads.
-    public var hasBacklogWithWrites: Bool { backlogBytes > 0 && !(isBlocking && session.unansweredCount == 1) && (links.mayWrite || !postponed.isEmpty) }
+    public var hasBacklogWithWrites: Bool {
+        backlogBytes > 0 && !(isBlocking && session.unansweredCount == 1) && (links.mayWrite || !postponed.isEmpty)
+    }
     /// Whether the client has had all replies that it will ever get.
     var withholdsNextReply: Bool { withheldPlace == session.nextAnsweredPlace }
     /// Bytes of requests that no link has taken yet.
