@@ -55,6 +55,15 @@ class Loss:
     page: str
 
 
+@dataclass(frozen=True)
+class Silencer:
+    """A step after which the messages that a disturbance causes are not due, if the step is sent during that disturbance."""
+
+    reason: str
+    step: str
+    page: str
+
+
 PLAIN = ("single", "sentinels", "cache")
 READ_POLICIES = ("replica_reads", "master_reads")
 ONE_POOL = (*READ_POLICIES, "mirror")
@@ -207,6 +216,7 @@ ALLOWED = [
         same_state=True,
         page="Limits.md",
     ),
+    Silencer("`RESET` can drop messages that were on their way", "RESET", "Limits.md"),
     # Only the keys that the peer writes, and the copy of one.
     Inherent(
         "Each client's commands keep their order, but those of two clients may change places.",

@@ -3,6 +3,7 @@
 import dataclasses
 import itertools
 
+from judge.allowed import ALLOWED, Silencer
 from judge.comparison import Comparison
 from judge.crossings import CLOSE, HOLDS, is_disturbance
 from judge.disturbed_reference import given_up
@@ -10,6 +11,7 @@ from judge.frames import Connection
 
 # Among the differences: the comparison waits for a disturbance to begin, or to end.
 WAITING = object()
+SILENCING = {entry.step for entry in ALLOWED if isinstance(entry, Silencer)}
 
 
 class DisturbedComparison(Comparison):
@@ -53,8 +55,7 @@ class DisturbedComparison(Comparison):
             return
         self.send(held)
         yield WAITING
-        if any(entry.step == "RESET" for entry in held):
-            # It may end the tracking before there is a new master, and then no invalidation is due.
+        if any(entry.step in SILENCING for entry in held):
             disturbance = [dataclasses.replace(disturbance[0], messages=[])]
         yield from self.compare_batch(disturbance)
         yield from self.compare_batch(held)
