@@ -48,6 +48,9 @@ struct StepRunner {
                 bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: client.owner), isPermitted: true)
             return carryOut(next, bytes, from: start)
         case .needLink(let end?) where asksForIDAtReplicas: return (end, commands.tellNumber())
+        case .needLink(let end?) where client.session.unsharedKind == .select && client.isRefusing:
+            defer { selectWasRefused(hasMore: end < bytes.count) }
+            return (end, sender.useOwnLink(endsHere: true))
         case .needLink(let end): return (end ?? start, end.flatMap(answerGreeting) ?? sender.useOwnLink(endsHere: end != nil))
         case .forward(let end):
             client.own?.forward(upTo(end), atOnce: true)
@@ -61,7 +64,12 @@ struct StepRunner {
         case .readNewEntries(let request, let end):
             client.own?.readNewEntries(request)
             return (end, .done)
-        case .select(let database, let end): return (end, commands.select(database))
+        case .select(let database, let end):
+            let result = commands.select(database)
+            if result == .done, client.isRefusing, client.session.state.database != database {
+                selectWasRefused(hasMore: end < bytes.count)
+            }
+            return (end, result)
         case .greet(let version, let name, let end): return (end, commands.greet(version, name))
         case .logIn(let user, let password, let version, let name, let end):
             return (end, commands.logIn(user, password, version: version, name: name, by: upTo(end).bindMemory(to: UInt8.self).span))
@@ -81,6 +89,14 @@ struct StepRunner {
         case .close(let reply, let reason):
             client.close(reason, with: reply)
             return (bytes.count, .done)
+        }
+    }
+
+    /// Commands that were sent behind a SELECT which has found no link must not run in the former database.
+    private func selectWasRefused(hasMore: Bool) {
+        let mayOthersRun = client.group != nil || pool.isAnswering
+        if mayOthersRun, hasMore || client.hasReturnedRequests {
+            client.close(.noMaster)
         }
     }
 

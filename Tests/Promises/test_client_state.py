@@ -66,6 +66,19 @@ def test_second_reply_is_not_taken_for_that_of_a_marker(cell):
     expect_equal(replies(client), replies(cell.home.master.direct), "the replies")
 
 
+@promise(CALM, [RESP3], where=lambda layout: layout.has_databases and layout.has_shards)
+def test_write_behind_a_refused_select_does_not_run(cell):
+    gate = cell.own_gate({"failover.pause_hold": "1s"})
+    client = cell.connect(gate)
+    client.must("CLIENT", "TRACKING", "ON")
+    gate.command("PAUSE")
+    client.send_all([["SELECT", 4], ["INCR", cell.key()]])
+    assert is_error(client.receive(), "NOMASTER")
+    gate.command("RESUME")
+    client.receive()
+    expect_equal(cell.stored(cell.key()), None, "the key in database 0")
+
+
 def redirected_pair(cell):
     tracker, target = cell.connect(), cell.connect()
     tracker.must("CLIENT", "TRACKING", "ON", "REDIRECT", target.must("CLIENT", "ID"))

@@ -74,6 +74,8 @@ struct LostRequests {
         let entry = sent[index].entry
         // A WAIT is about earlier writes on its connection, which another master cannot know.
         guard entry.kind != .waitsForReplicas, let whole = sent[index].request else { return mayHaveRun(index) ? .unknown : .notExecuted }
+        // If it failed, the commands behind it would run in another database.
+        guard entry.kind != .select else { return .resend(whole) }
         let request = index == 0 ? withoutConfirmedNames(whole) : whole
         let age = now - entry.sentAt
         let verdict = RecoveryPolicy.verdict(on: request, wasHandedOver: mayHaveRun(index), kinds: rules.kinds, age: age, ageMax: rules.rerunAgeMax)
