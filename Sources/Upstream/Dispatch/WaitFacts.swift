@@ -17,10 +17,12 @@ extension Dispatcher {
         }
         var facts = ClientWait.Facts()
         facts.hasUnanswered = wait != .none && hasBacklog
-        if facts.hasUnanswered {
+        if hasBacklog {
             let server = pool.awaited
             let isLate = silentMilliseconds > server.pace.graceMilliseconds
-            facts.isHeld = server.lacksMaster || !server.isAnswering || isLate && server.links.areDenied
+            let getsNoLink = server.lacksMaster || !server.isAnswering || isLate && wait != .none && server.links.areDenied
+            // Replies that are on their way when a hold begins are still passed on.
+            facts.isHeld = wait != .none ? getsNoLink : isLate && !server.hasRoute
         }
         if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
             facts.isHeld = true
