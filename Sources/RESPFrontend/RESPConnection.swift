@@ -180,12 +180,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.resp, error) }
-        flags[.hasEnded] = true
+        let hadEnded = exchange(&flags[.hasEnded], with: true)
         guard !flags[.hasLeft], waiting.hasUnfinishedWrites else {
             close(CloseReason(reason))
             return leaveLoop()
         }
         flags[.isOrphan] = true
+        begunSlowPath.hasAborted = !hadEnded && CloseReason(reason) == .networkError
         closeWhenSettled()
         // The socket has dropped its output by then.
         context.loop.atTurnEnd { [self] in resumeReplies() }

@@ -34,6 +34,8 @@ final class SlowPathState {
     /// Whether the client was killed, by itself or another one, so that nothing more runs for it.
     var isKilled = false
     var isDraining = false
+    /// Whether the client has reset its connection without closing it first.
+    var hasAborted = false
 
     var begunRetries: RetryQueue {
         let begun = retries ?? RetryQueue()
@@ -43,6 +45,6 @@ final class SlowPathState {
 
     var isOver: Bool {
         input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
-            && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
+            && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining || hasAborted)
     }
 }

@@ -17,6 +17,10 @@ struct WaitReview {
         facts.isListening = facts.isListening || !client.session.isMatched
         // The end has stood behind the requests that were held.
         facts.isHeld = facts.isHeld || client.hasEnded && client.slowPath?.departureCheck != nil
+        // A reset discards what a direct client has not delivered yet, so its requests go on only while they make progress.
+        if let slowPath = client.slowPath, slowPath.hasAborted, client.silentMilliseconds > client.pool.graceMilliseconds {
+            facts.isHeld = true
+        }
         let awaitsOwnLink = hasInput && (client.session.needsRestoration || pin != nil && !(client.usesOwnLink && client.session.isBetweenReplies))
         if let pin {
             facts.isBlocked = facts.isBlocked || pin.isBlocking || pin.isEndless && !awaitsOwnLink
@@ -51,7 +55,7 @@ struct WaitReview {
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
-        case .close(let reason): return client.close(reason == .clientClosed && socket.isClosed ? .networkError : reason)
+        case .close(let reason): return client.close(client.slowPath?.hasAborted ?? false ? .networkError : reason)
         case .halfCloseLink where client.session.isPinned: client.own?.link?.halfClose()
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
         }

@@ -69,13 +69,12 @@ def test_half_closed_client_gets_replies_that_cannot_be_counted(cell):
     expect_equal([client.receive() for _ in range(5)], ["OK", "QUEUED", "OK", "last", CLOSED], "the replies")
 
 
-@promise(CALM, [RESP2], ending=["close", "reset"])
-def test_pipeline_runs_to_its_end_although_nobody_reads(cell, ending):
+@promise(CALM, [RESP2])
+def test_pipeline_runs_to_its_end_although_nobody_reads(cell):
     client = cell.connect()
     client.must("SET", cell.key(), 0)
     # Each change of the link waits for replies.
-    client.send_all([["INCR", cell.key()], ["EVAL", "return 1", 1, cell.key()], ["CLIENT", "GETNAME"], ["INFO", "cpu"]] * 10)
-    client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", ending == "reset", 0))
+    send_and_half_close(client, *[["INCR", cell.key()], ["EVAL", "return 1", 1, cell.key()], ["CLIENT", "GETNAME"], ["INFO", "cpu"]] * 10)
     client.close()
     expect(eventually(lambda: cell.stored(cell.key()) == "10"), f"only {cell.stored(cell.key())} of 10 writes have run")
 

@@ -1,6 +1,21 @@
 import Testing
 
 @Suite("Clients that have gone") struct DepartureTests {
+    @Test("the rest of a pipeline runs after a reset, unless it has to wait", arguments: [20, 800]) func reset(freezeMilliseconds: Int) throws {
+        try World.run { world in
+            let client = PlainClient(of: try world.startProxy(), in: world)
+            client.call("GET", "k")
+            world.servers[0].process.freeze(for: freezeMilliseconds)
+            client.send("GET", "k")
+            client.send("WATCH", "k")
+            client.send("RPUSH", "list", "last")
+            world.timeline.run(for: 10)
+            client.reset()
+            world.timeline.run(for: 2000)
+            #expect(world.servers[0].count(of: "last") == (freezeMilliseconds == 20 ? 1 : 0))
+        }
+    }
+
     @Test(
         "a client that has closed is released, although its reply never comes; one that stays keeps waiting",
         arguments: [["GET", "k"], ["WATCH", "k"]])

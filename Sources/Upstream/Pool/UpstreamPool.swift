@@ -141,6 +141,9 @@ public final class UpstreamPool {
         return topology.isPaused ? failover.pauseHoldMilliseconds : topology.holdMilliseconds ?? failover.holdMilliseconds
     }
 
+    /// See ``ServerPace/graceMilliseconds``.
+    public var graceMilliseconds: Int { pace.graceMilliseconds }
+
     /// What becomes of requests that have lost their link, or find none.
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(

@@ -15,6 +15,7 @@ final class PlainClient {
     var isOpen: Bool { connection.isOpen }
 
     func close() { connection.end.close() }
+    func reset() { connection.end.abort() }
     func send(_ words: String...) { connection.send(.bulks(words)) }
 
     /// Returns the reply, and how many milliseconds it has taken.
