@@ -339,6 +339,8 @@ final class Worker {
         let watched = context.pools.filter(\.settings.isConfirmedAfterSleep)
         guard !watched.isEmpty else { return }
         for pool in watched {
+            // An outage from before the stall may have ended meanwhile.
+            pool.expectMasterAnew()
             doubtCounts[pool.index] += 1
             suspend(pool: pool.index, .unconfirmed)
         }
