@@ -22,7 +22,7 @@ enum Exception: CaseIterable {
         case .uncheckedMaster:
             ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")
         case .halfClose: ("Limits", "A client may close its sending side and still read its replies.")
-        case .stalledThread: ("Failover", "For a thread that stalls during an outage, the hold counts on, even if other threads serve again.")
+        case .stalledThread: ("Failover", "For a client that waits while its thread stalls, the hold counts on, even if other threads serve again.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")

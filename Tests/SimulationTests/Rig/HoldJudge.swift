@@ -12,8 +12,8 @@ struct HoldJudge {
     /// When the latest command, and the latest write, was sent that has been served.
     private var servedAt: Int
     private var writtenAt: Int
-    /// The last stall of a single thread, and what had been served before it.
-    private var stall: (end: Int, servedAt: Int)?
+    /// The stalls of single threads, and what had been served before each.
+    private var stalls: [(end: Int, servedAt: Int)] = []
     private let exceptions: ExceptionCounts
 
     init(holdMilliseconds: Int, _ exceptions: ExceptionCounts, now: Int) {
@@ -23,11 +23,8 @@ struct HoldJudge {
     }
 
     mutating func threadStalls(during time: Range<Int>) {
-        if let former = stall, former.end >= time.lowerBound {
-            stall?.end = max(former.end, time.upperBound)
-        } else {
-            stall = (time.upperBound, servedAt)
-        }
+        let overlapped = stalls.first { $0.end >= time.lowerBound }
+        stalls.append((time.upperBound, overlapped?.servedAt ?? servedAt))
     }
 
     mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command) {
@@ -48,7 +45,7 @@ struct HoldJudge {
         let waited = command.answeredAt - min(command.sentAt, outageSince)
         let least = holdMilliseconds - Self.toleranceMilliseconds
         guard waited < least else { return }
-        if let stall, abs(command.answeredAt - stall.end) <= Self.toleranceMilliseconds, command.answeredAt - stall.servedAt >= least {
+        if stalls.contains(where: { abs(command.answeredAt - $0.end) <= Self.toleranceMilliseconds && command.answeredAt - $0.servedAt >= least }) {
             return exceptions.grant(.stalledThread)
         }
         violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
