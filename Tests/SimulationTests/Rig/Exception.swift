@@ -3,7 +3,7 @@
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
     // Replies and data
-    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread, masterTakenBack
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -18,6 +18,7 @@ enum Exception: CaseIterable {
             ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
+        case .masterTakenBack: ("ConfirmedWrites", "A write in flight is judged by the data of the next master.")
         case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
         case .uncheckedMaster:
             ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")

@@ -76,6 +76,7 @@ final class Storm {
         holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
             survivalJudge = SurvivalJudge(world)
+            world.judge.term = { [unowned proxy] in proxy.pool.context.routes.term }
             // After a reload, commands still go to the same master while the new watch has adopted none.
             var adopted: Endpoint?
             world.judge.confirmingMaster = { [unowned world, unowned proxy] in

@@ -25,6 +25,9 @@ final class WriteJudge {
     var holdMilliseconds = 15_000
     /// With `writes.confirm`, returns the master that the proxy has adopted.
     var confirmingMaster: (() -> ModelRedis?)?
+    /// The number of masters that the proxy has had, now and when each value first ran.
+    var term: () -> Int = { 0 }
+    private var firstRunTerms: [String: Int] = [:]
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -101,6 +104,12 @@ final class WriteJudge {
         for value in command.values where master.count(of: value) == 0 {
             forgetRuns(of: value)
         }
+        for value in command.values where runCount(of: value) > 0 {
+            let hasOutlastedMaster = term() - firstRunTerms[value, default: term()] >= 2
+            if exceptions.grant(.masterTakenBack, if: hasOutlastedMaster) {
+                runs[value] = nil
+            }
+        }
     }
 
     private func forgetRuns(of value: String) {
@@ -111,6 +120,7 @@ final class WriteJudge {
 
     func serverRan(_ value: String, at server: ModelRedis, on connection: ModelConnection) {
         firstRanAt[value] = firstRanAt[value] ?? timeline.now
+        firstRunTerms[value] = firstRunTerms[value] ?? term()
         if let expectation = expected[value], let fault = fault(ofRunning: expectation, at: server, on: connection) {
             violations.append("at \(timeline.now) \(value) ran \(fault)")
         }
