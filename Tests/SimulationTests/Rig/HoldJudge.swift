@@ -22,6 +22,8 @@ struct HoldJudge {
         (servedAt, writtenAt) = (now, now)
     }
 
+    func isHoldOver(at time: Int) -> Bool { time - servedAt >= holdMilliseconds }
+
     mutating func threadStalls(during time: Range<Int>) {
         let overlapped = stalls.first { $0.end >= time.lowerBound }
         stalls.append((time.upperBound, overlapped?.servedAt ?? servedAt))

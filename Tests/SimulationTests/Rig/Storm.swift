@@ -86,6 +86,9 @@ final class Storm {
         }
         world.judge.replyArrived = { [weak self] reply, command in
             self?.holdJudge.replyArrived(reply, to: command)
+            if let self, holdJudge.isHoldOver(at: command.answeredAt) {
+                self.world.judge.timesAfterHold.insert(command.answeredAt)
+            }
             self?.survivalJudge?.replyArrived(reply, to: command)
         }
         clients = (0..<Self.clientCount).map(newClient)

@@ -28,6 +28,8 @@ final class WriteJudge {
     /// The number of masters that the proxy has had, now and when each value first ran.
     var term: () -> Int = { 0 }
     private var firstRunTerms: [String: Int] = [:]
+    /// The times at which a reply came while no command had been served for a whole hold.
+    var timesAfterHold: Set<Int> = []
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -182,6 +184,9 @@ final class WriteJudge {
             let wasRetried = command.kind == .read && sendCounts[command.words[1][...], default: 0] > 1
             let isOld = command.answeredAt - command.oldestSentAt >= holdMilliseconds
             if exceptions.grant(.readLostTwice, if: wasRetried) || exceptions.grant(.oldRead, if: isOld) {
+                return nil
+            }
+            if exceptions.grant(.readAfterHold, if: timesAfterHold.contains(command.answeredAt)) {
                 return nil
             }
             suspectsLeft -= 1
