@@ -48,7 +48,7 @@ final class DepartureJudge {
 
     private var now: Int { world.timeline.now }
 
-    private var isMasterSlow: Bool {
+    var isMasterSlow: Bool {
         guard let master = world.servers.first(where: { $0.endpoint == proxy.master }), master.process.isAlive else { return false }
         return !master.process.isRunning || master.isPaused || master.isBusy || master.host.side != proxy.host.side
     }

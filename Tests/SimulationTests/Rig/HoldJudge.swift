@@ -10,7 +10,7 @@ struct HoldJudge {
     private(set) var violations: [String] = []
     private let holdMilliseconds: Int
     /// When the latest command, and the latest write, was sent that has been served.
-    private var servedAt: Int
+    private(set) var servedAt: Int
     private var writtenAt: Int
     /// The stalls of single threads, and what had been served before each.
     private var stalls: [(end: Int, servedAt: Int)] = []

@@ -91,6 +91,10 @@ final class Storm {
             }
             self?.survivalJudge?.replyArrived(reply, to: command)
         }
+        world.judge.isMasterSilent = { [weak self] in
+            guard let self else { return false }
+            return departureJudge.isMasterSlow && timeline.now - holdJudge.servedAt >= 2000
+        }
         clients = (0..<Self.clientCount).map(newClient)
     }
 

@@ -30,6 +30,8 @@ final class WriteJudge {
     private var firstRunTerms: [String: Int] = [:]
     /// The times at which a reply came while no command had been served for a whole hold.
     var timesAfterHold: Set<Int> = []
+    /// Whether the proxy's master has a process, but has served nothing for 2 s.
+    var isMasterSilent: () -> Bool = { false }
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -94,6 +96,7 @@ final class WriteJudge {
     }
 
     func proxyClosed(_ client: ModelClient) {
+        guard !exceptions.grant(.lateSubscriber, if: client.habits.state == .subscription && isMasterSilent()) else { return }
         let awaited = client.unanswered.first.map { "\($0.words), sent at \($0.sentAt)" } ?? "nothing"
         violations.append("at \(timeline.now) client\(client.number) is disconnected while it awaits \(awaited)")
     }
