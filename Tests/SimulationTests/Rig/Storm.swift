@@ -178,8 +178,8 @@ final class Storm {
     private func grantsRepair() -> Bool {
         let exceptions = world.judge.exceptions
         let areDivided = Set(world.sentinels.map(\.master)).count > 1
-        // A planned failover is a forced one too. Its leader finishes it, even if the others have meanwhile replaced a successor that crashed.
-        let wasOvertaken = faults.drop { $0 != .plannedFailover }.contains(.masterCrashes)
+        // The operator uses --force, which skips the vote. After a crash, the other sentinels may have a failover of their own.
+        let wasOvertaken = Set(faults).isSuperset(of: [.plannedFailover, .masterCrashes])
         let wasForced = wasOvertaken || !Set(faults).isDisjoint(with: [.forcedFailover, .twoForcedFailovers])
         let wasReset = !Set(faults).isDisjoint(with: [.sentinelForgets, .masterIsMonitoredAnew, .sentinelsNameTheProxy, .sentinelIsReplaced])
         let listed = world.sentinels.flatMap { [$0.master] + $0.replicas }
