@@ -223,7 +223,7 @@ public struct LinkJournal: ~Copyable {
         // Without a replica, only MULTI and what it queues get here.
         isHolding = isHolding || waits && conditions.mayWrite
         // The next write that waits has its own time for that.
-        if writes, openMark != nil, conditions.mayWrite { waitingSince = nil }
+        if writes, conditions.mayWrite { waitingSince = nil }
         let mayShowMarkers = piece.keyspaceCommand != nil || piece.kind == .multi || isExec
         note(piece, isHeld: isHolding, hiding: mayShowMarkers ? prepareHiding(piece, rest, to: &output, conditions) : .none)
         return true

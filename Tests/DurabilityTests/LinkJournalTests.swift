@@ -66,6 +66,25 @@ import Testing
         #expect(link.send("INCR n") == creation)
     }
 
+    @Test("a write behind a transaction that was sent without a marker has its own hold") func holdAfterUnmarked() {
+        let link = JournalDriver()
+        link.send("MULTI", "INCR n", "EXEC")
+        link.receive(listed + "+OK\r\n")
+        link.conditions.now = 15_000
+        #expect(link.send("DECR n") == ["MULTI", "INCR", "EXEC"])
+        link.conditions.now = 30_000
+        #expect(link.send() == ["PinG"])
+    }
+
+    @Test("the hold for a marker begins when a replica is back") func holdAfterReturn() {
+        let link = JournalDriver()
+        link.conditions.mayWrite = false
+        #expect(link.send("INCR n") == [])
+        link.conditions.now = 15_000
+        link.conditions.mayWrite = true
+        #expect(link.send() == creation)
+    }
+
     @Test("a new marker waits for its round even if no request does") func markerAlone() {
         let link = JournalDriver()
         link.send("INCR n")
