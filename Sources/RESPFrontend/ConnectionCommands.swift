@@ -18,7 +18,7 @@ struct ConnectionCommands {
 
     /// Returns nil if Redis has accepted a link with the `wanted` state.
     private func awaitLink(carrying wanted: SessionState) -> StepResult? {
-        if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
+        if client.refusesDespiteLink { return sender.refuseIfOverdue(1) }
         let seen = sender.seen(with: wanted)
         guard client.group == nil else {
             let answer = pool.acceptance(of: wanted, slot: Int(client.owner.slot))
@@ -47,7 +47,7 @@ struct ConnectionCommands {
         var wanted = client.session.state
         wanted.database = database
         // Every server has the first database, so a client need not wait for a pool that it may never use.
-        let isCertain = client.group != nil && database == 0 && !client.isAccessOverdue
+        let isCertain = client.group != nil && database == 0 && !client.refusesDespiteLink
         if !isCertain, let result = awaitLink(carrying: wanted) {
             return result
         }
@@ -72,7 +72,7 @@ struct ConnectionCommands {
             if wanted.identity == SessionState.unauthenticated {
                 return pool.access.verdictOnNewcomers() == .served ? sender.withoutLink(.accessChanged) : finish(with: LocalReply.helloWithoutLogin)
             }
-            facts = client.isAccessOverdue ? nil : group.greeting(for: wanted)
+            facts = client.refusesDespiteLink ? nil : group.greeting(for: wanted)
             if case .error(let text)? = facts { return sender.withoutLink(.refused(text)) }
         } else {
             if let result = awaitLink(carrying: wanted) { return result }
@@ -96,7 +96,7 @@ struct ConnectionCommands {
         let identity = client.session.state.identity
         guard identity >= 0, client.router?.state.isEmpty != false, let greeting = LibraryGreeting(request) else { return nil }
         guard client.session.inFlight == 0 else { return .waits }
-        if client.isAccessOverdue { return sender.refuseIfOverdue(1) }
+        if client.refusesDespiteLink { return sender.refuseIfOverdue(1) }
         let bytes = [UInt8](request)
         let answer =
             pool.cluster?.answer(to: greeting, bytes, as: identity)

@@ -387,8 +387,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         return isRefusing
     }
 
-    /// Whether it has waited too long to learn that, so that nothing may be sent for it, even if there is a link.
-    var isAccessOverdue: Bool { !access.isKnown && isRefusing }
+    /// Whether the client has waited too long for its access or its state. A shared link would run its requests without either.
+    var refusesDespiteLink: Bool { (!access.isKnown || session.needsRestoration) && isRefusing }
 
     /// Notes a login that Redis has accepted.
     func loggedIn(as identity: Int) {

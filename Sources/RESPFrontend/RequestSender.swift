@@ -43,7 +43,7 @@ struct RequestSender {
         _ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool, at pool: UpstreamPool, _ binding: Binding
     ) -> StepResult {
         let count = unit.count
-        if client.isAccessOverdue { return refuseIfOverdue(count) }
+        if client.refusesDespiteLink { return refuseIfOverdue(count) }
         if binding.isPlanned, client.session.window.expectsLargeReplies || pool.cluster == nil {
             return route(requests, by: router(), count: count, hasMore: hasMore)
         }
@@ -79,7 +79,7 @@ struct RequestSender {
 
     /// Sends a request whose reply is translated: a scan over the shared link, any other over a link for itself.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
-        if client.isAccessOverdue { return refuseIfOverdue(1) }
+        if client.refusesDespiteLink { return refuseIfOverdue(1) }
         if pool.cluster != nil {
             context.run.read(request.span, context.kinds)
             return request.withUnsafeBytes { route($0, hasMore: false) }
@@ -142,7 +142,7 @@ struct RequestSender {
 
     private func router() -> Dispatcher.Answer {
         let seen = seen(with: client.session.state)
-        guard let group = client.group, !client.isAccessOverdue else { return .awaitsLink }
+        guard let group = client.group, !client.refusesDespiteLink else { return .awaitsLink }
         return client.dispatcher.router(of: group, for: seen)
     }
 

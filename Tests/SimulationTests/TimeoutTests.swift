@@ -29,6 +29,23 @@ import Testing
         }
     }
 
+    @Test("a client whose state is not back at the end of the hold gets no shared link") func unrestoredAfterHold() throws {
+        try World.run { world in
+            let server = world.servers[0]
+            world.flags = ["upstream": "\(server.endpoint)", "failover-hold": "1s"]
+            let proxy = try world.startProxy()
+            let client = PlainClient(of: proxy, in: world)
+            #expect(client.call("RPUSH", "k", "before").reply == .integer(1))
+            #expect(client.call("CLIENT", "NO-EVICT", "ON").reply == .ok)
+            server.isBusyForOptions = true
+            try #require(server.openConnections.first { $0.isExemptFromEviction }).end.sever()
+            world.timeline.run(for: 50)
+            #expect(client.call("RPUSH", "k", "stateless").reply?.errorCode == "NOMASTER")
+            server.isBusyForOptions = false
+            #expect(client.call("RPUSH", "k", "after").reply == .integer(2))
+        }
+    }
+
     @Test("the time to log in begins again when RESET ends a login, and only then") func loginAfterReset() throws {
         try World.run { world in
             let proxy = try world.startProxy(["client-password": "a-long-password"])

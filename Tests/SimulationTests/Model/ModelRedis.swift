@@ -39,6 +39,8 @@ final class ModelRedis: ModelListener {
     var writesPausedUntil = 0
     /// The end of a script that has run past its time limit.
     var busyUntil = 0
+    /// Keeps a client's state from being restored while shared links work.
+    var isBusyForOptions = false
     /// How long a subscription to each channel takes, in milliseconds.
     var subscriptionDelays: [String: Int] = [:]
     /// Such a file keeps no offset.

@@ -105,6 +105,7 @@ struct RedisCommands {
             let killed = server.openConnections.filter { "\($0.id)" == words[3] }
             for other in killed { other.end.close() }
             return .integer(Int64(killed.count))
+        case "NO-EVICT" where server.isBusyForOptions: return Self.busy
         case "NO-EVICT": connection.isExemptFromEviction = words[2] == "ON"
         case "SETNAME": break
         default: return .error("ERR unknown subcommand '\(words[1])'")
