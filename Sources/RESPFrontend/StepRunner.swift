@@ -64,25 +64,14 @@ struct StepRunner {
         case .readNewEntries(let request, let end):
             client.own?.readNewEntries(request)
             return (end, .done)
-        case .select(let database, let end):
-            let result = commands.select(database)
-            if result == .done, client.isRefusing, client.session.state.database != database {
-                selectWasRefused(hasMore: end < bytes.count)
-            }
-            return (end, result)
+        case .select(let database, let end): return (end, select(database, hasMore: end < bytes.count))
         case .greet(let version, let name, let end): return (end, commands.greet(version, name))
         case .logIn(let user, let password, let version, let name, let end):
             return (end, commands.logIn(user, password, version: version, name: name, by: upTo(end).bindMemory(to: UInt8.self).span))
         case .answer(let reply, let end): return (end, commands.answer(reply, to: upTo(end).bindMemory(to: UInt8.self).span))
         case .describeCluster(let arguments, let end): return (end, commands.describeCluster(arguments))
         case .name(let reply, let end): return (end, commands.showName(thenAnswer: reply))
-        case .reset(let reply, let end):
-            let isSilent = client.router?.skipsNextReply == true
-            client.forgetAll()
-            if !isSilent {
-                client.answer(reply)
-            }
-            return (end, .done)
+        case .reset(let reply, let end): return (end, reset(thenAnswer: reply))
         case .fail(let failure, let end):
             client.fail(with: failure.reply, awaitsData: false)
             return (end, .done)
@@ -90,6 +79,23 @@ struct StepRunner {
             client.close(reason, with: reply)
             return (bytes.count, .done)
         }
+    }
+
+    private func reset(thenAnswer reply: [UInt8]) -> StepResult {
+        let isSilent = client.router?.skipsNextReply ?? false
+        client.forgetAll()
+        if !isSilent {
+            client.answer(reply)
+        }
+        return .done
+    }
+
+    private func select(_ database: Int, hasMore: Bool) -> StepResult {
+        let result = commands.select(database)
+        if result == .done, client.isRefusing, client.session.state.database != database {
+            selectWasRefused(hasMore: hasMore)
+        }
+        return result
     }
 
     /// Commands that were sent behind a SELECT which has found no link must not run in the former database.
