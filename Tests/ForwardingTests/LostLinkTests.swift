@@ -238,6 +238,17 @@ extension ClientSession {
         }
     }
 
+    @Test("a request that Redis has refused before its end gets no second reply")
+    func answeredEarly() {
+        var session = session()
+        let whole = request("SET k " + String(repeating: "x", count: 200_000))
+        session.pinned()
+        #expect(session.next(Array(whole[..<100_000])) == .forward(end: 100_000))
+        session.answered("-ERR Protocol error: invalid bulk length\r\n")
+        #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [])
+        #expect(session.next(whole, from: 100_000) == .answer([], end: whole.count))
+    }
+
     @Test("the names of a SUBSCRIBE that has passed in pieces are restored")
     func streamedSubscription() {
         var session = session()

@@ -39,7 +39,10 @@ public struct LostLink {
         let record = pin.record
         var recovery = Recovery()
         var sent = record.link.sent.all(unsentBytes: unsentBytes)
-        if pin.isStreaming {
+        if pin.isStreaming, pin.areRepliesCounted, sent.isEmpty {
+            // Redis refuses a value by its announced length. The client has that reply, and must not get a second one.
+            record.partial?.fate = .refused([])
+        } else if pin.isStreaming {
             _ = sent.popLast()
             // A server may close each link that gets this request, so there is only one more try.
             if let beginning = record.link.sent.beginning, !exchange(&session.hasRestartedRequest, with: true) {
