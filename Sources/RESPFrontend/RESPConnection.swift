@@ -562,6 +562,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if isWaiting { dispatcher.stopWaiting(at: pool, self) }
     }
 
+    /// A link ends the wait only once it has the client's state. Otherwise each try at a busy server would begin the hold anew.
+    func stopWaitingIfRestored() {
+        if !session.needsRestoration {
+            stopWaiting()
+        }
+    }
+
     var goesFirst: Bool { session.needsRestoration }
     func masterMayBeReachable() { proceed() }
     func masterWasLost() { closeWhenSettled() }

@@ -60,7 +60,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     func linkBecameReady(_ link: UpstreamLink) {
         client.pool.shortScripts.linkBecameReady(for: client.owner, now: context.loop.turnStamp)
-        client.stopWaiting()
+        client.stopWaitingIfRestored()
         showLibrary()
         client.proceed()
     }

@@ -22,7 +22,7 @@ struct OwnLinkChoice {
             return true
         }
         own.showLibrary()
-        client.stopWaiting()
+        client.stopWaitingIfRestored()
         return true
     }
 

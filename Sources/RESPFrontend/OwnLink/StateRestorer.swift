@@ -69,6 +69,7 @@ struct StateRestorer {
     private func finish(on own: OwnLink) {
         guard let restoration = client.session.restoration, let pin = client.session.pin, let link = own.link else { return }
         let message = restoration.finish(&client.session)
+        client.stopWaiting()
         if !message.isEmpty {
             client.answer(message)
         }
