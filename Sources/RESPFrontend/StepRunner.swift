@@ -100,7 +100,7 @@ struct StepRunner {
 
     /// Commands that were sent behind a SELECT which has found no link must not run in the former database.
     private func selectWasRefused(hasMore: Bool) {
-        let mayOthersRun = client.group != nil || pool.isAnswering
+        let mayOthersRun = !client.refusesDespiteLink && (client.group != nil || pool.isAnswering)
         if mayOthersRun, hasMore || client.hasReturnedRequests {
             client.close(.noMaster)
         }
