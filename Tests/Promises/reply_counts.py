@@ -7,6 +7,8 @@ from processes import wait_until
 
 ONCE = "1 reply"
 UNANSWERED = "no reply"
+# These block their client only until a thread of the server has done the work.
+THREADED = ("flush", "vadd", "vsim")
 BEGINNING = b"$9\r\nbeginning\r\n"
 END = b"$7\r\nthe end\r\n"
 
@@ -41,8 +43,8 @@ class ReplyCounter:
         return UNANSWERED if self.is_blocked() else None
 
     def is_blocked(self):
-        # A flush blocks its client only until a thread has freed the memory.
-        return any("flags=b" in line and "cmd=flush" not in line for line in self.server.direct.must("CLIENT", "LIST").splitlines())
+        clients = self.server.direct.must("CLIENT", "LIST").splitlines()
+        return any("flags=b" in line and not line.partition(" cmd=")[2].lower().startswith(THREADED) for line in clients)
 
     def reconnect(self):
         self.server.direct.must("CLIENT", "KILL", "TYPE", "normal")
