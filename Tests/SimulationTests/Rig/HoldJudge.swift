@@ -14,6 +14,8 @@ struct HoldJudge {
     private var writtenAt: Int
     /// The stalls of single threads, and what had been served before each.
     private var stalls: [(end: Int, servedAt: Int)] = []
+    /// By client, when it last got a refusal for a command that had itself waited for the whole hold.
+    private var holdEnds: [Int: Int] = [:]
     private let exceptions: ExceptionCounts
 
     init(holdMilliseconds: Int, _ exceptions: ExceptionCounts, now: Int) {
@@ -46,10 +48,14 @@ struct HoldJudge {
     private mutating func judge(_ refusal: ReplyValue, to command: ModelClient.Command, outageSince: Int) {
         let waited = command.answeredAt - min(command.sentAt, outageSince)
         let least = holdMilliseconds - Self.toleranceMilliseconds
+        if command.answeredAt - command.sentAt >= least {
+            holdEnds[command.clientNumber] = command.answeredAt
+        }
         guard waited < least else { return }
         if stalls.contains(where: { abs(command.answeredAt - $0.end) <= Self.toleranceMilliseconds && command.answeredAt - $0.servedAt >= least }) {
             return exceptions.grant(.stalledThread)
         }
+        guard !exceptions.grant(.behindOverdue, if: holdEnds[command.clientNumber] == command.answeredAt) else { return }
         violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
     }
 }

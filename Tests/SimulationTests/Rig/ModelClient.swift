@@ -13,6 +13,7 @@ final class ModelClient {
         /// When the oldest command of all clients was sent that was unanswered at its own sending: the hold counts for all together.
         var oldestSentAt = 0
         var answeredAt = 0
+        var clientNumber = 0
     }
 
     /// What must hold when one of its writes runs.
@@ -97,6 +98,7 @@ final class ModelClient {
         let index = replies.count
         replies.append(reply)
         guard index < commands.count else { return }
+        commands[index].clientNumber = number
         commands[index].answeredAt = timeline.now
         let command = commands[index]
         timeline.note("client\(number) gets \(reply) for \(command.words.joined(separator: " ")), sent at \(command.sentAt)")
