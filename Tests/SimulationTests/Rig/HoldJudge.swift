@@ -13,7 +13,7 @@ struct HoldJudge {
     private(set) var servedAt: Int
     private var writtenAt: Int
     /// The stalls of single threads, and what had been served before each.
-    private var stalls: [(end: Int, servedAt: Int)] = []
+    private var stalls: [(start: Int, end: Int, servedAt: Int)] = []
     /// By client, when it last got a refusal for a command that had itself waited for the whole hold.
     private var holdEnds: [Int: Int] = [:]
     private let exceptions: ExceptionCounts
@@ -28,7 +28,7 @@ struct HoldJudge {
 
     mutating func threadStalls(during time: Range<Int>) {
         let overlapped = stalls.first { $0.end >= time.lowerBound }
-        stalls.append((time.upperBound, overlapped?.servedAt ?? servedAt))
+        stalls.append((time.lowerBound, time.upperBound, overlapped?.servedAt ?? servedAt))
     }
 
     mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command) {
@@ -56,6 +56,11 @@ struct HoldJudge {
             return exceptions.grant(.stalledThread)
         }
         guard !exceptions.grant(.behindOverdue, if: holdEnds[command.clientNumber] == command.answeredAt) else { return }
+        // A thread that has stalled needs the watch to confirm the master. While the watch stalls too, that thread alone has an outage.
+        let hasHoldEndedInStall = stalls.contains { stall in
+            command.answeredAt <= stall.end + Self.toleranceMilliseconds && holdEnds.values.contains { $0 > stall.start }
+        }
+        guard !exceptions.grant(.stalledThread, if: stalls.count > 1 && hasHoldEndedInStall) else { return }
         violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
     }
 }
