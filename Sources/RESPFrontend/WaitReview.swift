@@ -23,7 +23,9 @@ struct WaitReview {
         }
         let awaitsOwnLink = hasInput && (client.session.needsRestoration || pin != nil && !(client.usesOwnLink && client.session.isBetweenReplies))
         if let pin {
-            facts.isBlocked = facts.isBlocked || pin.isBlocking || pin.isEndless && !awaitsOwnLink
+            // Only time tells whether such a command has blocked, and unsent requests would be lost with the link.
+            let blocksSilently = pin.mayBlockSilently && (!hasInput || client.silentMilliseconds > client.pool.graceMilliseconds)
+            facts.isBlocked = facts.isBlocked || pin.isBlocking || blocksSilently || pin.isEndless && !awaitsOwnLink
         }
         facts.hasUnanswered = facts.hasUnanswered || awaitsReplies || awaitsOwnLink || context.searches[client.owner] != nil
         return ClientWait(facts)

@@ -62,6 +62,18 @@ def test_blocked_client_that_has_closed_takes_no_element(cell):
     expect_equal(cell.connect().pipeline(["RPUSH", cell.key(), "job"], ["LLEN", cell.key()]), [1, 1], "the list")
 
 
+@promise(CALM, [RESP2], mode=["OFF", "SKIP"])
+def test_silenced_pop_is_cancelled_when_its_client_closes(cell, mode):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    client.send("CLIENT", "REPLY", mode)
+    block(cell, client, "BLPOP", cell.key(), 0)
+    send_and_half_close(client, ["PING"], ["CLIENT", "REPLY", "ON"])
+    expect_equal(client.receive(), CLOSED, "the reply")
+    # A client that waits in vain is closed too, but only after 30 s, and for another reason.
+    expect_equal([*disconnects(gate)], ["client_closed"], "the reasons")
+
+
 @promise(CALM, [RESP2], where=lambda layout: not layout.has_shards and not layout.has_mirror)
 def test_half_closed_client_gets_replies_that_cannot_be_counted(cell):
     client = cell.connect()

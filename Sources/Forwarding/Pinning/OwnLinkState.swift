@@ -54,6 +54,8 @@ struct OwnLinkState: ~Copyable {
     var asksForTransaction: Bool = false
     /// The last command gets no reply, so it is unknown when it has run.
     private(set) var isUnconfirmed: Bool = false
+    /// A blocking command without a reply was sent since the link was last known to have run everything.
+    private(set) var hasSilentBlockingCommand: Bool = false
     /// Something was sent that may have changed the connection's state, so no other client may use the link after this one.
     var isSpent: Bool = false
     /// Whether any reply was an error.
@@ -98,6 +100,9 @@ struct OwnLinkState: ~Copyable {
     mutating func expect(_ kind: CommandKind, argumentCount: Int, blocks: Bool, arguments: [[UInt8]], isRestricted: Bool) -> Bool {
         noteTraces(of: kind)
         guard !isEndless else { return false }
+        if awaited.count == 0, !isUnconfirmed {
+            hasSilentBlockingCommand = false
+        }
         let mayBeRefusedSilently = kind == .clientReply && isRestricted && !turnsOnWhatIsOn(arguments)
         guard !Self.isAmbiguous(kind, arguments), !mayBeRefusedSilently else {
             following = .unread
@@ -113,6 +118,7 @@ struct OwnLinkState: ~Copyable {
         }
         isUnconfirmed = silence.swallowsNext()
         guard !isUnconfirmed else {
+            hasSilentBlockingCommand = hasSilentBlockingCommand || blocks
             noteSilenced(kind)
             return false
         }

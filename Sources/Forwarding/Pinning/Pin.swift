@@ -10,6 +10,8 @@ public struct Pin {
 
     public var awaitedCount: Int { record.link.awaited.count }
     public var isBlocking: Bool { record.link.awaited.blockingCount > 0 }
+    /// Whether the awaited replies may stand behind a blocking command that gets none.
+    public var mayBlockSilently: Bool { record.link.hasSilentBlockingCommand && awaitedCount > 0 }
     public var isStreaming: Bool { record.partial?.fate == .streamed }
     /// The kind of the request that is answered next; nil if requests are not kept.
     public var nextKind: CommandKind? { record.link.sent.firstKind }

@@ -74,7 +74,7 @@ struct OwnLinkLoss {
                 return unreadLinkEnded(after: pin)
             }
             // Redis has cancelled the command, as it does when a direct client leaves.
-            if link.isHalfClosed, pin.isBlocking || pin.isEndless {
+            if link.isHalfClosed, pin.isBlocking || pin.mayBlockSilently || pin.isEndless {
                 return client.close(.clientClosed)
             }
         }
