@@ -27,6 +27,9 @@ public struct AccessToken: Sendable, Equatable {
         let login = Secret(Self.login(of: token.span))
         let others = words.filter { $0 != "readonly" }
         guard !others.contains(where: { $0.hasPrefix("auth=") }) else { throw Problem(message: "name a login; the token is one") }
+        if others.contains(where: { $0.lowercased().filter(\.isLetter) == "readonly" && $0.first?.isLetter == true }) {
+            throw Problem(message: "holds a misspelt word; write readonly")
+        }
         var rule = CommandRule()
         if !others.isEmpty {
             do { rule = try CommandRule(parsing: others.joined(separator: " ")) } catch { throw Problem(message: error.message) }
@@ -39,6 +42,22 @@ public struct AccessToken: Sendable, Equatable {
             keyPatterns: rule.keyPatterns, channelPatterns: rule.channelPatterns, databases: rule.databases ?? database.map { [$0] },
             onlySelectsDatabase: rule.databases == nil, redisUser: rule.redisUser ?? redisUser)
         rules = [base, own]
+    }
+
+    /// The same token with empty rights, which allow everything; nil if it has no others.
+    public var withoutRights: AccessToken? {
+        let unlimited: AccessToken? = try? AccessToken(secret.revealedBytes, rights: "", database: database, redisUser: rules.last?.redisUser)
+        return unlimited == self ? nil : unlimited
+    }
+
+    /// Is equal for tokens whose rights differ only in the names of their keys, channels, databases and users.
+    public var kindOfRights: String {
+        let rule: CommandRule = rules.last ?? CommandRule()
+        let commands = CommandRule(range: rule.range, isDirect: rule.isDirect, allowed: rule.allowed, denied: rule.denied)
+        let limits: [Bool] = [
+            isReadOnly, rule.keyPatterns != nil, rule.channelPatterns != nil, rule.databases != nil, rule.onlySelectsDatabase, rule.redisUser != nil,
+        ]
+        return commands.text(showsLogin: false) + String(limits.map { $0 ? "1" : "0" })
     }
 
     /// Returns the login by which the rules know a token. Logins of HTTP Basic have the form `user:password`, and none starts

@@ -12,6 +12,8 @@ public struct Allowlist: Hashable, Sendable {
     /// Whether it keeps anybody out.
     public var isLimiting: Bool { !isEmpty && !CIDRRange.everything.allSatisfy(ranges.contains) }
 
+    public var admitsOtherMachines: Bool { isEmpty || ranges.contains { range in !CIDRRange.loopback.contains { $0.contains(range) } } }
+
     /// Returns whether a peer with this address may connect. Takes time proportional to the length of the list.
     public func contains(_ address: IPAddress) -> Bool {
         ranges.isEmpty || ranges.contains { $0.contains(address) }

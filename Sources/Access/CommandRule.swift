@@ -53,6 +53,13 @@ public struct CommandRule: Sendable, Equatable {
         self.onlySelectsDatabase = onlySelectsDatabase
     }
 
+    /// The same rule without its `+` words.
+    public var withoutAllowances: CommandRule {
+        CommandRule(
+            range: range, isDirect: isDirect, login: login, denied: denied, keyPatterns: keyPatterns, channelPatterns: channelPatterns,
+            databases: databases, onlySelectsDatabase: onlySelectsDatabase, redisUser: redisUser)
+    }
+
     /// The commands that a word of a rule stands for.
     public enum CommandName: Sendable, Equatable {
         case every

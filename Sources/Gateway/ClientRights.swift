@@ -17,8 +17,7 @@ public struct ClientRights: Hashable {
     /// The keys, channels, databases and the Redis user to which the client is kept, in the words of the rules.
     public let limits: [String]
 
-    public init(of client: GatewayClient, _ rules: GatewayRules) {
-        let trial = CommandTrial(client, rules)
+    public init(_ trial: CommandTrial) {
         let isUnrestricted: Bool = trial.restrictions.allSatisfy { !$0.restrictsData }
         func extent(_ commands: [SampleCommand]) -> Extent {
             let count: Int = commands.count(where: trial.isAllowed)
@@ -33,7 +32,7 @@ public struct ClientRights: Hashable {
         administer = extent(SampleCommand.administration)
         var words: [String] = []
         for word in trial.restrictions.flatMap(Self.words) where !words.contains(word) { words.append(word) }
-        if let user = CommandGate(client, rules).redisUser { words.append("user=" + String(decoding: user.name, as: UTF8.self)) }
+        if let user = trial.redisUser { words.append("user=" + String(decoding: user.name, as: UTF8.self)) }
         limits = words
     }
 
@@ -60,16 +59,21 @@ public struct CommandTrial {
         arguments = patterns.map(GlobPattern.sample) + [Array("^".utf8)]
         // Only the path of our own dialect can name a database.
         let named: [Int] = AccessToken.isToken(client.login) ? [] : restrictions.flatMap { $0.databases ?? [] }
-        databases = [client.database(under: rules)] + named
+        databases = [client.database(under: rules)] + named + (named.max().map { [$0 + 1] } ?? [])
     }
 
     /// Returns whether the client may run `command` with any arguments.
     public func isAllowed(_ command: SampleCommand) -> Bool { forms(of: command).contains { $0.refusal(of: client, rules) == nil } }
 
-    /// Returns whether the client may run `command` in a way that `stricter` rules refuse.
-    public func isAllowed(_ command: SampleCommand, unlike stricter: GatewayRules) -> Bool {
-        forms(of: command).contains { $0.refusal(of: client, rules) == nil && $0.refusal(of: client, stricter) != nil }
+    /// Returns whether the client may run `command` in a way that `other` refuses, or runs as another Redis user.
+    public func isAllowed(_ command: SampleCommand, unlike other: CommandTrial) -> Bool {
+        guard redisUser == other.redisUser else { return isAllowed(command) }
+        let hasSameForms: Bool = arguments == other.arguments && databases == other.databases
+        let tried: [GatewayCommand] = forms(of: command) + (hasSameForms ? [] : other.forms(of: command))
+        return tried.contains { $0.refusal(of: client, rules) == nil && $0.refusal(of: other.client, other.rules) != nil }
     }
+
+    var redisUser: RedisUser? { CommandGate(client, rules).redisUser }
 
     private func forms(of command: SampleCommand) -> [GatewayCommand] {
         arguments.flatMap { argument in databases.map { command.written(with: argument, database: $0) } }

@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import RESP
 
@@ -21,8 +22,26 @@ public struct SampleCommand: Sendable {
         let count: Int = max(abs(traits.arity), traits.firstKey + 1, 2) - words.count
         var request: [UInt8] = []
         CommandWriter.append(words + Array(repeating: argument, count: max(0, count)), to: &request)
-        return GatewayCommand(again: request, database: database, ReplyPresentation())
+        var command = GatewayCommand(again: request, database: database, ReplyPresentation())
+        if name == "monitor" {
+            command.kind = .monitoring
+        }
+        return command
     }
+
+    /// One of each kind, for what no rule names.
+    private static let usualNames: [String] = [
+        "flushall", "config|set", "shutdown", "eval", "set", "pfadd", "get", "geohash", "publish", "subscribe", "ping",
+    ]
+
+    /// Returns one of each group of commands that `rules` can tell apart.
+    public static func distinguished(by rules: GatewayRules) -> [SampleCommand] {
+        let named: [CommandRule.CommandName] = rules.access.rules.flatMap { $0.allowed + $0.denied }.filter { $0 != .every && $0 != .administrative }
+        return (usualNames + Set(named.map(\.text)).subtracting(usualNames).sorted()).map(SampleCommand.init)
+    }
+
+    /// False for the commands of health checks, which open nothing.
+    public var usesData: Bool { !["ping", "echo", "time"].contains(name) }
 
     /// `@admin`, and what empties or swaps whole databases.
     static let administration: [SampleCommand] = offered.filter(\.administers)

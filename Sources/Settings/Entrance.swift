@@ -11,6 +11,25 @@ package struct Entrance {
     /// Whether the client must name the service, by `Host` or in the handshake of TLS.
     package let isChosenByName: Bool
 
+    /// All that decides about the rights of its clients, besides the passwords themselves.
+    package struct Kind: Hashable {
+        let isUnixSocket: Bool
+        let isLoopback: Bool
+        let needsCertificate: Bool
+        let hasOwnPassword: Bool
+    }
+
+    package var kind: Kind {
+        Kind(isUnixSocket: isUnixSocket, isLoopback: isLoopback, needsCertificate: needsCertificate, hasOwnPassword: service.credentials != nil)
+    }
+
+    /// There may be thousands of services.
+    package static func oneOfEachKind(_ entrances: [Entrance]) -> [Entrance] {
+        var kinds: Set<Kind> = []
+        return entrances.filter { kinds.insert($0.kind).inserted }
+    }
+
+    package var needsCertificate: Bool { tls?.requiresClientCertificate ?? false }
     package var isUnixSocket: Bool { addresses.contains { $0.endpoint.unixPath != nil } }
     package var isLoopback: Bool { addresses.allSatisfy { $0.endpoint.address?.isLoopback == true } }
 }

@@ -86,6 +86,9 @@ extension SettingKey {
     package static let clientAllow = SettingKey(
         "client.allow", flag: "allow", .ranges, default: "", isReloadable: true,
         "The networks from which Redis and HTTP clients may connect; 0.0.0.0/0,::/0 for everyone")
+    package static let clientAcceptedGaps = SettingKey(
+        "client.accepted_gaps", .texts, default: "", isReloadable: true,
+        "The settings whose warnings about access are turned off, such as client.password for a network that needs no login")
 
     package static let clientLargeReply = SettingKey(
         "client.large_reply", .size(1024...SettingBounds.sizeMax), default: "64kb", isReloadable: false,
@@ -114,7 +117,7 @@ extension SettingKey {
         "How long a Redis client may take to log in before it is disconnected, if a password is needed")
 
     static let clientKeys: [SettingKey] = [
-        clientUser, clientPassword, clientPasswords, clientAllow, clientHandshakeTimeout, clientLoginTimeout, clientLargeReply, clientOutputLimit,
-        clientOutputGrace, clientRatePerAddress, clientRatePerUser, clientRateBurst,
+        clientUser, clientPassword, clientPasswords, clientAllow, clientAcceptedGaps, clientHandshakeTimeout, clientLoginTimeout, clientLargeReply,
+        clientOutputLimit, clientOutputGrace, clientRatePerAddress, clientRatePerUser, clientRateBurst,
     ]
 }

@@ -116,6 +116,16 @@ package struct ResolvedSettings: Sendable {
         return own
     }
 
+    /// Returns the settings as if nobody had written these global ones.
+    func without(_ keys: [SettingKey]) -> ResolvedSettings {
+        var rest: ResolvedSettings = self
+        var none: [SettingsError] = []
+        for key in keys {
+            rest.common[key.path] = SettingEntry(key, text: key.defaultText, .standard).value(&none).map { Entry(value: $0, source: .standard) }
+        }
+        return rest
+    }
+
     /// Returns where `key` is written, for error messages.
     func path(of key: SettingKey) -> String { self[entryOf: key]?.path ?? key.path }
 

@@ -16,6 +16,8 @@ struct SettingEntry {
     /// The value, if it was read without a text in between.
     private var known: SettingValue?
 
+    var isEmpty: Bool { known == nil && (key.type.isList ? items.isEmpty : items.allSatisfy(\.text.isEmpty)) }
+
     /// Creates an entry from a value that was read from the file `name`.
     init(_ key: SettingKey, value: SettingValue, _ place: YAMLPlace, in name: String) {
         self.init(key, text: "", .file(name: name, line: place.line, column: place.column))

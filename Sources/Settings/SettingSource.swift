@@ -21,6 +21,13 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    var isFile: Bool {
+        switch self {
+        case .file, .wholeFile: true
+        case .standard, .environment, .flag: false
+        }
+    }
+
     package var description: String {
         switch self {
         case .standard: "default"

@@ -10,6 +10,8 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     package let suggestion: String?
     /// Whether the settings can be used all the same.
     package private(set) var isWarning = false
+    /// Whether it is a warning that `client.accepted_gaps` can turn off.
+    private(set) var isGap = false
 
     package init(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) {
         self.source = source
@@ -19,10 +21,17 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     }
 
     /// Returns a remark about input that is valid, but probably not meant.
-    static func warning(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) -> Self {
+    package static func warning(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) -> Self {
         var warning = Self(source, key: key, message, suggestion: suggestion)
         warning.isWarning = true
         return warning
+    }
+
+    /// Returns a warning that the settings admit more than they appear to.
+    package static func gap(_ source: SettingSource, key: String, _ message: String) -> Self {
+        var gap: Self = warning(source, key: key, message)
+        gap.isGap = true
+        return gap
     }
 
     package var description: String {

@@ -54,7 +54,8 @@ package struct SettingsInput {
         }
         entries += EnvironmentSettings.entries(environment, &errors)
         entries += flagEntries(&errors)
-        let stronger = AddressURLs.expanded(Array(entries[webdisCount...]), &errors)
+        errors += GuardEntries(entries).gaps
+        let stronger = AddressURLs.expanded(entries[webdisCount...].filter { !GuardEntries.isMissingSecret($0) }, &errors)
         let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
         entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + stronger
         // What the configuration says of the same pool or service counts.

@@ -22,6 +22,17 @@ package struct LoadedSettings: Sendable {
     /// The effective configuration for people and for `--config`, with secrets masked; see ``ResolvedSettings/yaml``.
     package var yaml: String { resolved.yaml }
 
+    /// Returns the settings with the ports that they would have if nobody had written `keys`.
+    package func fronts(without keys: [SettingKey]) -> Settings {
+        let values: ResolvedSettings = resolved.without(keys)
+        var other: Settings = settings
+        other.listen = Settings.Listen(values)
+        other.http = Settings.HTTP(values)
+        other.admin = Settings.Admin(values)
+        other.http.gateway.tokens = values.text(.httpTokens) == nil ? [] : settings.http.gateway.tokens
+        return other
+    }
+
     /// Returns the settings after these cutovers: the old pools are gone, and whatever led to one leads to its target.
     package func following(_ cutovers: [Settings.PlannedMove]) -> LoadedSettings {
         guard !cutovers.isEmpty else { return self }
@@ -55,7 +66,7 @@ extension Settings {
         files += resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
         return LoadedSettings(
             settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,
-            warnings: (errors + documents.warnings).map(\.description) + settings.serviceWarnings, awaitsDocuments: documents.isWaiting,
+            warnings: settings.texts(ofWarnings: errors + documents.warnings) + settings.serviceWarnings, awaitsDocuments: documents.isWaiting,
             isClosedByDocuments: documents.isClosed, verdicts: documents.verdicts, isInDoubt: documents.isInDoubt)
     }
 
@@ -82,15 +93,13 @@ extension Settings {
         http = HTTP(values)
         listen.guarded = GuardedListeners(services)
         http.guarded = listen.guarded
-        let adminAllow = Allowlist(values[.adminAllow].ranges)
-        admin = Admin(
-            address: values[.adminAddress].listeners.first, allowlist: adminAllow, commandsAllowlist: Allowlist(values[.adminCommandsAllow].ranges),
-            token: values.secret(.adminToken), hosts: values[.adminHosts].texts, hidesKeys: values[.adminHideKeys].boolean)
+        admin = Admin(values)
         client = Client(
             largeReplyBytes: values[.clientLargeReply].number, outputLimitBytes: values[.clientOutputLimit].number,
             outputGraceMilliseconds: values[.clientOutputGrace].number,
             loginTimeoutMilliseconds: values[.clientLoginTimeout].number, ratePerAddress: values[.clientRatePerAddress].number,
-            ratePerUser: values[.clientRatePerUser].number, rateBurstMilliseconds: values[.clientRateBurst].number)
+            ratePerUser: values[.clientRatePerUser].number, rateBurstMilliseconds: values[.clientRateBurst].number,
+            acceptedGaps: values[.clientAcceptedGaps].texts)
         handshakeTimeoutMilliseconds = values[.clientHandshakeTimeout].number
         memory = Memory(
             maxBytes: values[.memoryMax].number, unfinishedBytes: values[.memoryUnfinished].number, waitMilliseconds: values[.memoryWait].number)
@@ -128,6 +137,15 @@ extension Settings {
         identity = Identity(
             isDaemon: values[.daemonize].boolean, pidFile: values.text(.pidFile) ?? "", user: values.text(.user) ?? "",
             group: values.text(.group) ?? "")
+    }
+}
+
+extension Settings.Admin {
+    fileprivate init(_ values: ResolvedSettings) {
+        self.init(
+            address: values[.adminAddress].listeners.first, allowlist: Allowlist(values[.adminAllow].ranges),
+            commandsAllowlist: Allowlist(values[.adminCommandsAllow].ranges), token: values.secret(.adminToken), hosts: values[.adminHosts].texts,
+            hidesKeys: values[.adminHideKeys].boolean)
     }
 }
 

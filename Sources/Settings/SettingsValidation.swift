@@ -267,6 +267,10 @@ struct SettingsValidation {
         for (index, rule) in settings.http.gateway.acl.rules.enumerated() {
             guard let pair = rule.login?.revealedBytes, let colon = pair.firstIndex(of: UInt8(ascii: ":")) else { continue }
             let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
+            if password.isEmpty {
+                let message: String = "the password of rule \(index + 1) is empty, so the user name alone logs in. Write a password behind the colon"
+                errors.append(.gap(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
+            }
             guard SecretCheck.isPath(password) || password.hasPrefix("file:") || password.hasPrefix("env:") else { continue }
             let message = "the password of rule \(index + 1) looks like a path or a reference, but a rule reads no file; write the password itself"
             errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))

@@ -78,7 +78,10 @@ struct TokenFile {
         } catch { return add(member.keyPlace, "a token \(error.message)") }
         do throws(AccessToken.Problem) {
             switch member.value.content {
-            case .null: tokens.append(try AccessToken(token, rights: ""))
+            case .null:
+                let message: String = "the rights of a token are missing, which allows everything. Write the rights, or \"*\" for all"
+                errors.append(.gap(member.keyPlace.inFile(name), key: SettingKey.httpTokens.path, message))
+                tokens.append(try AccessToken(token, rights: ""))
             case .scalar(let rights): tokens.append(try AccessToken(token, rights: rights))
             case .sequence: add(member.value.place, "expected the rights of a token, found a list")
             case .mapping(let members): try read(token, members, member.value.place)

@@ -285,12 +285,12 @@ package struct WebdisFile {
                 wrong(node, member.key, "expected an object with enabled or disabled")
                 continue
             }
-            if let rule = rule(members) { items.append(.init(text: rule.text(showsLogin: true), source: source(node.place))) }
+            if let rule = rule(members, at: node.place) { items.append(.init(text: rule.text(showsLogin: true), source: source(node.place))) }
         }
         if !items.isEmpty { entries.append(SettingEntry(.httpACL, sequence: items, source(member.value.place))) }
     }
 
-    private mutating func rule(_ members: [YAMLNode.Entry]) -> CommandRule? {
+    private mutating func rule(_ members: [YAMLNode.Entry], at place: YAMLPlace) -> CommandRule? {
         let errorCount = errors.count
         var range: CIDRRange?
         var login: Secret?
@@ -309,7 +309,15 @@ package struct WebdisFile {
             default: unknown(member, in: "acl", among: ["ip", "http_basic_auth", "enabled", "disabled"])
             }
         }
-        guard !errors[errorCount...].contains(where: { !$0.isWarning }), !allowed.isEmpty || !denied.isEmpty else { return nil }
+        guard !errors[errorCount...].contains(where: { !$0.isWarning }) else { return nil }
+        guard !allowed.isEmpty || !denied.isEmpty else {
+            if range != nil || login != nil {
+                let message: String =
+                    #"this entry names no command, so it keeps nobody out. Give it "enabled": ["*"], and put {"disabled": ["*"]} before it"#
+                errors.append(.gap(source(place), key: SettingKey.httpACL.path, message))
+            }
+            return nil
+        }
         return CommandRule(range: range, login: login, allowed: allowed, denied: denied)
     }
 

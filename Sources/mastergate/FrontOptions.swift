@@ -66,6 +66,7 @@ struct FrontOptions: ParsableArguments {
     @Option(.clientPassword) var clientPassword: GivenFlag?
     @Option(.clientPasswords) var clientPasswords: [GivenFlag]
     @Option(.clientAllow) var clientAllow: [GivenFlag]
+    @Option(.clientAcceptedGaps) var clientAcceptedGaps: [GivenFlag]
     @Option(.clientLargeReply) var clientLargeReply: GivenFlag?
     @Option(.clientOutputLimit) var clientOutputLimit: GivenFlag?
     @Option(.clientOutputGrace) var clientOutputGrace: GivenFlag?

@@ -13,13 +13,48 @@ package struct AccessTable {
 
         """
 
-    private let settings: Settings
+    private(set) var settings: Settings
+    let respEntrances: [Entrance]
+    let httpEntrances: [Entrance]
+    private let sentinelAddresses: [ListenAddress]
+    private let adminAddresses: [ListenAddress]
+    /// The clients of one HTTP entrance of each kind.
+    let audiences: [GatewayAudience]
 
-    package init(_ settings: Settings) { self.settings = settings }
+    package init(_ settings: Settings) {
+        self.settings = settings
+        respEntrances = settings.respEntrances
+        httpEntrances = settings.httpEntrances
+        sentinelAddresses = settings.listen.effectiveSentinelAddresses
+        adminAddresses = settings.admin.effectiveAddresses
+        audiences = Entrance.oneOfEachKind(httpEntrances).map { GatewayAudience(at: $0, settings.http) }
+    }
+
+    /// Returns whether anybody would have other rights under `other`, at the same ports.
+    func differs(under other: Settings) -> Bool {
+        let hasOtherCertificates: Bool =
+            respEntrances.contains { $0.needsCertificate && $0.tls != other.listen.tls }
+            || httpEntrances.contains { $0.needsCertificate && $0.tls != other.http.tls }
+        var changed: AccessTable = self
+        changed.settings = other
+        // The rows of HTTP say only "some", so its clients are compared command by command.
+        return hasOtherCertificates || rowsBesideHTTP != changed.rowsBesideHTTP
+            || audiences.contains { RightsComparison($0, with: other.http).differs }
+    }
+
+    private var rowsBesideHTTP: [[String]] { Entrance.oneOfEachKind(respEntrances).flatMap(respRows) + sentinelRows + adminRows }
+
+    /// Returns whether a client on another machine needs no login to Mastergate.
+    func admitsStrangers(atRESP entrance: Entrance) -> Bool {
+        let listen: Settings.Listen = settings.listen
+        let isReachable: Bool = listen.expectsProxyHeader || !entrance.isLoopback && !entrance.isUnixSocket
+        return isReachable && listen.allowlist.admitsOtherMachines && !hasPassword(atRESP: entrance) && !entrance.needsCertificate
+    }
+
+    private func hasPassword(atRESP entrance: Entrance) -> Bool { (entrance.service.credentials ?? settings.listen.credentials) != nil }
 
     package var text: String {
-        let rows: [[String]] =
-            [Self.heading] + settings.respEntrances.flatMap(respRows) + settings.httpEntrances.flatMap(httpRows) + sentinelRows + adminRows
+        let rows: [[String]] = [Self.heading] + respEntrances.flatMap(respRows) + httpEntrances.flatMap(httpRows) + sentinelRows + adminRows
         let cells: [[String]] = rows.map { $0.map { VisibleText.escaped($0, keepingLines: false) } }
         let widths: [Int] = Self.heading.indices.map { column in cells.map { $0[column].count }.max() ?? 0 }
         let lines: [String] = cells.map { row in
@@ -32,7 +67,7 @@ package struct AccessTable {
     /// Mastergate has no rules for Redis clients: whoever comes in has the rights of a Redis user.
     private func respRows(_ entrance: Entrance) -> [[String]] {
         let listen: Settings.Listen = settings.listen
-        let hasPassword: Bool = (entrance.service.credentials ?? listen.credentials) != nil
+        let hasPassword: Bool = hasPassword(atRESP: entrance)
         let addresses: String = Self.addresses(listen.allowlist, at: entrance.addresses, trustsHeader: listen.expectsProxyHeader)
         let user: String = settings.pools[entrance.service.pool].redis.credentials?.user ?? "default"
         let logins: [(name: String, user: String)] = hasPassword ? [("password", user)] : [("none", user), ("AUTH at Redis", "their own")]
@@ -42,12 +77,13 @@ package struct AccessTable {
     private func httpRows(_ entrance: Entrance) -> [[String]] {
         let audience = GatewayAudience(at: entrance, settings.http)
         let rows: [[String]] = audience.logins.flatMap { login -> [[String]] in
-            let rights: (ClientAddress) -> ClientRights? = audience.rights(of: login)
+            let rules: GatewayRules = audience.rules(for: login)
+            let rights: (GatewayAudience.Origin) -> ClientRights? = { audience.trial(of: login, from: $0, rules).map(ClientRights.init) }
             var groups: [(addresses: String, rights: ClientRights)] = []
-            if entrance.isUnixSocket, let local = rights(ClientAddress(peer: nil)) { groups.append(("the socket's file mode", local)) }
-            groups += Self.grouped(audience.directClasses, audience.classes) { rights(ClientAddress(peer: $0)) }
+            if entrance.isUnixSocket, let local = rights(.unixSocket) { groups.append(("the socket's file mode", local)) }
+            groups += Self.grouped(audience.directClasses, audience.classes) { rights(.direct($0)) }
             if audience.believesProxy {
-                groups += Self.grouped(audience.classes.all, audience.classes) { rights(audience.forwarded($0)) }.map { ("proxied: " + $0, $1) }
+                groups += Self.grouped(audience.classes.all, audience.classes) { rights(.behindWebServer($0)) }.map { ("proxied: " + $0, $1) }
             }
             return groups.map { addresses, rights in
                 let limits: String = rights.limits.isEmpty ? "-" : rights.limits.joined(separator: ", ")
@@ -60,7 +96,7 @@ package struct AccessTable {
 
     private var sentinelRows: [[String]] {
         let listen: Settings.Listen = settings.listen
-        let bound: [ListenAddress] = listen.effectiveSentinelAddresses
+        let bound: [ListenAddress] = sentinelAddresses
         guard !bound.isEmpty else { return [] }
         let login: String = listen.sentinelPassword == nil ? "none" : "password"
         return [["sentinel " + Self.text(bound), login, Self.addresses(listen.allowlist, at: bound), "no", "no", "no", "tells an address"]]
@@ -68,13 +104,15 @@ package struct AccessTable {
 
     private var adminRows: [[String]] {
         let admin: Settings.Admin = settings.admin
-        let bound: [ListenAddress] = admin.effectiveAddresses
+        let bound: [ListenAddress] = adminAddresses
         guard !bound.isEmpty else { return [] }
         let classes = AddressClasses(dividedBy: admin.allowlist.ranges + admin.commandsAllowlist.ranges + CIDRRange.loopback)
         let known: [AddressClasses.Class] = Self.admitted(by: admin.allowlist, at: bound, classes)
         var groups: [(login: String, addresses: String, mayCommand: Bool)] = Self.grouped(known, classes, by: admin.commandsAllowlist.contains)
             .map { ("none", $0, $1) }
-        if admin.token != nil { groups.append(("admin.token", classes.text(of: known), true)) }
+        if admin.token != nil, !groups.allSatisfy(\.mayCommand) {
+            groups.append(("admin.token", classes.text(of: known), true))
+        }
         return groups.map { ["admin " + Self.text(bound), $0.login, $0.addresses, "no", "no", $0.mayCommand ? "yes" : "no", "reads the status"] }
     }
 
@@ -107,7 +145,7 @@ package struct AccessTable {
         return members.isEmpty ? "nobody" : classes.text(of: members)
     }
 
-    private func port(_ kind: String, _ entrance: Entrance) -> String {
+    func port(_ kind: String, _ entrance: Entrance) -> String {
         let service: String = settings.services.count > 1 ? " (\(entrance.isChosenByName ? "by name: " : "")\(entrance.service.name))" : ""
         return "\(kind)\(entrance.tls == nil ? "" : "s") \(Self.text(entrance.addresses))\(service)"
     }
@@ -115,7 +153,7 @@ package struct AccessTable {
     private static func text(_ addresses: [ListenAddress]) -> String { addresses.map(\.endpoint.description).joined(separator: ",") }
 
     private static func login(_ name: String, _ entrance: Entrance) -> String {
-        guard entrance.tls?.requiresClientCertificate == true else { return name }
+        guard entrance.needsCertificate else { return name }
         return name == "none" ? "certificate" : "certificate and \(name)"
     }
 }

@@ -1,0 +1,63 @@
+import Access
+import Gateway
+import Settings
+
+/// Compares what the clients of one HTTP port may do under the written settings and under others, command by command.
+struct RightsComparison {
+    /// What a client may do under the written settings and under the others; nil where it is not admitted.
+    private typealias Trials = (written: CommandTrial?, other: CommandTrial?)
+
+    private let written: GatewayAudience
+    private let other: GatewayAudience
+    private let logins: [GatewayAudience.Login]
+    private let origins: [GatewayAudience.Origin]
+
+    /// - Parameters:
+    ///   - logins: those to compare; nil for one of each kind.
+    ///   - range: the addresses to compare; nil for all.
+    init(_ audience: GatewayAudience, with settings: Settings.HTTP, logins: [GatewayAudience.Login]? = nil, within range: CIDRRange? = nil) {
+        written = audience
+        other = audience.under(settings)
+        self.logins = logins ?? audience.typicalLogins
+        origins = audience.origins.filter { origin in
+            guard let range else { return true }
+            return origin.address.map(range.contains) ?? false
+        }
+    }
+
+    var differs: Bool {
+        let found: Bool? = first { _, trials, commands in
+            let isAlike: Bool = commands.allSatisfy { command in
+                !Self.exceeds(trials.written, trials.other, in: command) && !Self.exceeds(trials.other, trials.written, in: command)
+            }
+            return isAlike ? nil : true
+        }
+        return found ?? false
+    }
+
+    /// An example of a use of data that only the written settings allow.
+    var excess: (login: String, command: String)? {
+        first { login, trials, commands in
+            commands.first { $0.usesData && Self.exceeds(trials.written, trials.other, in: $0) }.map { (login.name, $0.name.uppercased()) }
+        }
+    }
+
+    private static func exceeds(_ one: CommandTrial?, _ other: CommandTrial?, in command: SampleCommand) -> Bool {
+        guard let one else { return false }
+        guard let other else { return one.isAllowed(command) }
+        return one.isAllowed(command, unlike: other)
+    }
+
+    private func first<Result>(_ find: (GatewayAudience.Login, Trials, [SampleCommand]) -> Result?) -> Result? {
+        for login in logins {
+            let rules: GatewayRules = written.rules(for: login)
+            let otherRules: GatewayRules = other.rules(for: login)
+            let commands: [SampleCommand] = SampleCommand.distinguished(by: rules)
+            for origin in origins {
+                let trials: Trials = (written.trial(of: login, from: origin, rules), other.trial(of: login, from: origin, otherRules))
+                if let result = find(login, trials, commands) { return result }
+            }
+        }
+        return nil
+    }
+}

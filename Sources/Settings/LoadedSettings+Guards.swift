@@ -1,0 +1,19 @@
+import Access
+
+extension Settings {
+    /// Returns the texts of `warnings`, without the gaps that the operator has accepted.
+    package func texts(ofWarnings warnings: [SettingsError]) -> [String] {
+        warnings.compactMap { warning in
+            guard warning.isGap else { return warning.description }
+            guard !client.acceptedGaps.contains(warning.key) else { return nil }
+            return "\(warning). If this is meant, add \(warning.key) to \(SettingKey.clientAcceptedGaps.path)"
+        }
+    }
+}
+
+extension LoadedSettings {
+    package func allowlist(_ key: SettingKey) -> Allowlist { Allowlist(resolved[key].ranges) }
+
+    /// Returns whether `key` has another value than its default.
+    package func isWritten(_ key: SettingKey) -> Bool { resolved.isSet(key) && resolved[key] != resolved.without([key])[key] }
+}
